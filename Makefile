@@ -8,7 +8,7 @@ PREFIX ?= /usr/local
 help: ## show this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-11s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-demo: ## a real cluster on this machine, from nothing to nothing (as root)
+demo: ## create a cluster, try it out, delete it (as root)
 	@scripts/demo
 
 build: ## install what is needed and build slipway (.build/debug/slipway)
@@ -19,7 +19,7 @@ install: ## build for release and install to PREFIX (/usr/local), with manual pa
 	@scripts/setup
 	@PREFIX="$(PREFIX)" DESTDIR="$(DESTDIR)" scripts/install
 
-package: ## make a Debian package, for Debian 12 and 13; prints its path last
+package: ## build a Debian package, for Debian 12 and 13; prints its path last
 	@scripts/setup
 	@scripts/package
 
@@ -45,7 +45,7 @@ test-current: ## the same stories on the newest Kubernetes whose mirror is in th
 bench: ## measure beside floors and peers in one run; prints ratios (as root; scripts/bench PART for a part)
 	@scripts/bench
 
-golden: ## write the golden files anew from what the code gives now
+golden: ## regenerate the golden files from the current code
 	@scripts/setup
 	@scripts/build --build-tests
 	SLIPWAY_REFRESH_GOLDEN=1 swift test --skip-build --disable-xctest --enable-swift-testing --skip EndToEndTests --skip CrashMatrixTests

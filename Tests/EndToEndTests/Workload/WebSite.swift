@@ -3,7 +3,7 @@ import Foundation
 /// A small web site, from an image that is made here of one program and one page.
 struct WebSite: Sendable {
     static let image = "slipway.example/web:1"
-    static let page = "Hello from a pod on a cluster that Slipway made."
+    static let page = "Hello from a pod on a cluster that Slipway created."
     static let firstWords = "the web site opens"
 
     let standing: Standing
