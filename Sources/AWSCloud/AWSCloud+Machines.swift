@@ -41,7 +41,7 @@ extension AWSCloud {
             let instance = try await existing(cluster, name)
             guard instance.instanceType != instanceType else { return }
             guard instance.status == .stopped else {
-                throw SlipwayError(.refused, doing: doing, cause: "it runs", hint: "stop it first")
+                throw SlipwayError(.refused, doing: doing, cause: "the machine is running", hint: "stop it first")
             }
             _ = try await aws.send(
                 EC2.ModifyInstanceAttributeRequest(
@@ -99,7 +99,7 @@ extension AWSCloud {
     /// A request that was not answered may have been carried out later than it was looked for.
     private func removeDoubles(_ ids: [String], of name: String) async throws {
         guard !ids.isEmpty else { return }
-        say("\(name): terminating \(ids.joined(separator: ", ")), made by a request that was never answered")
+        say("\(name): terminating \(ids.joined(separator: ", ")), created by a request that was never answered")
         _ = try await aws.send(EC2.TerminateInstancesRequest(instanceIds: ids))
     }
 
@@ -116,7 +116,7 @@ extension AWSCloud {
     func existing(_ cluster: ClusterIdentity, _ name: String) async throws -> EC2.Instance {
         guard let instance = try await aws.instances(of: cluster, tag: AWSTags.machine, name, living: true).first else {
             throw SlipwayError(
-                .notFound, at: Address(.machine, name), doing: "looking for it on AWS", cause: "no instance carries its tags",
+                .notFound, at: Address(.machine, name), doing: "looking for it on AWS", cause: "no instance has the machine's tags",
                 hint: "run: slipway update cluster \(cluster.name)")
         }
         return instance
@@ -152,14 +152,14 @@ extension AWSCloud {
             if let seen, state != "terminated", seen.status == .terminated {
                 throw SlipwayError(
                     .failed, doing: "waiting until it is \(state)",
-                    cause: "EC2 ended it: \(seen.stateReason?.message ?? seen.stateTransitionReason ?? "it does not say why")",
-                    hint: "mend that and run the same command again")
+                    cause: "EC2 ended it: \(seen.stateReason?.message ?? seen.stateTransitionReason ?? "no reason given")",
+                    hint: "fix that and run the same command again")
             }
             return seen.flatMap { isThere($0) ? $0 : nil }
         }
         guard let reached else {
             throw SlipwayError(
-                .failed, doing: "waiting until it is \(state)", cause: "it was not within \(patience)", hint: "run it again",
+                .failed, doing: "waiting until it is \(state)", cause: "timed out after \(patience)", hint: "run it again",
                 retry: .transient)
         }
         return reached

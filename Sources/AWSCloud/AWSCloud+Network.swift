@@ -5,7 +5,7 @@ public import ClusterModel
 extension AWSCloud {
     public func ensureNetwork(_ request: NetworkRequest) async throws -> NetworkRecord {
         let cluster = request.cluster
-        return try await at(Address(.network, cluster.name), doing: "making the network") {
+        return try await at(Address(.network, cluster.name), doing: "creating the network") {
             var inventory = try await inventory(cluster)
             // Networks on AWS do not go down: one that exists is up.
             guard let spec = request.spec else { return try record(inventory, cluster) }
@@ -26,14 +26,14 @@ extension AWSCloud {
 
     static func missing(_ what: String, _ cluster: ClusterIdentity) -> SlipwayError {
         SlipwayError(
-            .notFound, at: Address(.network, cluster.name), doing: "looking for the \(what)", cause: "none carries the cluster's tags",
+            .notFound, at: Address(.network, cluster.name), doing: "looking for the \(what)", cause: "no network has the cluster's tags",
             hint: "run: slipway update cluster \(cluster.name)", retry: .transient)
     }
 
     func record(_ inventory: AWSInventory, _ cluster: ClusterIdentity) throws -> NetworkRecord {
         guard let record = inventory.record else {
             throw SlipwayError(
-                .failed, at: Address(.network, cluster.name), doing: "making the network", cause: "AWS does not show all of it yet",
+                .failed, at: Address(.network, cluster.name), doing: "creating the network", cause: "AWS does not show all of it yet",
                 hint: "run it again", retry: .transient)
         }
         return record

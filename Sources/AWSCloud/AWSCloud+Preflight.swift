@@ -19,7 +19,8 @@ extension AWSCloud {
             problems += try await sharedVPCProblems(spec)
             if spec.spec.pools.count > Self.mostPools {
                 problems.append(
-                    "it has \(spec.spec.pools.count) pools: each has a tag on the network, and AWS lets that have \(AWSTags.mostTags)"
+                    "the cluster has \(spec.spec.pools.count) pools: each has a tag on the network, "
+                        + "and AWS lets that have \(AWSTags.mostTags)"
                         + " (at most \(Self.mostPools) pools)")
             }
             try await noteArchitectures(of: types)

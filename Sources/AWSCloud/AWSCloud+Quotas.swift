@@ -68,7 +68,9 @@ extension AWSCloud {
                 tasks.addTask { [self] in
                     let there = uses[quota] ?? 0
                     guard let most = await most(quota), there + count > most else { return nil }
-                    return "it needs \(count) \(quota.title), and of \(most) that the account may have in \(aws.region) \(there) are in use"
+                    return
+                        "the cluster needs \(count) \(quota.title), "
+                        + "and of \(most) that the account may have in \(aws.region) \(there) are in use"
                         + " (quota \(quota.code))"
                 }
             }

@@ -23,7 +23,7 @@ extension AWSCloud {
                     "the account has no hosted zone \($0) that could hold \(name)" + (others.isEmpty ? "" : " (but \(others))")
                 }
                     ?? "no hosted zone of the account holds \(name)",
-                hint: "make the zone first, or change spec.cloud.aws.dnsName or hostedZone")
+                hint: "create the zone first, or change spec.cloud.aws.dnsName or hostedZone")
         }
         // A private zone answers inside only, where the way out and back in would be a detour.
         let isInside = isPrivate || exposure == .internal
@@ -45,7 +45,7 @@ extension AWSCloud {
 extension RecordSets {
     /// Why the name is not to be touched; nil where it is free, or `isOurs` of its owner.
     func foreign(_ isOurs: (RecordOwner) -> Bool) -> SlipwayError? {
-        let doing = "making the record \(record.name)"
+        let doing = "creating the record \(record.name)"
         let hint = "give the cluster another spec.cloud.aws.dnsName; or remove the record, if nobody uses that name any more"
         if let owner, !isOurs(owner) {
             return SlipwayError(
@@ -55,7 +55,7 @@ extension RecordSets {
         if owner == nil, !addresses.isEmpty {
             return SlipwayError(
                 .refused, doing: doing,
-                cause: "\(record.name) has a record \(types) in the hosted zone \(record.zone) that Slipway has not made", hint: hint)
+                cause: "\(record.name) has a record \(types) in the hosted zone \(record.zone) that Slipway has not created", hint: hint)
         }
         return nil
     }

@@ -42,7 +42,7 @@ extension AWSError {
         case _ where code.contains("ServiceLinkedRole"):
             return SlipwayError(
                 .failed, doing: doing,
-                cause: "the account has no role for spot instances yet, and these credentials may not make it: \(self)",
+                cause: "the account has no role for spot instances yet, and these credentials may not create it: \(self)",
                 hint: "once for the account: aws iam create-service-linked-role --aws-service-name spot.amazonaws.com")
         default: return nil
         }

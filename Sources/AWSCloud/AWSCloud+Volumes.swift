@@ -33,8 +33,8 @@ extension AWSCloud {
             guard let seen else { return }
             guard AWSTags.read(seen.tags)[Tag.clusterUID] == cluster.uid else {
                 throw SlipwayError(
-                    .refused, doing: doing, cause: "it does not carry the cluster's uid, \(cluster.uid)",
-                    hint: "it is left alone; whose it is: aws ec2 describe-volumes --volume-ids \(id)")
+                    .refused, doing: doing, cause: "the volume is not tagged with the cluster's uid, \(cluster.uid)",
+                    hint: "the volume is left alone; to see who owns it: aws ec2 describe-volumes --volume-ids \(id)")
             }
             try await unlessDone("InvalidVolume.NotFound") { _ = try await aws.send(EC2.DeleteVolumeRequest(volumeId: id)) }
         }

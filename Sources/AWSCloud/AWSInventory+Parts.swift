@@ -50,7 +50,7 @@ extension AWSInventory {
     private func condition(of sets: RecordSets) -> String? {
         let uid = AWSTags.read(home?.tags ?? [])[Tag.clusterUID]
         guard let owner = sets.owner, owner.uid == uid else { return nil }
-        return sets.leads(to: balancers[sets.record.suffix]?.balancer) ? AWSNetworkPart.leadsToAPI : "leads elsewhere"
+        return sets.leads(to: balancers[sets.record.suffix]?.balancer) ? AWSNetworkPart.leadsToAPI : "points elsewhere"
     }
 
     /// Others' rules are among them.

@@ -23,7 +23,7 @@ extension NetworkBuild {
         }
         let address = try await address(zone)
         let there = owned(zone) + [AWSInventory.filter("state", "pending", "available")]
-        cloud.say("making the NAT gateway of \(zone), which takes AWS a minute or two")
+        cloud.say("creating the NAT gateway of \(zone), which takes AWS a minute or two")
         let id = try await cloud.once(
             find: { try await aws.pages(EC2.DescribeNatGatewaysRequest(filter: there)).flatMap(\.natGateways).first?.natGatewayId },
             make: {
@@ -72,13 +72,14 @@ extension NetworkBuild {
             }
             guard seen?.state == "failed" else { return seen?.state == "available" ? true : nil }
             throw SlipwayError(
-                .failed, doing: "making the NAT gateway of \(zone)",
-                cause: "AWS gave it up: \(seen?.failureMessage ?? seen?.failureCode ?? "it does not say why")",
-                hint: "mend that and run the same command again: it makes another")
+                .failed, doing: "creating the NAT gateway of \(zone)",
+                cause: "AWS gave it up: \(seen?.failureMessage ?? seen?.failureCode ?? "no reason given")",
+                hint: "fix that and run the same command again: it creates another")
         }
         guard there == true else {
             throw SlipwayError(
-                .failed, doing: "making the NAT gateway of \(zone)", cause: "it did not work within \(AWSCloud.patience)",
+                .failed, doing: "creating the NAT gateway of \(zone)",
+                cause: "the NAT gateway was not available within \(AWSCloud.patience)",
                 hint: "run it again", retry: .transient)
         }
         return id

@@ -53,7 +53,7 @@ struct NetworkBuild: Sendable {
         if let shared = design.sharedVPC {
             guard found.vpc?.vpcId == shared else {
                 throw SlipwayError(
-                    .refused, doing: "making the network",
+                    .refused, doing: "creating the network",
                     cause: found.vpc?.vpcId.map { "the cluster is in \($0), not in \(shared)" } ?? "there is no VPC \(shared)",
                     hint: "list those that there are: aws ec2 describe-vpcs")
             }
@@ -77,7 +77,7 @@ struct NetworkBuild: Sendable {
         var id = found.gateway?.internetGatewayId
         if found.sharesVPC, id == nil {
             throw SlipwayError(
-                .refused, doing: "making the network", cause: "the VPC \(vpc) has no internet gateway", hint: SharedVPC.gatewayHint)
+                .refused, doing: "creating the network", cause: "the VPC \(vpc) has no internet gateway", hint: SharedVPC.gatewayHint)
         }
         if id == nil {
             id = try await cloud.once(

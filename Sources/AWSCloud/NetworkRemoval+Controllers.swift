@@ -18,7 +18,7 @@ extension NetworkRemoval {
         let left = try await cloud.madeByControllers(balancers.compactMap(\.loadBalancerArn), of: cluster)
         for balancer in balancers {
             guard let arn = balancer.loadBalancerArn, left.contains(arn) else { continue }
-            cloud.say("removing the load balancer \(balancer.loadBalancerName ?? arn), made for the cluster")
+            cloud.say("removing the load balancer \(balancer.loadBalancerName ?? arn), created for the cluster")
             let groups = try await aws.pages(ELBv2.DescribeTargetGroupsRequest(loadBalancerArn: arn)).flatMap(\.targetGroups)
             _ = try await aws.send(ELBv2.DeleteLoadBalancerRequest(loadBalancerArn: arn))
             for group in groups.compactMap(\.targetGroupArn) { try await remove(targetGroup: group) }
@@ -33,7 +33,7 @@ extension NetworkRemoval {
             !group.tags.contains { $0.key == Tag.clusterUID }
         }
         for group in left {
-            cloud.say("removing the security group \(group.groupName ?? group.groupId ?? ""), made for the cluster")
+            cloud.say("removing the security group \(group.groupName ?? group.groupId ?? ""), created for the cluster")
             try await insist("DependencyViolation", on: "security group \(group.groupName ?? "")") {
                 try await cloud.unlessDone("InvalidGroup.NotFound") {
                     _ = try await aws.send(EC2.DeleteSecurityGroupRequest(groupId: group.groupId))

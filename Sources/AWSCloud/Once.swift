@@ -9,7 +9,7 @@ extension AWSCloud {
         find: @Sendable () async throws -> Value?, make: @Sendable (OnceAccount) async throws -> Value?
     ) async throws -> Value {
         do {
-            return try answered(try await make(OnceAccount(aws: aws)), "what was to be made")
+            return try answered(try await make(OnceAccount(aws: aws)), "what was to be created")
         } catch let error where Self.leavesOpen(error) {
             let there = try await context.poll(every: .seconds(2), for: Self.consistency, ridingOut: { _ in }) { try await find() }
             if let there { return there }

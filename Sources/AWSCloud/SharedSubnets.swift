@@ -74,9 +74,9 @@ struct SharedSubnets: Sendable, Equatable {
             let routes = found.tables[id]?.routes ?? []
             let way = routes.first { $0.isDefault && $0.state != "blackhole" }
             if way == nil {
-                problems.append("nothing leads out of \(id): its route table has no working 0.0.0.0/0")
+                problems.append("\(id) has no internet access: its route table has no working 0.0.0.0/0")
             } else if wanted.use == .edge || !design.isPrivate, way?.gatewayId?.hasPrefix("igw-") != true {
-                problems.append("\(id) is no public subnet: its 0.0.0.0/0 leads to no internet gateway")
+                problems.append("\(id) is not a public subnet: its 0.0.0.0/0 does not route to an internet gateway")
             }
             guard wanted.use == .machines else { continue }
             for route in routes {

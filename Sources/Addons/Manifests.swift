@@ -85,7 +85,7 @@ public enum Manifests {
         let reference = AddonNote.Reference(object)
         if reference.kind == "Secret", [object["data"], object["stringData"]].contains(where: { $0?.members.isEmpty == false }) {
             return Problem(
-                message: "\(reference.title) holds what is secret, and a spec is no place for it",
+                message: "\(reference.title) holds secret data, which does not belong in a spec",
                 suggestion: "take it out, and bring it to the cluster by kubectl apply")
         }
         guard let owner = owners.updateValue(name, forKey: reference.identity) else { return quoteless(object, reference) }
@@ -110,7 +110,8 @@ extension Manifests {
             for (key, value) in members.sorted(by: { $0.key < $1.key }) {
                 guard value.text == nil, value != .null else { continue }
                 return Problem(
-                    message: "\(reference.title): \(path).\(TerminalText.clean(key)) is no text, and Kubernetes takes nothing else there",
+                    message:
+                        "\(reference.title): \(path).\(TerminalText.clean(key)) is not a string, and Kubernetes accepts nothing else there",
                     suggestion: "put it in quotes", isDoubt: true)
             }
         }

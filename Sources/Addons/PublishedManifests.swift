@@ -107,7 +107,7 @@ public enum PublishedManifests {
             guard parts.count == 2 else {
                 throw SlipwayError(
                     .bug, doing: "fitting the manifests \(name) to the cluster",
-                    cause: "they say \(TerminalText.quoted(edit.published)) \(parts.count - 1) times, not once")
+                    cause: "the manifests contain \(TerminalText.quoted(edit.published)) \(parts.count - 1) times, not once")
             }
             return parts.joined(separator: edit.ours.replacing(podRange, with: "\(network.podCIDR)"))
         }

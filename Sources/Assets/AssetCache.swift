@@ -17,7 +17,7 @@ public struct AssetCache: Sendable {
         return "/var/cache/slipway"
     }
 
-    static let roomHint = "make room or give rights there, or choose another folder with SLIPWAY_CACHE"
+    static let roomHint = "free up space or fix the permissions there, or choose another folder with SLIPWAY_CACHE"
 
     func download(_ digest: String) -> String { "\(root)/downloads/\(digest)" }
 

@@ -57,7 +57,7 @@ public enum AssetSources {
     static func url(_ text: String, named variable: String) throws -> String {
         guard case .url(let url)? = try? parse(text) else {
             throw SlipwayError(
-                .usage, doing: "reading \(variable)", cause: "it is not the URL of a server",
+                .usage, doing: "reading \(variable)", cause: "the value is not the URL of a server",
                 hint: "give an http or https URL without user, ? and #, or unset it")
         }
         return url
@@ -81,10 +81,12 @@ public enum AssetSources {
     private static func parse(_ text: String) throws -> Parsed {
         if text == official { return .official }
         guard text.contains("://") else {
-            guard !text.isEmpty else { throw refusal("it is empty") }
+            guard !text.isEmpty else { throw refusal("the value is empty") }
             return .folder(absolute(text))
         }
-        guard let url = URLComponents(string: text), let scheme = url.scheme?.lowercased() else { throw refusal("it is not a valid URL") }
+        guard let url = URLComponents(string: text), let scheme = url.scheme?.lowercased() else {
+            throw refusal("the value is not a valid URL")
+        }
         // Not repeated in the error: it may hold a password.
         guard url.user == nil, url.password == nil else { throw refusal("a URL with a user or password in it is not supported") }
         guard url.query == nil, url.fragment == nil else { throw refusal("a URL with ? or # cannot have files below it") }
@@ -95,7 +97,7 @@ public enum AssetSources {
             }
             return .folder(absolute(url.path))
         case "http", "https":
-            guard let host = url.host, !host.isEmpty else { throw refusal("it has no host: \(text)") }
+            guard let host = url.host, !host.isEmpty else { throw refusal("the URL has no host: \(text)") }
             return .url(text.trimmingSlashes())
         default: throw refusal("only http, https and file URLs are supported: \(text)")
         }

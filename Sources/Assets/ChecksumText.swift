@@ -22,7 +22,7 @@ enum ChecksumText {
     /// What stands in the place of a digest, for an error: its beginning, on one line.
     static func beginning(_ text: String) -> String {
         let line = text.split(whereSeparator: \.isWhitespace).joined(separator: " ").filter { !$0.isControl }
-        return line.isEmpty ? "it is empty" : "it begins with '\(line.prefix(60))'"
+        return line.isEmpty ? "the file is empty" : "the file begins with '\(line.prefix(60))'"
     }
 }
 

@@ -141,7 +141,7 @@ struct Download {
 
     private mutating func append(_ piece: [UInt8]) async throws {
         guard file.size + piece.count <= largest else {
-            throw RequestFailure(url, "it does not end after \(largest >> 20) MiB, and nothing that a node runs is that large", .permanent)
+            throw RequestFailure(url, "the download exceeds \(largest >> 20) MiB, and nothing that a node runs is that large", .permanent)
         }
         file = try await BlockingWork.run { [file] in
             var file = file

@@ -103,7 +103,7 @@ public struct ImageArchive: Sendable, Equatable {
         return tar.finished
     }
 
-    private func refusal(_ cause: String) -> SlipwayError { SlipwayError(.failed, doing: "making the image \(name)", cause: cause) }
+    private func refusal(_ cause: String) -> SlipwayError { SlipwayError(.failed, doing: "building the image \(name)", cause: cause) }
 
     private static let epoch = "1970-01-01T00:00:00Z"
 

@@ -29,7 +29,8 @@ public enum MirrorFolder {
 
     /// What brings a file that a mirror lacks, for hints. Mirrors have what went with a release when they were made.
     static func completing(_ folder: String, _ architecture: Architecture) -> String {
-        "add it to the mirror, on a host that reaches the publishers: slipway get assets --assets official --arch \(architecture.rawValue) "
+        "add it to the mirror, on a host that reaches the official releases: "
+            + "slipway get assets --assets official --arch \(architecture.rawValue) "
             + "--kubernetes-version VERSION --mirror \(folder)"
     }
 
@@ -70,7 +71,8 @@ public enum MirrorFolder {
             }
         } catch {
             throw SlipwayError(
-                .failed, doing: "writing the mirror \(folder)", cause: SystemReason.of(error), hint: "make room or give rights there")
+                .failed, doing: "writing the mirror \(folder)", cause: SystemReason.of(error),
+                hint: "free up space or fix the permissions there")
         }
     }
 

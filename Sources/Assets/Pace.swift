@@ -18,7 +18,7 @@ struct Pace {
         guard time >= patience else { return }
         guard Self.isEnough(received, in: time) else {
             throw RequestFailure(
-                url, "it hardly sends anything: \(received) bytes in \(Int((time / .seconds(1)).rounded())) seconds", .transient)
+                url, "the server is too slow: \(received) bytes in \(Int((time / .seconds(1)).rounded())) seconds", .transient)
         }
         began = .now
         received = 0

@@ -69,7 +69,7 @@ struct Registry {
             manifest = top
         }
         guard let config = manifest.config, let layers = manifest.layers, !layers.isEmpty else {
-            throw refusal("\(base)/manifests/\(tag) is no manifest of an image")
+            throw refusal("\(base)/manifests/\(tag) is not an image manifest")
         }
         let configBytes = try await checked(config.digest, "\(base)/blobs/\(config.digest)")
         var parts: [(name: String, bytes: [UInt8])] = []
@@ -106,12 +106,14 @@ struct Registry {
             return try JSONDecoder().decode(type, from: Data(bytes))
         } catch {
             throw refusal(
-                "\(url) is no document of an image: \(ChecksumText.beginning(String(decoding: bytes.prefix(400), as: UTF8.self)))")
+                "\(url) is not a valid image document: \(ChecksumText.beginning(String(decoding: bytes.prefix(400), as: UTF8.self)))")
         }
     }
 
     private func checked(_ digest: String, _ url: String, accept: [String] = []) async throws -> [UInt8] {
-        guard digest.hasPrefix("sha256:"), let sum = SHA256Text.parse(hex(digest)) else { throw refusal("\(digest) is no SHA-256 digest") }
+        guard digest.hasPrefix("sha256:"), let sum = SHA256Text.parse(hex(digest)) else {
+            throw refusal("\(digest) is not a valid SHA-256 digest")
+        }
         let file = try await downloads.file(
             sum, at: downloads.cache.imagePart(sum), from: url, by: "the image's manifest", headers: Requests.headers(accept, token: token),
             largest: Self.limit)

@@ -82,7 +82,8 @@ public struct SavedImages: Sendable {
                     [Entry].self, from: Data(manifest.reopened().readAll(limit: 1 << 20)))
             else {
                 throw refusal(
-                    name, "it is no archive of docker save", "docker save --output web.tar web:1, or podman save --format docker-archive")
+                    name, "the file is not a docker save archive",
+                    "docker save --output web.tar web:1, or podman save --format docker-archive")
             }
             let images = entries.flatMap { $0.RepoTags ?? [] }.compactMap { ContainerImage($0) }
             guard !images.isEmpty else { throw refusal(name, "no image in it has a name", "save it by its name and tag, not by its id") }
@@ -95,9 +96,11 @@ public struct SavedImages: Sendable {
             switch try await filter.run(program, arguments, from: file, into: target) {
             case .done: return target
             case .missing:
-                throw refusal(name, "it is packed with \(program), which this host does not have", "unpack it, or install \(program)")
+                throw refusal(
+                    name, "the archive is packed with \(program), which this host does not have", "unpack it, or install \(program)")
             case .failed(let said):
-                throw refusal(name, "it cannot be unpacked: \(said)", "save it again; where the disk is full, name a folder with $TMPDIR")
+                throw refusal(
+                    name, "the archive cannot be unpacked: \(said)", "save it again; where the disk is full, name a folder with $TMPDIR")
             }
         }
 
@@ -115,8 +118,9 @@ public struct SavedImages: Sendable {
             }
             throw SlipwayError(
                 .notFound, doing: "looking for the image",
-                cause: "'\(name)' is no file, and no image that can be saved here: \(said ?? "this host has neither docker nor podman")",
-                hint: "name an archive that docker save or podman save made")
+                cause:
+                    "'\(name)' is neither a file nor an image that can be saved here: \(said ?? "this host has neither docker nor podman")",
+                hint: "name an archive created by docker save or podman save")
         }
 
         private func refusal(_ name: String, _ cause: String, _ hint: String) -> SlipwayError {

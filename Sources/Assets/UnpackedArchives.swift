@@ -21,8 +21,8 @@ public final class UnpackedArchives: Sendable {
         }
         guard let digest = digests[path] else {
             throw SlipwayError(
-                .failed, doing: "unpacking \(archive.path)", cause: "it holds no \(path)",
-                hint: "the source has another file in the place of its publisher's; use another source")
+                .failed, doing: "unpacking \(archive.path)", cause: "the archive holds no \(path)",
+                hint: "the source's file differs from the upstream release; use another source")
         }
         let file = "\(folder)/\(path)"
         return AssetFile(path: file, sha256: digest, size: try await BlockingWork.run { try SHA256Text.ofFile(file).size })

@@ -57,14 +57,15 @@ public struct LateValues: Sendable, Hashable {
     func validate() throws {
         if isSymbolic { return }
         for (name, value) in [("address", address), ("gateway", gateway)] where IPv4Address(value) == nil {
-            throw SlipwayError(.bug, doing: "rendering node content", cause: "the \(name) '\(value)' is no IPv4 address")
+            throw SlipwayError(.bug, doing: "rendering node content", cause: "the \(name) '\(value)' is not a valid IPv4 address")
         }
         for (name, value) in [("API address", apiAddress), ("access address", accessAddress ?? apiAddress)]
         where !HostName.isAddressOrName(value) {
-            throw SlipwayError(.bug, doing: "rendering node content", cause: "the \(name) '\(value)' is no IPv4 address and no DNS name")
+            throw SlipwayError(
+                .bug, doing: "rendering node content", cause: "the \(name) '\(value)' is neither an IPv4 address nor a DNS name")
         }
         guard IPv4CIDR(networkCIDR) != nil else {
-            throw SlipwayError(.bug, doing: "rendering node content", cause: "'\(networkCIDR)' is no network range")
+            throw SlipwayError(.bug, doing: "rendering node content", cause: "'\(networkCIDR)' is not a valid network range")
         }
         guard !providerID.isEmpty else {
             throw SlipwayError(.bug, doing: "rendering node content", cause: "the machine has no provider id")

@@ -31,7 +31,7 @@ public struct NodeCertificate: Codable, Sendable, Equatable {
         guard symbolicAddresses.allSatisfy(symbolic.contains) else {
             throw SlipwayError(
                 .bug, doing: "rendering node content",
-                cause: "certificate \(request.name): one of \(addresses) is no IPv4 address and no DNS name")
+                cause: "certificate \(request.name): one of \(addresses) is neither an IPv4 address nor a DNS name")
         }
     }
 }

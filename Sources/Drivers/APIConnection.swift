@@ -65,7 +65,7 @@ public actor APIConnection {
         _ machine: MachineEntry, _ question: @Sendable (any ClusterAccess) async throws -> Answer
     ) async throws -> Answer {
         guard let address = machine.address else {
-            throw SlipwayError(.unreachable, doing: "asking the API server", cause: "it has no address yet")
+            throw SlipwayError(.unreachable, doing: "asking the API server", cause: "the API endpoint has no address yet")
         }
         // Its certificate is not for the address that it has outside, which may change; the machine's name is always in it.
         let host = machine.accessAddress == nil ? "\(address)" : machine.name

@@ -30,7 +30,7 @@ public struct AddonOwnership: Sendable {
             if let owner, try !wanted(by: { $0 == owner }).contains(where: { reference.isNamesake(of: $0, there) }) { continue }
             throw SlipwayError(
                 .refused, doing: "installing the add-on",
-                cause: "the cluster has a \(reference.title) that \(owner.map { "belongs to \($0)" } ?? "Slipway did not make")",
+                cause: "the cluster has a \(reference.title) that \(owner.map { "belongs to \($0)" } ?? "Slipway did not create")",
                 hint: "to keep what was installed by other means, take \(name) out of the spec; to hand the object over: "
                     + "\(state.kubectl) label \(reference.option)\(reference.kind.lowercased()) \(reference.name) \(Addon.label)=\(name)")
         }

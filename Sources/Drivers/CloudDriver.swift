@@ -180,6 +180,6 @@ public struct CloudDriver: Driver {
         throw SlipwayError(
             .refused, at: step.address, doing: "checking who owns it",
             cause: "its tag \(Tag.clusterUID) is \(tags[Tag.clusterUID] ?? "absent"), not \(state.uid)",
-            hint: "it belongs to someone else and is left alone")
+            hint: "the resource belongs to someone else and is left alone")
     }
 }

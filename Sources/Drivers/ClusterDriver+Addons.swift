@@ -143,7 +143,7 @@ extension ClusterDriver {
         }
         guard isGone == nil else { return }
         throw SlipwayError(
-            .failed, doing: "waiting for the old \(title) to be gone", cause: "it was still there after \(Self.goingPatience)",
+            .failed, doing: "waiting for the old \(title) to be gone", cause: "the object was still there after \(Self.goingPatience)",
             hint: "its finalizers say who holds it up: "
                 + "\(state.kubectl) get \(reference.kind.lowercased()) \(reference.option)\(reference.name) -o yaml")
     }
@@ -162,7 +162,7 @@ extension ClusterDriver {
         }
         guard isServed == nil else { return }
         throw SlipwayError(
-            .failed, doing: "waiting for the API to know \(kind)", cause: "it does not serve \(path)",
+            .failed, doing: "waiting for the API to know \(kind)", cause: "the API server does not serve \(path)",
             hint: "\(state.kubectl) describe customresourcedefinition \(definition["metadata"]?["name"]?.text ?? "")")
     }
 }

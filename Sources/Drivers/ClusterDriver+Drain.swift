@@ -60,7 +60,7 @@ extension ClusterDriver {
         throw SlipwayError(
             .refused, doing: "taking the node out of service",
             cause: "fewer than \(least) other nodes of pool '\(pool)' are ready to take pods",
-            hint: "mend them first: slipway validate cluster \(state.name)")
+            hint: "fix them first: slipway validate cluster \(state.name)")
     }
 
     // MARK: Drain
@@ -193,7 +193,7 @@ extension ClusterDriver {
         return SlipwayError(
             .refused, doing: "draining the node", cause: "not within \(options.timeout): " + parts.joined(separator: "; "),
             hint: (left.contains(where: \.isBroken)
-                ? "mend or remove what the API names there" : "make room for its replacement or change the budget")
+                ? "fix or remove what the API names there" : "make room for its replacement or change the budget")
                 + ", then run the same command again; the node takes pods as before")
     }
 

@@ -65,7 +65,7 @@ extension ClusterDriver {
         } while progress == .runs && getsOn
         throw SlipwayError(
             .failed, doing: "waiting for \(reference.title), a hook of its chart, to end",
-            cause: pods.compactMap(\.waiting).first ?? (progress == .failed ? "it failed" : "no pod of it runs"),
+            cause: pods.compactMap(\.waiting).first ?? (progress == .failed ? "the hook failed" : "no pod of it runs"),
             hint: "\(state.kubectl) logs \(reference.option)\(reference.kind.lowercased())/\(reference.name)")
     }
 }

@@ -81,7 +81,7 @@ extension ClusterDriver {
             throw SlipwayError(
                 .refused, doing: "waiting for the node's pods to run elsewhere",
                 cause: lacking.problem + (await reason(lacking.pods, cluster: cluster)),
-                hint: "mend that, then run the same command again; the node takes pods as before")
+                hint: "fix that, then run the same command again; the node takes pods as before")
         }
     }
 

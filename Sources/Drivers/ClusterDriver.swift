@@ -111,7 +111,7 @@ public struct ClusterDriver: Driver {
             }
             try await waitForOwnTaint(name, cluster: cluster, context: context)
         } else {
-            context.progress("it is ready once a network for pods is installed")
+            context.progress("the node is ready once a network for pods is installed")
         }
         if state.machines[name]?.isNew == true { try await context.record(.machineServes(name: name)) }
         try await update(name, cluster: cluster, context: context) { node in
@@ -184,7 +184,7 @@ public struct ClusterDriver: Driver {
         }
         guard done != nil else {
             throw SlipwayError(
-                .failed, doing: "patching the node", cause: lines.last ?? "it did not succeed within 30 seconds", hint: "try again",
+                .failed, doing: "patching the node", cause: lines.last ?? "the patch did not succeed within 30 seconds", hint: "try again",
                 retry: .transient)
         }
     }
@@ -197,7 +197,7 @@ public struct ClusterDriver: Driver {
             return node
         }
         throw SlipwayError(
-            .failed, doing: "waiting for the node to be \(what)", cause: "it was not within \(ClusterDriver.patience)",
+            .failed, doing: "waiting for the node to be \(what)", cause: "timed out after \(ClusterDriver.patience)",
             hint: "slipway ssh \(state.name) \(name) -- journalctl -u kubelet -n 50",
             log: await machines.unitLog(.kubelet, on: name, state: state))
     }

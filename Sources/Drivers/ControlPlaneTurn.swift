@@ -43,7 +43,7 @@ struct ControlPlaneTurn {
         guard others.count - problems.count < others.count / 2 + 1 else { return }
         throw SlipwayError(
             .refused, doing: "taking a control plane node out of service",
-            cause: "etcd would lose its quorum: " + (problems.isEmpty ? "it is the only member" : problems.joined(separator: ", ")),
+            cause: "etcd would lose its quorum: " + (problems.isEmpty ? "this is the only member" : problems.joined(separator: ", ")),
             hint: "bring the others back first: slipway validate cluster \(state.name) says what they lack")
     }
 

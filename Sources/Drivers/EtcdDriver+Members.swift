@@ -12,7 +12,7 @@ extension EtcdDriver {
         guard let address = state.machines[name]?.address, case .initialised(let token) = state.etcd else {
             throw SlipwayError(
                 .failed, doing: "joining etcd", cause: "the machine has no address yet, or the cluster's etcd was never formed",
-                hint: "run the same command again: it plans anew")
+                hint: "run the same command again to get a new plan")
         }
         let voter = try await voter(other: name, state: state)
         let url = EtcdFormation.peerURL("\(address)")
@@ -110,7 +110,7 @@ extension EtcdDriver {
         guard !rest.isEmpty, healthy.count >= majority else {
             throw SlipwayError(
                 .refused, doing: doing,
-                cause: "of the \(rest.count) members that would be left, \(healthy.count) are healthy: etcd would lose its majority",
+                cause: "of the \(rest.count) members that would be left, \(healthy.count) are healthy: etcd would lose its quorum",
                 hint: "bring the others back first: slipway validate cluster \(state.name) names what they lack")
         }
     }
@@ -154,7 +154,8 @@ extension EtcdDriver {
         if let failure, failure.retry == .transient { throw failure }
         throw SlipwayError(
             .refused, doing: "changing etcd's members",
-            cause: others.isEmpty ? "it is the only one" : "none of \(others.joined(separator: ", ")) is healthy, so there is no majority",
+            cause: others.isEmpty
+                ? "this is the only member" : "none of \(others.joined(separator: ", ")) is healthy, so there is no quorum",
             hint: "slipway validate cluster \(state.name) names what they lack")
     }
 

@@ -41,14 +41,14 @@ extension EtcdDriver {
         else {
             throw SlipwayError(
                 .failed, doing: "restoring etcd", cause: "the machine has no address yet, or the cluster's etcd was never formed",
-                hint: "run the same command again: it plans anew")
+                hint: "run the same command again to get a new plan")
         }
         let begun = state.restoring.flatMap { $0.backup == copy && !$0.isInPlace ? $0 : nil }
         let note = begun ?? RestoreNote(id: RestoreNote.newID(context.run), backup: copy, from: backup.from)
         let isInPlace = begun == nil ? false : try await succeeds(EtcdBackup.isInPlaceScript(note.id), on: seat, state: state)
         if !isInPlace {
             try await bring(copy, to: seat, state: state, context: context)
-            context.progress("unpacking the copy on \(seat)")
+            context.progress("unpacking the snapshot on \(seat)")
             let member = EtcdFormation.Member(name: seat, address: address)
             let floor = await floor(members, state: state, now: context.run.now())
             try await unpack(
@@ -60,7 +60,7 @@ extension EtcdDriver {
             try await onAll(members, EtcdBackup.stopScript, state: state, doing: "stopping the control plane")
             try await onAll(
                 members.filter { $0 != seat }, EtcdBackup.setAsideScript(note.id), state: state, doing: "putting etcd's old data aside")
-            try await login.run(EtcdBackup.takeScript(note.id), on: seat, state: state, doing: "putting the copy in place")
+            try await login.run(EtcdBackup.takeScript(note.id), on: seat, state: state, doing: "putting the snapshot in place")
         }
         try await start(on: seat, state: state, context: context)
         try await login.run(
@@ -90,7 +90,8 @@ extension EtcdDriver {
         let said = result.errorText.split(separator: "\n").suffix(15).map(String.init)
         guard result.exitStatus == EtcdBackup.hasNoRoom else {
             throw SlipwayError(
-                .failed, at: Address(.host, seat), doing: "unpacking backup \(copy)", cause: "it ended with status \(result.exitStatus)",
+                .failed, at: Address(.host, seat), doing: "unpacking backup \(copy)",
+                cause: "the command ended with status \(result.exitStatus)",
                 hint: "take another one: slipway get backups \(state.name)", log: said)
         }
         throw SlipwayError(
@@ -108,14 +109,14 @@ extension EtcdDriver {
         ) { try await allHealthy([seat], state: state) ? true : nil }
         guard healthy == nil else { return }
         throw SlipwayError(
-            .failed, doing: "restoring etcd", cause: "it was not healthy within \(ServiceStart.patience)",
+            .failed, doing: "restoring etcd", cause: "etcd was not healthy within \(ServiceStart.patience)",
             hint: "slipway ssh \(state.name) \(seat) -- journalctl -u etcd -n 50; then run the same command again",
             log: await login.unitLog(.etcd, on: seat, state: state))
     }
 
     private func bring(_ copy: String, to seat: String, state: ClusterState, context: StepContext) async throws {
         guard let file = backup.file else { return }
-        context.progress("bringing the copy to \(seat)")
+        context.progress("bringing the snapshot to \(seat)")
         try await login.hosts.upload(
             .file(path: file.path, sha256: file.sha256), to: EtcdBackup.path(copy), mode: 0o600, on: login.endpoint(seat, state: state),
             timeout: MachineDriver.uploadPatience(file.size))
@@ -128,7 +129,7 @@ extension EtcdDriver {
             return
         }
         throw SlipwayError(
-            .refused, at: Address(.machine, other.name), doing: "restoring etcd", cause: "it runs since this was planned",
-            hint: "run the same command again: it plans anew")
+            .refused, at: Address(.machine, other.name), doing: "restoring etcd", cause: "the machine has started since this was planned",
+            hint: "run the same command again to get a new plan")
     }
 }

@@ -46,7 +46,7 @@ extension MachineDriver {
         if content.services.contains(.etcd), facts.specDigest == nil,
             try !NodePrograms.companions(for: .controlPlane, input.version).isEmpty
         {
-            try await login.run(EtcdUser.script, on: machine, state: state, doing: "making the user etcd")
+            try await login.run(EtcdUser.script, on: machine, state: state, doing: "creating the user etcd")
         }
         let archive = try NodeDelivery.archive(files, folders: content.folders, whole: content.files.map(\.path))
         let delivered = try await login.run(

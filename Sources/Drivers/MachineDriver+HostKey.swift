@@ -32,7 +32,7 @@ extension MachineDriver {
         }
         guard result.exitStatus == 0 else {
             throw failure(
-                machine, doing: "activating its host key", "it ended with status \(result.exitStatus)",
+                machine, doing: "activating its host key", "the command ended with status \(result.exitStatus)",
                 log: (result.errorText + result.text).split(separator: "\n").suffix(15).map(String.init))
         }
         let state = await context.state()
@@ -58,11 +58,11 @@ extension MachineDriver {
         // It waits for the end of the first boot before it makes anything.
         let result = try await RunContext.waiting {
             try await login.run(
-                HostKeyRenewal.stageScript(), on: machine, state: state, doing: "making its host key", timeout: Self.firstBootPatience)
+                HostKeyRenewal.stageScript(), on: machine, state: state, doing: "creating its host key", timeout: Self.firstBootPatience)
         }
         guard let key = HostKeyRenewal.key(in: result.text),
             HostKeyRenewal.fingerprint(of: key) != state.machines[machine]?.hostKeyFingerprint
-        else { throw failure(machine, doing: "making its host key", "what it says is no new ed25519 key") }
+        else { throw failure(machine, doing: "creating its host key", "the machine did not return a new ed25519 key") }
         try await context.record(.hostKeyStaged(name: machine, key: key))
         return key
     }
@@ -77,7 +77,7 @@ extension MachineDriver {
     /// - Returns: its fingerprint.
     private func prove(_ key: String, on machine: String, state: ClusterState, context: StepContext) async throws -> String {
         guard let fingerprint = HostKeyRenewal.fingerprint(of: key) else {
-            throw SlipwayError(.bug, at: Address(.host, machine), doing: "proving its host key", cause: "'\(key)' is none")
+            throw SlipwayError(.bug, at: Address(.host, machine), doing: "proving its host key", cause: "'\(key)' is not valid")
         }
         var endpoint = try await login.endpoint(machine, state: state)
         endpoint.acceptedFingerprints = [fingerprint]
@@ -96,7 +96,7 @@ extension MachineDriver {
         guard let result else {
             throw failure(
                 machine, doing: "proving its host key",
-                "it did not serve the new key within \(Self.reloadPatience)" + (lines.last.map { ": \($0)" } ?? ""))
+                "the machine did not serve the new key within \(Self.reloadPatience)" + (lines.last.map { ": \($0)" } ?? ""))
         }
         guard result.exitStatus == 0, HostKeyRenewal.key(in: result.text) == key else {
             throw failure(

@@ -9,7 +9,8 @@ extension MachineDriver {
         let role = state.machines[machine]?.role ?? .worker
         let note = try NodePrograms.note(for: role, version)
         let present = try await login.run(
-            "cat \(NodePaths.binariesVersion) 2>/dev/null || true", on: machine, state: state, doing: "reading the programs' versions")
+            "cat \(NodePaths.binariesVersion) 2>/dev/null || true", on: machine, state: state, doing: "reading the versions of the binaries"
+        )
         if present.text.trimmingCharacters(in: .whitespacesAndNewlines) == note.trimmingCharacters(in: .whitespacesAndNewlines) {
             return .unchanged
         }
@@ -62,13 +63,14 @@ extension MachineDriver {
             let result = try await RunContext.waiting { try await login.hosts.run(script, on: endpoint, timeout: Self.fetchPatience) }
             if result.exitStatus == ProgramFetch.isOutOfReach {
                 // What one publisher's server does not give, the others' may not either: nobody waits for each of them.
-                context.progress("the machine does not reach \(origin.url): its programs come from here")
+                context.progress("the machine cannot reach \(origin.url): uploading its binaries from this host")
                 return files[index...].joined().map(\.program) + others
             }
             guard result.exitStatus == 0 else {
                 throw SlipwayError(
                     .failed, at: Address(.host, machine), doing: "fetching \(origin.url)",
-                    cause: result.errorText.split(separator: "\n").last.map(String.init) ?? "it ended with status \(result.exitStatus)",
+                    cause: result.errorText.split(separator: "\n").last.map(String.init)
+                        ?? "the command ended with status \(result.exitStatus)",
                     hint: "run the same again, or use another source with --assets", retry: .transient)
             }
         }

@@ -127,7 +127,7 @@ public struct MachineDriver: Driver {
                 guard await hasEnded(machine, state: state, context: context) else { return }
                 throw SlipwayError(
                     .failed, doing: "logging in", cause: "the machine ended before anybody could log in",
-                    hint: "mend what its console says, and run the same command again: it starts the machine",
+                    hint: "fix the problem in its console log, then run the same command again to start the machine",
                     log: await watch?.lastWords(machine, of: state.identity) ?? [])
             }
         ) {

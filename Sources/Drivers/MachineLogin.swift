@@ -40,7 +40,7 @@ public struct MachineLogin: Sendable {
         guard result.exitStatus == 0 else {
             let said = (result.errorText + result.text).split(separator: "\n").suffix(15).map(String.init)
             throw SlipwayError(
-                .failed, at: Address(.host, machine), doing: doing, cause: "it ended with status \(result.exitStatus)",
+                .failed, at: Address(.host, machine), doing: doing, cause: "the command ended with status \(result.exitStatus)",
                 hint: "log in and look: slipway ssh \(state.name) \(machine)", log: said)
         }
         return result
@@ -86,6 +86,6 @@ public struct MachineLogin: Sendable {
         throw SlipwayError(
             .failed, at: Address(.host, machine), doing: "waiting until the control plane reaches its pods",
             cause: "nothing at \(bridge) answered within \(Self.routePatience)",
-            hint: "see that the cloud has a route for \(podCIDR) that leads to it: slipway get machines \(state.name)")
+            hint: "check that the cloud routes \(podCIDR) to this machine: slipway get machines \(state.name)")
     }
 }

@@ -9,7 +9,8 @@ enum NodeContents {
             let network = state.network
         else {
             throw SlipwayError(
-                .failed, at: Address(.host, machine), doing: "rendering its content", cause: "the machine or its network was not made yet")
+                .failed, at: Address(.host, machine), doing: "rendering its content",
+                cause: "the machine or its network has not been created yet")
         }
         let late = LateValues(address: address, providerID: providerID, network: network)
         return try NodeContentInput(

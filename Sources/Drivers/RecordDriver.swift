@@ -40,7 +40,7 @@ public struct RecordDriver: Driver {
         case (.initialised, .initialising), (.initialised, .none), (.initialising, .none):
             throw SlipwayError(
                 .refused, doing: "marking etcd", cause: "the mark never goes back from '\(current.tag ?? "")' to '\(mark.tag ?? "none")'",
-                hint: "run the same command again: it plans anew")
+                hint: "run the same command again to get a new plan")
         case (.none, _), (.initialising, _), (.initialised, .initialised): break
         }
     }

@@ -27,7 +27,7 @@ public actor SecretsCache {
         guard let secrets = try await existing() else {
             throw SlipwayError(
                 .failed, doing: "reading the cluster's secrets", cause: "the store has none",
-                hint: "run create or update again; it makes them first")
+                hint: "run create or update again; it creates them first")
         }
         return secrets
     }

@@ -32,12 +32,13 @@ struct ServiceStart {
         let lines = ProgressOnChange(context.progress)
         let isLed = try await context.run.poll(every: .seconds(3), for: Self.endpointPatience, ridingOut: { lines.say($0.cause) }) {
             if try await endpoint.endpointLeads(state.identity, to: machine) { return true }
-            lines.say("waiting for the API's endpoint to lead to it")
+            lines.say("waiting for the API endpoint to route to the machine")
             return nil
         }
         guard isLed == nil else { return }
         throw SlipwayError(
-            .failed, doing: "joining the API's endpoint", cause: "it did not lead to the machine within \(Self.endpointPatience)",
+            .failed, doing: "joining the API's endpoint",
+            cause: "the endpoint did not route to the machine within \(Self.endpointPatience)",
             hint: "slipway ssh \(state.name) \(machine) -- journalctl -u \(NodeService.apiserver.rawValue) -n 50",
             log: await login.unitLog(.apiserver, on: machine, state: state))
     }
@@ -98,7 +99,7 @@ struct ServiceStart {
         let sick = try await login.hosts.run(script, on: endpoint, timeout: .seconds(60)).text.split(whereSeparator: \.isWhitespace)
         guard let first = sick.first.flatMap({ NodeService(rawValue: String($0)) }) else { return }
         throw SlipwayError(
-            .failed, doing: "starting \(first.rawValue)", cause: "it was not healthy within \(ServiceStart.patience)",
+            .failed, doing: "starting \(first.rawValue)", cause: "the service was not healthy within \(ServiceStart.patience)",
             hint: "slipway ssh \(state.name) \(machine) -- journalctl -u \(first.rawValue) -n 50",
             log: await login.unitLog(first, on: machine, state: state))
     }
@@ -107,7 +108,7 @@ struct ServiceStart {
     /// others never runs again.
     func startEtcd(on machine: String, state: ClusterState, context: StepContext) async throws -> StepOutcome {
         guard try await hasEtcdData(machine, state: state) else {
-            context.progress("it has no data of etcd: it joins once the members are known")
+            context.progress("the machine has no etcd data: it joins once the members are known")
             return .unchanged
         }
         let unit = NodeService.etcd.unit

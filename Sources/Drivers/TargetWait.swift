@@ -24,7 +24,7 @@ struct TargetWait {
             let targets = try await cloud.targets(state.identity)
             let new = targets.filter { $0.key != machine && $0.value == .initial }.keys.sorted()
             guard targets[machine] != nil, !new.isEmpty else { return true }
-            lines.say("waiting until load balancers lead to \(new.joined(separator: ", "))")
+            lines.say("waiting until load balancers route to \(new.joined(separator: ", "))")
             return nil
         }
     }
@@ -41,7 +41,7 @@ struct TargetWait {
             } else if context.run.now().timeIntervalSince(start) < Self.removal {
                 lines.say("waiting until it is taken out of its load balancers")
             } else {
-                lines.say("nobody takes it out of its load balancers: going on")
+                lines.say("nothing deregisters it from its load balancers: continuing")
                 return true
             }
             return nil

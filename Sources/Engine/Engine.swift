@@ -91,7 +91,7 @@ public struct Engine: Sendable {
         if interrupt.isRequested && !report.skipped.isEmpty {
             throw SlipwayError(
                 .tryAgain, doing: "running the plan", cause: "interrupted with \(report.skipped.count) steps left",
-                hint: "run the same command again: it goes on from here")
+                hint: "run the same command again to resume")
         }
         return report
     }

@@ -7,7 +7,7 @@ extension FileSystem {
     public func makeFolder(_ path: String, mode: UInt16 = 0o700) throws {
         if let there = status(path, followsLinks: true) {
             guard there.isFolder else {
-                throw SlipwayError(.failed, doing: "making the folder \(path)", cause: "there is something else of that name")
+                throw SlipwayError(.failed, doing: "creating the folder \(path)", cause: "there is something else of that name")
             }
             return
         }
@@ -18,7 +18,7 @@ extension FileSystem {
             // The process' mask may have taken others' rights away.
             if mode & 0o077 != 0 { try setMode(path, mode) }
         } else if errno != EEXIST {
-            throw failure("making the folder", SystemError(path))
+            throw failure("creating the folder", SystemError(path))
         }
         if syncsNewFolders { try syncFolder(parent) }
     }
@@ -70,7 +70,9 @@ extension FileSystem {
     }
 
     private func make(_ path: String) throws -> Descriptor {
-        guard let file = try open(path, O_WRONLY | O_CREAT | O_EXCL | O_APPEND) else { throw failure("making", SystemError(path, ENOENT)) }
+        guard let file = try open(path, O_WRONLY | O_CREAT | O_EXCL | O_APPEND) else {
+            throw failure("creating", SystemError(path, ENOENT))
+        }
         return file
     }
 
@@ -122,7 +124,7 @@ extension FileSystem {
         if errno == EEXIST { return false }
         // Shared folders of virtual machines know no second names.
         if [EPERM, EOPNOTSUPP, ENOSYS].contains(errno) { return try copy(path, other) }
-        throw failure("making", SystemError(other))
+        throw failure("creating", SystemError(other))
     }
 
     private func copy(_ path: String, _ other: String) throws -> Bool {
@@ -132,7 +134,7 @@ extension FileSystem {
             file = try Descriptor(other, O_WRONLY | O_CREAT | O_EXCL)
         } catch {
             if error.number == EEXIST { return false }
-            throw failure("making", error)
+            throw failure("creating", error)
         }
         try fill(file, other, bytes)
         return true

@@ -98,7 +98,7 @@ public struct FileSystem: Sendable {
     func failure(_ doing: String, _ error: SystemError) -> SlipwayError {
         let hint: String? =
             switch error.number {
-            case ENOSPC, EDQUOT: "make space on its disk and run the same again"
+            case ENOSPC, EDQUOT: "free up space on its disk and run the same command again"
             case EACCES, EPERM, EROFS: accessHint
             default: nil
             }

@@ -20,7 +20,7 @@ struct AddressPlan: Sendable, Equatable {
             let host = LocalCloudSpec.hostAddress(in: cidr)
         else {
             throw SlipwayError(
-                .refused, doing: "dividing the machines' range \(cidr)", cause: "it is smaller than a /\(Self.longestPrefix)",
+                .refused, doing: "dividing the machines' range \(cidr)", cause: "the range is smaller than a /\(Self.longestPrefix)",
                 hint: "choose a larger cidr, or none: then a free one is chosen")
         }
         self.cidr = cidr

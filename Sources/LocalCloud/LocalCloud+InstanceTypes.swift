@@ -19,7 +19,7 @@ extension LocalCloud {
                 remarks += [InotifyInstances.remark(machines: try machinesBeside(spec), limit: limit)].compactMap { $0 }
             }
         } catch let error as SlipwayError {
-            remarks.append("it would be refused: \(error.cause)")
+            remarks.append("creating a cluster would be refused: \(error.cause)")
         }
         if spec.spec.network.egress == true, let obstacle = Uplink.obstacleToNames(resolvConf: resolvConf()) {
             remarks.append("no name outside of the cluster is answered: \(obstacle.cause); \(obstacle.hint)")
@@ -55,6 +55,6 @@ extension LocalCloud {
         if let type = InstanceType.local.first(where: { $0.name == name }) { return type }
         throw SlipwayError(
             .refused, doing: "choosing the instance type", cause: "the local cloud has no '\(name)'",
-            hint: "it has: \(InstanceType.local.map(\.name).joined(separator: ", "))")
+            hint: "the local cloud has: \(InstanceType.local.map(\.name).joined(separator: ", "))")
     }
 }

@@ -65,7 +65,7 @@ extension LocalCloud {
                 var machine = try existingMachine(cluster, name, doing: doing)
                 guard machine.instanceType != instanceType else { return }
                 guard try MachineProcesses(cgroups: try Cgroups.current(), cgroup: names.machine(name)).leader == nil else {
-                    throw SlipwayError(.refused, doing: doing, cause: "it runs", hint: "stop it first")
+                    throw SlipwayError(.refused, doing: doing, cause: "the machine is running", hint: "stop it first")
                 }
                 machine.instanceType = instanceType
                 try records.write(machine, of: cluster.uid)
@@ -148,7 +148,7 @@ extension LocalCloud {
         if let machine = try records.machine(uid, named: request.name) {
             guard machine.token == request.token else {
                 throw SlipwayError(
-                    .refused, doing: doing, cause: "another machine of this name exists, made for another request",
+                    .refused, doing: doing, cause: "another machine of this name exists, created for another request",
                     hint: "names of machines are not used twice: run slipway update cluster \(request.cluster.name) again")
             }
             return machine
@@ -236,7 +236,7 @@ extension LocalCloud {
             let isAlive = try processes.cgroups.members(processes.cgroup).contains { ProcessFacts.read("\($0)")?.isDead == false }
             guard isAlive else {
                 throw SlipwayError(
-                    .failed, doing: "starting the machine", cause: "it ended before its system was up",
+                    .failed, doing: "starting the machine", cause: "the machine exited before its system was up",
                     hint: "see its console's last lines",
                     retry: .transient)
             }

@@ -6,7 +6,7 @@ import SystemPackage
 extension LocalCloud {
     public func ensureNetwork(_ request: NetworkRequest) async throws -> NetworkRecord {
         let cluster = request.cluster
-        return try await at(Address(.network, cluster.name), doing: "making the network") {
+        return try await at(Address(.network, cluster.name), doing: "creating the network") {
             let names = try LocalNames(uid: cluster.uid)
             return try await withClusterLock(cluster, make: true) {
                 try await sweep(cluster)
@@ -45,7 +45,8 @@ extension LocalCloud {
                     let machines = try records.allMachines(cluster.uid).map(\.name)
                     guard machines.isEmpty else {
                         throw SlipwayError(
-                            .refused, doing: "deleting the network", cause: "it still has machines: \(machines.joined(separator: ", "))",
+                            .refused, doing: "deleting the network",
+                            cause: "the network still has machines: \(machines.joined(separator: ", "))",
                             hint: "delete them first")
                     }
                     try await removeWorks(names)
@@ -109,7 +110,8 @@ extension LocalCloud {
         if var network = try records.network(request.cluster.uid) {
             guard request.cidr == nil || request.cidr == network.cidr else {
                 throw SlipwayError(
-                    .refused, doing: "making the network", cause: "it exists with the range \(network.cidr): a range cannot be changed",
+                    .refused, doing: "creating the network",
+                    cause: "the network already exists with the range \(network.cidr): a range cannot be changed",
                     hint: "set spec.cloud.local.cidr back to \(network.cidr)")
             }
             let tags = network.tags.merging(request.tags) { $1 }

@@ -57,7 +57,7 @@ public struct LocalImage: Sendable, Equatable {
         // In an image are programs that run as root, whoever starts them, and nothing updates them: none of the host's users may reach them.
         try disk.makePrivateFolder(images)
         if let image = find(in: cacheRoot) { return image }
-        return try await FolderLock.with(images, waiting: { progress("waiting for another run that makes the machine image") }) {
+        return try await FolderLock.with(images, waiting: { progress("waiting for another run that is building the machine image") }) {
             if let image = find(in: cacheRoot) { return image }
             return try await build(in: images, cacheRoot: cacheRoot, progress: progress)
         }
@@ -66,7 +66,7 @@ public struct LocalImage: Sendable, Equatable {
     private static func build(in images: String, cacheRoot: String, progress: @escaping @Sendable (String) -> Void) async throws
         -> LocalImage
     {
-        progress("making the machine image (Debian 12, \(packages.count) packages): once, about two minutes")
+        progress("building the machine image (Debian 12, \(packages.count) packages): once, about two minutes")
         for leftover in try disk.list(images) where leftover.hasPrefix(".building-") {
             try? await Tool.remove("\(images)/\(leftover)")
         }
@@ -113,7 +113,7 @@ public struct LocalImage: Sendable, Equatable {
     /// Apt downloads as a user of its own, who cannot come into the folder of images. So for the recipe alone the new image lies in that
     /// folder's place, which others can enter there.
     private static func runRecipe(in work: String, seenAt images: String, progress: @escaping @Sendable (String) -> Void) async throws {
-        let doing = "making the machine image"
+        let doing = "building the machine image"
         let recipe = [LocalTemplates.imageScript, release, packages.joined(separator: ",")]
         let result = try await run(
             .path(FilePath(Tool.locate("unshare") ?? "/usr/bin/unshare")),

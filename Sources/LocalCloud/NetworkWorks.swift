@@ -187,7 +187,7 @@ struct NetworkWorks: Sendable {
         if Self.namespaceExists(name) { return }
         unlink("\(Self.namespaces)/\(name)")
         let arguments = process.map { ["netns", "attach", name, "\($0)"] } ?? ["netns", "add", name]
-        try await Tool.output("ip", arguments, doing: "making the network namespace \(name)")
+        try await Tool.output("ip", arguments, doing: "creating the network namespace \(name)")
     }
 
     static func removeNamespace(_ name: String) async throws {

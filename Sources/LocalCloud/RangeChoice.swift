@@ -36,7 +36,7 @@ enum RangeChoice {
         guard !conflicts.isEmpty else { return }
         throw SlipwayError(
             .refused, doing: "taking the range \(cidr) for the machines",
-            cause: "it is in use: " + conflicts.map { "\($0.cidr) by \($0.by)" }.joined(separator: ", "),
+            cause: "the range is in use: " + conflicts.map { "\($0.cidr) by \($0.by)" }.joined(separator: ", "),
             hint: isGiven ? remedy(conflicts) : "choose another cidr, or none: then a free one is chosen")
     }
 
@@ -44,7 +44,7 @@ enum RangeChoice {
         let links = Set(conflicts.compactMap(\.link)).sorted()
         let others = links.filter { !LocalNames.isHostLink($0) }
         var steps = links.filter(LocalNames.isHostLink).map {
-            "either this cluster or the one whose link is \($0) has to be made anew with another range"
+            "either this cluster or the one whose link is \($0) has to be re-created with another range"
         }
         if !others.isEmpty || links.isEmpty {
             steps.append("end what uses \(others.isEmpty ? "it" : others.joined(separator: ", ")) (a VPN, a network of containers)")

@@ -127,7 +127,7 @@ struct Records: Sendable {
             return try JSONDecoder().decode(Value.self, from: Data(bytes))
         } catch let error as DecodingError {
             throw SlipwayError(
-                .failed, doing: "reading \(path)", cause: "it is damaged: \(error)",
+                .failed, doing: "reading \(path)", cause: "the file is damaged: \(error)",
                 hint: "put the file back from a copy; only if the cluster is to be deleted anyway, move its folder away: the delete then "
                     + "removes what it had by name")
         }

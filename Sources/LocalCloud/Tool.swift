@@ -27,7 +27,7 @@ enum Tool {
     static func attempt(_ name: String, _ arguments: [String], input: String = "", environment: Environment? = nil) async throws -> Outcome
     {
         guard let path = locate(name) else {
-            throw SlipwayError(.refused, doing: "running \(name)", cause: "this host has no program of this name")
+            throw SlipwayError(.refused, doing: "running \(name)", cause: "this command is not installed on this host")
         }
         let result = try await run(
             .path(FilePath(path)), arguments: Arguments(arguments),

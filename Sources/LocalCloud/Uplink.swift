@@ -43,7 +43,7 @@ struct Uplink: Sendable {
 
     /// Starts it and waits until it carries packets.
     func start(log: String) async throws {
-        let doing = "opening the cluster's way out"
+        let doing = "setting up the cluster's internet access"
         // Whoever leaves by it does so under its address: it knows no other. Before there is a link, which stands for all of it.
         let rule = ["POSTROUTING", "-o", Self.link, "-j", "MASQUERADE"]
         let iptables = ["netns", "exec", names.namespace, "iptables", "-w", "-t", "nat"]
@@ -73,8 +73,8 @@ struct Uplink: Sendable {
         guard isUp != nil else {
             let said = ((try? disk.text(log)) ?? nil)?.split(separator: "\n").suffix(5).map(String.init) ?? []
             throw SlipwayError(
-                .failed, doing: doing, cause: "\(Self.program) did not make its link within 10 seconds",
-                hint: "network.egress: false makes a cluster without a way out", log: said)
+                .failed, doing: doing, cause: "\(Self.program) did not create its link within 10 seconds",
+                hint: "network.egress: false creates a cluster without internet access", log: said)
         }
     }
 
@@ -87,6 +87,7 @@ struct Uplink: Sendable {
         }
         guard isGone == nil else { return }
         throw SlipwayError(
-            .failed, doing: "closing the cluster's way out", cause: "the process of \(Self.program) does not end", retry: .transient)
+            .failed, doing: "removing the cluster's internet access", cause: "the process of \(Self.program) does not end",
+            retry: .transient)
     }
 }

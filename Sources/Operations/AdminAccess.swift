@@ -31,12 +31,12 @@ public struct AdminAccess: Sendable {
             throw SlipwayError(
                 .notFound, at: Address(.cluster, name), doing: "exporting the kubeconfig", cause: "the spec has no person '\(person)'",
                 hint: known.isEmpty
-                    ? "name people in spec.access.people, then update the cluster" : "it has: \(known.joined(separator: ", "))")
+                    ? "list users in spec.access.people, then update the cluster" : "the cluster has: \(known.joined(separator: ", "))")
         }
         guard let url = state.apiURL else {
             throw SlipwayError(
-                .failed, at: Address(.cluster, name), doing: "exporting the kubeconfig", cause: "the cluster was not made yet",
-                hint: "make it with: slipway update cluster \(name) --yes")
+                .failed, at: Address(.cluster, name), doing: "exporting the kubeconfig", cause: "the cluster has not been created yet",
+                hint: "create it with: slipway update cluster \(name) --yes")
         }
         if let end = CertificateRenewal.end(ofAuthorities: secrets.authoritiesUntil, of: name, now: context.run.now()),
             secrets.authoritiesUntil <= context.run.now(), user != .issuer
@@ -130,8 +130,8 @@ public struct AdminAccess: Sendable {
         let state = try await context.recoveredState(of: name)
         guard let stored = try await context.store.readSecrets(name) else {
             throw SlipwayError(
-                .failed, at: Address(.cluster, name), doing: "reading its secrets", cause: "they were not made yet",
-                hint: "make it with: slipway update cluster \(name) --yes")
+                .failed, at: Address(.cluster, name), doing: "reading its secrets", cause: "the secrets have not been created yet",
+                hint: "create it with: slipway update cluster \(name) --yes")
         }
         return (state, try ClusterSecrets(decoding: stored))
     }

@@ -30,7 +30,7 @@ public struct ApplyPlan: Sendable {
             operation: "apply", planners: [{ open, _, before in try await same(file, by: open, before: before) }],
             desired: { state in
                 guard state.lineage == file.lineage else {
-                    throw refusal(of: file, "it was made for another cluster of that name")
+                    throw refusal(of: file, "the plan was created for another cluster of that name")
                 }
                 return file.desired
             }, begins: .planBegun(try file.digest), opensToWorld: opensToWorld, acceptingLosses: "slipway plan cluster \(name) --out FILE")
@@ -50,7 +50,7 @@ public struct ApplyPlan: Sendable {
             let why = now.stored != file.stored ? "the stored spec was changed" : "the cluster is not as it was"
             throw refusal(
                 of: file,
-                "\(why) when the plan was made (serial \(file.serial), now \(now.serial)):\n"
+                "\(why) when the plan was created (serial \(file.serial), now \(now.serial)):\n"
                     + differences.map { "  \($0)" }.joined(separator: "\n"),
                 isBegun: isBegun)
         }
@@ -63,7 +63,7 @@ public struct ApplyPlan: Sendable {
             .refused, at: Address(.cluster, name), doing: "applying the plan", cause: cause,
             hint: isBegun
                 ? "the plan was begun; to bring the cluster to what its spec says: slipway update cluster \(name) --yes"
-                : "plan anew: slipway plan cluster \(name) --out FILE")
+                : "create a new plan: slipway plan cluster \(name) --out FILE")
     }
 
     /// - Parameter advice: pods and budgets to plan with in the place of those that are observed.

@@ -31,7 +31,7 @@ extension ClusterSession {
             let stays = leftovers.filter { $0.fate == .staysUnlessNamed }.map(\.reference.title)
             if !stays.isEmpty, drain.deletesCustomObjects != true {
                 plan.warnings.append(
-                    "\(name): these stay in the cluster, as data may go with them, unless you say --delete-custom-objects: "
+                    "\(name): these stay in the cluster, because data may go with them, unless you say --delete-custom-objects: "
                         + stays.joined(separator: ", "))
             }
             let isUpgrade = note?.wasInstalled ?? false
@@ -63,7 +63,7 @@ extension ClusterSession {
         if let refusal = forecast.refusal {
             lines.append(
                 object.isReplaceable && forecast.isFixed
-                    ? "\(addon): \(object.title) cannot be changed: it is deleted and made anew"
+                    ? "\(addon): \(object.title) cannot be changed: it is deleted and re-created"
                     : "\(addon): the API will not take \(object.title): \(refusal)")
         }
         return lines

@@ -44,7 +44,7 @@ extension ClusterSession {
                 }
             } catch {
                 let cause = SlipwayError(wrapping: error, doing: "taking back").description
-                context.say("some nodes may still be cordoned: \(cause); slipway update cluster \(plan.cluster.name) --yes takes it back")
+                context.say("some nodes may still be cordoned: \(cause); slipway update cluster \(plan.cluster.name) --yes uncordons them")
             }
             throw failure
         }

@@ -67,7 +67,7 @@ public struct CreateCluster: Sendable {
         if state != nil { hint += "first forget the one that was only planned: slipway delete cluster \(cluster.name) --yes; then " }
         throw SlipwayError(
             .refused, at: Address(.cluster, cluster.name), doing: "creating the cluster",
-            cause: "a cluster of this name (\(found.identity.uid)) was made from "
+            cause: "a cluster of this name (\(found.identity.uid)) was created from "
                 + (isOurs ? "this store, which has lost its state" : "a store at this path, which may be this one before it was lost"),
             hint: hint + "rebuild its state: slipway update cluster \(cluster.name) --recover; or, if nobody needs it any more: "
                 + LostCluster.deletion(of: cluster.name, on: cluster.spec.cloud.provider, uid: found.identity.uid))
@@ -83,7 +83,7 @@ public struct CreateCluster: Sendable {
         guard differences.isEmpty else {
             throw SlipwayError(
                 .exists, at: Address(.cluster, cluster.name), doing: "creating the cluster",
-                cause: "it exists with another spec:\n" + differences.map { "  \($0)" }.joined(separator: "\n"),
+                cause: "a cluster of this name exists with a different spec:\n" + differences.map { "  \($0)" }.joined(separator: "\n"),
                 hint: "change it with: slipway replace -f FILE, then slipway update cluster \(cluster.name); or choose another name")
         }
     }
@@ -124,7 +124,7 @@ public struct CreateCluster: Sendable {
                     hint: "this host has a mirror of Kubernetes \(version): slipway create cluster \(cluster.name) --assets \(folder)",
                     retry: error.retry)
             }
-            context.say("the publishers are out of reach: taking Kubernetes \(version) from \(folder)")
+            context.say("the official releases are unreachable: using Kubernetes \(version) from \(folder)")
             cluster.spec.kubernetesVersion = version
             cluster.spec.assets.source = folder
         }
@@ -142,7 +142,7 @@ public struct CreateCluster: Sendable {
     /// Nil: the cloud has no way out to give, and the cluster does without.
     private func egress(_ infrastructure: Infrastructure) async -> Bool? {
         guard let obstacle = await infrastructure.cloud.obstacleToEgress() else { return true }
-        context.say("the cluster gets no way out: \(obstacle)")
+        context.say("machines and pods will have no internet access: \(obstacle)")
         return nil
     }
 

@@ -80,7 +80,7 @@ public struct DeleteCluster: Sendable {
         let places = Set(records.map { $0.sent ?? shelf.files.location }).sorted().joined(separator: " and ")
         context.say(
             "\(removing ? "removed" : "kept") \(records.count == 1 ? "1 backup" : "\(records.count) backups") in \(places)"
-                + (removing ? "" : ": slipway restore cluster \(cluster.name) makes the cluster again"))
+                + (removing ? "" : ": slipway restore cluster \(cluster.name) re-creates the cluster"))
         return !removing
     }
 

@@ -12,7 +12,7 @@ final class HiddenFile: Sendable {
     init() throws {
         let name = "\(FileManager.default.temporaryDirectory.path)/slipway-\(UUID().uuidString)"
         descriptor = Glibc.open(name, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-        guard descriptor >= 0 else { throw Self.failure("making a temporary file") }
+        guard descriptor >= 0 else { throw Self.failure("creating a temporary file") }
         unlink(name)
     }
 

@@ -24,7 +24,7 @@ public struct MoveState: Sendable {
         _ = try await context.recoveredState(of: name)
         guard destination.location != context.store.location else {
             throw SlipwayError(
-                .usage, at: Address(.state, name), doing: "moving the state", cause: "it is in \(destination.location) already")
+                .usage, at: Address(.state, name), doing: "moving the state", cause: "the cluster is in \(destination.location) already")
         }
         var there = context
         there.store = destination
@@ -139,7 +139,7 @@ public struct MoveState: Sendable {
         }
         guard let there = await target.state else { return }
         guard there.lineage == state.lineage else {
-            throw problem(.exists, "\(destination.location) has another cluster of that name", "it has to be another store")
+            throw problem(.exists, "\(destination.location) has another cluster of that name", "choose a different store")
         }
         guard state.movingTo != nil else {
             throw problem(

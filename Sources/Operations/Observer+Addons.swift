@@ -26,7 +26,7 @@ extension Observer {
             guard let object = try await access.get(reference.object) else { return nil }
             if reference.kind == "Job" {
                 let failure = object["status"]?["conditions"]?.elements.first { $0["type"] == "Failed" && $0["status"] == "True" }
-                return failure.map { (addon, "\(reference.title) has failed: \($0["message"]?.text ?? "it does not say why")") }
+                return failure.map { (addon, "\(reference.title) has failed: \($0["message"]?.text ?? "no reason given")") }
             }
             let rollout = Rollout(object)
             guard !rollout.isDone else { return nil }

@@ -65,14 +65,14 @@ public struct OperationContext: Sendable {
     private static func isMoving(_ cluster: String, to destination: String) -> SlipwayError {
         SlipwayError(
             .refused, at: Address(.state, cluster), doing: "taking the lock",
-            cause: "its state is on the way to \(destination), and that move did not end",
+            cause: "its state is being moved to \(destination), and that move did not finish",
             hint: "end it with: slipway state move \(cluster) --to \(destination)")
     }
 
     /// A key that was just made exists nowhere else yet.
     func sayIfMade(_ key: KeyUse) {
         guard key.created else { return }
-        say("made the key \(key.path), which encrypts all secrets: back it up; without it no cluster can be changed")
+        say("created the key \(key.path), which encrypts all secrets: back it up; without it no cluster can be changed")
     }
 
     func say(_ message: String) {
@@ -88,7 +88,7 @@ public struct OperationContext: Sendable {
             let known = try await store.clusters()
             throw SlipwayError(
                 .notFound, at: Address(.cluster, name), doing: "reading the state", cause: "\(store.location) has no such cluster",
-                hint: (known.isEmpty ? "it has none at all (is --state right?)" : "it has: \(known.joined(separator: ", "))")
+                hint: (known.isEmpty ? "the store has none at all (is --state right?)" : "the store has: \(known.joined(separator: ", "))")
                     + "; if its state was lost: slipway update cluster \(name) --recover")
         }
         return state

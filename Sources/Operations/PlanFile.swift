@@ -54,20 +54,20 @@ public struct PlanFile: Codable, Sendable, Equatable {
         func refuse(_ cause: String) -> SlipwayError {
             SlipwayError(
                 .usage, doing: "reading the plan \(path)", cause: cause,
-                hint: "make one with: slipway plan cluster NAME --out FILE")
+                hint: "create one with: slipway plan cluster NAME --out FILE")
         }
         struct Head: Decodable {
             var kind: String
             var formatVersion: Int
         }
         guard let head = try? JSONDecoder().decode(Head.self, from: data), head.kind == "PlanFile" else {
-            throw refuse("it is no plan file")
+            throw refuse("the file is not a plan file")
         }
         guard head.formatVersion == currentFormatVersion else {
             throw refuse("its format is version \(head.formatVersion), and this Slipway reads version \(currentFormatVersion)")
         }
-        guard let file = try? JSONDecoder().decode(PlanFile.self, from: data) else { throw refuse("it is damaged") }
-        guard file.specDigest == (try digest(file.desired)) else { throw refuse("its spec is not the one that it was made for") }
+        guard let file = try? JSONDecoder().decode(PlanFile.self, from: data) else { throw refuse("the file is damaged") }
+        guard file.specDigest == (try digest(file.desired)) else { throw refuse("its spec is not the one that it was created for") }
         guard file.observed == (try digest(file.facts.withoutAdvice)) else { throw refuse("what it was planned from was changed in it") }
         return file
     }

@@ -16,8 +16,8 @@ public struct PlanNetwork: Sendable {
         if let state = try await context.store.readState(name), state.network != nil, state.desired.spec.cloud.aws?.subnets == nil {
             throw SlipwayError(
                 .refused, at: Address(.cluster, name), doing: "writing its network for Terraform",
-                cause: "Slipway has made its network, and a cluster cannot move to another one",
-                hint: "have Terraform make the network of another cluster, before that cluster is made")
+                cause: "Slipway has created its network, and a cluster cannot move to another one",
+                hint: "have Terraform create the network of another cluster, before that cluster is created")
         }
         return text
     }

@@ -77,7 +77,7 @@ extension OperationContext {
                 guard plan.isFirstPart != true else {
                     throw SlipwayError(
                         .unreachable, at: Address(.cluster, state.name), doing: "planning what is left to do",
-                        cause: "the cluster could not be looked at whole", hint: "run the same command again: it goes on from here")
+                        cause: "the cluster could not be looked at whole", hint: "run the same command again to resume")
                 }
             }
             if yes, run.finishesRestore, let note = try await session.known().restoring {
@@ -111,7 +111,7 @@ extension [OperationResult] {
     /// - Throws: `.bug` when there is none.
     var told: OperationResult {
         get throws {
-            guard let last else { throw SlipwayError(.bug, doing: "carrying a plan out", cause: "nothing came of it") }
+            guard let last else { throw SlipwayError(.bug, doing: "applying a plan", cause: "nothing came of it") }
             return last
         }
     }

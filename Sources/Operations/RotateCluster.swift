@@ -59,7 +59,7 @@ public struct RotateCluster: Sendable {
             SlipwayError(code, at: Address(.secrets, state.name), doing: "planning the rotation", cause: cause, hint: hint)
         }
         guard let stored = try await session.secrets() else {
-            throw refusal(.failed, "they were not made yet", "make them with: slipway update cluster \(state.name) --yes")
+            throw refusal(.failed, "the secrets have not been created yet", "create them with: slipway update cluster \(state.name) --yes")
         }
         let secrets = try ClusterSecrets(decoding: stored)
         if let rotation = secrets.rotation {
@@ -77,8 +77,8 @@ public struct RotateCluster: Sendable {
         }
         guard kinds == [.authorities] || secrets.authoritiesUntil > context.run.now() else {
             throw refusal(
-                .refused, "its authorities have ended, and nothing serves until they are exchanged",
-                "exchange them first: slipway rotate cluster \(state.name) --authorities --yes")
+                .refused, "its certificate authorities have expired, and nothing works until they are rotated",
+                "rotate them first: slipway rotate cluster \(state.name) --authorities --yes")
         }
         if kinds.contains(.serviceAccountKey) { try await checkTokens(state, secrets, refusal) }
         // Before anything new is stored: an older copy of the store would be refused by the first plan only. An earlier release of Slipway
@@ -97,13 +97,13 @@ public struct RotateCluster: Sendable {
         if state.desired.spec.hasEndlessTokens {
             let release = state.desired.spec.kubernetesVersion.map { "\($0)" } ?? ""
             throw refusal(
-                .refused, "all pods of Kubernetes \(release) have tokens without an end, which a new key would make worthless",
+                .refused, "all pods of Kubernetes \(release) have tokens that never expire, which a new key would invalidate",
                 "leave --service-account-key out")
         }
         let found = try await asking(state, secrets) { try await $0.get(path: Self.tokens) }?["items"]?.elements ?? []
         guard !found.isEmpty else { return }
         let names = found.map { "\($0["metadata"]?["namespace"]?.text ?? "")/\($0["metadata"]?["name"]?.text ?? "")" }
-        context.say("tokens in Secrets will no longer serve; make these anew afterwards: \(names.sorted().joined(separator: ", "))")
+        context.say("tokens in Secrets will stop working; re-create these afterwards: \(names.sorted().joined(separator: ", "))")
     }
 
     // MARK: A stage
@@ -155,12 +155,13 @@ public struct RotateCluster: Sendable {
         let going = Set(roll.steps.filter { $0.action.name == .deleteMachine }.map(\.address.name))
         let staying = state.machines.values.filter { $0.isNode && $0.providerID != nil && !going.contains($0.name) }.map(\.name).sorted()
         for machine in staying {
-            context.say("\(machine) stays: starting its pods anew, one after the other")
+            context.say("\(machine) stays: restarting its pods one at a time")
             let restart = PodRestart(api: try await open.clusterAccess(state), run: context.run, drain: drain)
             let left = try await restart(on: machine)
             guard !left.isEmpty else { continue }
             context.say(
-                "these pods on \(machine) would lose data, or would not come back, and soon do not reach the API; start them anew yourself: "
+                "these pods on \(machine) would lose data, or would not come back, "
+                    + "and will soon lose access to the API; restart them yourself: "
                     + left.map(\.title).joined(separator: ", "))
         }
     }
@@ -214,7 +215,7 @@ public struct RotateCluster: Sendable {
         }
         guard known == nil else { return }
         throw SlipwayError(
-            .failed, at: Address(.cluster, state.name), doing: "waiting for every namespace to have the new authority",
+            .failed, at: Address(.cluster, state.name), doing: "waiting for every namespace to have the new certificate authority",
             cause: "the controller manager has not written it within two minutes",
             hint: "slipway validate cluster \(state.name); then run the same command again")
     }

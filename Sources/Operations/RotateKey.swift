@@ -24,7 +24,8 @@ public struct RotateKey: Sendable {
             let use = try await session.saveSecrets(secrets)
             guard try await session.secrets() == secrets else {
                 throw SlipwayError(
-                    .bug, at: Address(.secrets, name), doing: "encrypting the secrets anew", cause: "they do not open with the new key",
+                    .bug, at: Address(.secrets, name), doing: "re-encrypting the secrets",
+                    cause: "the secrets do not open with the new key",
                     hint: "the old key opens the copy in the store's backups")
             }
             return use.id

@@ -37,7 +37,8 @@ extension StateSession {
     /// The state of a cluster that exists.
     func known() async throws -> ClusterState {
         guard let state = await state else {
-            throw SlipwayError(.bug, at: Address(.cluster, cluster), doing: "reading the state", cause: "it was not created yet")
+            throw SlipwayError(
+                .bug, at: Address(.cluster, cluster), doing: "reading the state", cause: "the cluster has not been created yet")
         }
         return state
     }

@@ -19,8 +19,8 @@ public struct StartCluster: Sendable {
     private static func stored(_ state: ClusterState) throws -> Cluster {
         guard state.network != nil, state.machines.values.contains(where: { $0.role == .controlPlane && $0.providerID != nil }) else {
             throw SlipwayError(
-                .failed, at: Address(.cluster, state.name), doing: "starting the cluster", cause: "it was not made yet",
-                hint: "make it with: slipway update cluster \(state.name) --yes")
+                .failed, at: Address(.cluster, state.name), doing: "starting the cluster", cause: "the cluster has not been created yet",
+                hint: "create it with: slipway update cluster \(state.name) --yes")
         }
         return state.desired
     }

@@ -101,7 +101,8 @@ public struct UpgradeCluster: Sendable {
                 else {
                     throw refusal(
                         name,
-                        "the way from \(now) to \(wanted) leads through 1.\(minor), which \(source.name) does not have or Slipway does not support"
+                        "an upgrade from \(now) to \(wanted) has to pass through 1.\(minor), "
+                            + "which \(source.name) does not have or Slipway does not support"
                     )
                 }
                 path.append(step)
@@ -119,7 +120,8 @@ public struct UpgradeCluster: Sendable {
         SlipwayError(
             .refused, at: Address(.cluster, name), doing: "planning the upgrade", cause: cause,
             hint:
-                "slipway get versions lists what can be installed; where nothing leads from the one to the other, make a new cluster and move"
+                "slipway get versions lists what can be installed; "
+                + "if there is no upgrade path, create a new cluster and move your workloads"
         )
     }
 

@@ -19,9 +19,9 @@ enum Whereabouts {
             }
         throw SlipwayError(
             .refused, at: Address(.cluster, state.name), doing: doing,
-            cause: "\(here ?? "the cloud") does not show \(what), and the cluster was made in "
+            cause: "\(here ?? "the cloud") does not show \(what), and the cluster was created in "
                 + (state.account ?? "an account or on a host that its state does not name"),
-            hint: "use the credentials or the host that it was made with"
+            hint: "use the credentials or the host that it was created with"
                 + (forgetting
                     ? "; if nothing of it is left anywhere: slipway delete cluster \(state.name) --yes --forget-machines" : ""))
     }

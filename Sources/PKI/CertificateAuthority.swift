@@ -33,7 +33,7 @@ public struct CertificateAuthority: Sendable {
     /// The key and the serial number come from the system's random generator; there is no way to pass another one in.
     /// - Throws: `SlipwayError` when `commonName` is empty, longer than 256 bytes or holds control characters.
     public init(commonName: String, now: Date) throws {
-        let doing = "making the certificate authority '\(printable(commonName))'"
+        let doing = "creating the certificate authority '\(printable(commonName))'"
         if let problem = SubjectRules.problem(inName: commonName) {
             throw SlipwayError(
                 .failed, doing: doing, cause: "its common name \(problem)", hint: "Give the cluster a shorter or plainer name.")
@@ -90,7 +90,7 @@ public struct CertificateAuthority: Sendable {
     private init(certificate: Certificate, certificatePEM: String, signingKey: P256.Signing.PrivateKey) throws {
         let doing = "reading a certificate authority"
         guard case .isCertificateAuthority = try? certificate.extensions.basicConstraints else {
-            throw SlipwayError(.failed, doing: doing, cause: "the certificate is not an authority's")
+            throw SlipwayError(.failed, doing: doing, cause: "the certificate is not a CA certificate")
         }
         guard certificate.publicKey == Certificate.PublicKey(signingKey.publicKey) else {
             throw SlipwayError(.failed, doing: doing, cause: "the private key does not belong to the certificate")

@@ -21,7 +21,7 @@ extension CertificateRequest {
             }
         }
         // No usage at all would mean every usage.
-        if usages.isEmpty { problems.append("it names no usage") }
+        if usages.isEmpty { problems.append("the request names no usage") }
         if usages.contains(.server), dnsNames.isEmpty, addresses.isEmpty {
             problems.append("a server certificate needs a DNS name or an address: clients do not look at its common name")
         }

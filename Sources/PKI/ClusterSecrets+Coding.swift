@@ -121,7 +121,7 @@ private struct PartReader {
         do {
             return try CertificateAuthority(certificatePEM: pem.revealText(), key: secret)
         } catch {
-            let cause = (error as? SlipwayError)?.cause ?? "they do not fit together"
+            let cause = (error as? SlipwayError)?.cause ?? "the secrets do not fit together"
             problems.append("'\(certificate)' and '\(key)': \(cause)")
             return nil
         }
@@ -168,7 +168,7 @@ private struct PartReader {
     var error: SlipwayError {
         SlipwayError(
             .failed, doing: "reading the cluster's secrets", cause: problems.joined(separator: "; "),
-            hint: "Restore the cluster's secrets from a backup of the state store; they cannot be made anew for a cluster that runs.")
+            hint: "Restore the cluster's secrets from a backup of the state store; they cannot be re-created for a running cluster.")
     }
 }
 

@@ -27,7 +27,7 @@ struct KubeconfigDocument {
         }
         try node.checkSize()
         guard let mapping = node.mapping else {
-            throw KubeconfigProblem(cause: "it is not a kubeconfig: not a mapping", line: node.mark?.line)
+            throw KubeconfigProblem(cause: "the file is not a kubeconfig: not a mapping", line: node.mark?.line)
         }
         root = mapping
         try check("kind", is: "Config")
@@ -54,7 +54,7 @@ struct KubeconfigDocument {
     private func check(_ key: String, is expected: String) throws {
         guard let value = root[key], !value.isNull else { return }
         guard value.scalar?.string == expected else {
-            throw KubeconfigProblem(cause: "it is not a kubeconfig: '\(key)' is not '\(expected)'", line: value.mark?.line)
+            throw KubeconfigProblem(cause: "the file is not a kubeconfig: '\(key)' is not '\(expected)'", line: value.mark?.line)
         }
     }
 
@@ -81,7 +81,7 @@ struct KubeconfigDocument {
         let node = Node.mapping(root).writable
         guard let text = try? serialize(node: node, width: -1, allowUnicode: true), let again = try? compose(yaml: text),
             again == Node.mapping(root)
-        else { throw KubeconfigProblem(cause: "it holds YAML that cannot be kept as it is (an explicit tag?)") }
+        else { throw KubeconfigProblem(cause: "the file holds YAML that cannot be kept as it is (an explicit tag?)") }
         return text
     }
 }
@@ -91,11 +91,11 @@ extension KubeconfigProblem {
     init(_ error: any Error) {
         switch error as? YamlError {
         case .scanner(_, let problem, let mark, _), .parser(_, let problem, let mark, _), .composer(_, let problem, let mark, _):
-            self.init(cause: "it is not YAML: \(problem)", line: mark.line)
+            self.init(cause: "the file is not YAML: \(problem)", line: mark.line)
         case .duplicatedKeysInMapping(_, let context):
-            self.init(cause: "it is not YAML: the same key stands twice in a mapping", line: context.mark.line)
+            self.init(cause: "the file is not YAML: the same key appears twice in a mapping", line: context.mark.line)
         default:
-            self.init(cause: "it is not YAML that can be read")
+            self.init(cause: "the file is not YAML that can be read")
         }
     }
 }

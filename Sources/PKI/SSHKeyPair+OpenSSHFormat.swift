@@ -58,23 +58,25 @@ extension SSHKeyPair {
         }
         let lines = privateKeyFile.revealText().split(whereSeparator: \.isNewline).map { $0.trimmingCharacters(in: .whitespaces) }
         guard lines.first == Self.header, lines.last == Self.footer, lines.count > 2 else {
-            throw failure("it is not an OpenSSH private key file")
+            throw failure("the file is not an OpenSSH private key file")
         }
         guard let data = Data(base64Encoded: lines.dropFirst().dropLast().joined()) else { throw failure("its base64 is damaged") }
         var file = SSHWireReader(bytes: [UInt8](data)[...])
         guard file.take(Self.magic.count) == Self.magic[...], let cipher = file.text(), file.text() != nil, file.string() != nil else {
-            throw failure("it is cut short or damaged")
+            throw failure("the key is truncated or damaged")
         }
-        guard cipher == "none" else { throw failure("it is encrypted with a passphrase") }
-        guard file.number() == 1 else { throw failure("it does not hold exactly one key") }
-        guard file.string() != nil, let innerBytes = file.string(), file.rest.isEmpty else { throw failure("it is cut short or damaged") }
+        guard cipher == "none" else { throw failure("the key is encrypted with a passphrase") }
+        guard file.number() == 1 else { throw failure("the file does not hold exactly one key") }
+        guard file.string() != nil, let innerBytes = file.string(), file.rest.isEmpty else {
+            throw failure("the key is truncated or damaged")
+        }
 
         var inner = SSHWireReader(bytes: innerBytes)
-        guard let first = inner.number(), first == inner.number(), let type = inner.text() else { throw failure("it is damaged") }
+        guard let first = inner.number(), first == inner.number(), let type = inner.text() else { throw failure("the file is damaged") }
         guard type == Self.keyType else { throw failure("its key is not ed25519") }
         guard let publicKey = inner.string(), let secret = inner.string(), secret.count == 64,
             let pair = SSHKeyPair(seed: Secret(Array(secret.prefix(32))))
-        else { throw failure("it is cut short or damaged") }
+        else { throw failure("the key is truncated or damaged") }
         guard pair.publicKey[...] == publicKey, secret.dropFirst(32) == publicKey else {
             throw failure("its private and public half do not belong together")
         }

@@ -14,7 +14,7 @@ public enum CertificateRenewal {
     public static func reason(_ until: Int?, now: Date) -> Reason? {
         guard let until, isNear(date(until), now) else { return nil }
         let days = days(date(until), now)
-        return Reason("certificates", old: days < 0 ? "expired" : "\(days) days left", new: "issued anew")
+        return Reason("certificates", old: days < 0 ? "expired" : "\(days) days left", new: "renewed")
     }
 
     static func hasEnded(_ until: Int?, now: Date) -> Bool { until.map { date($0) <= now } ?? false }
@@ -33,7 +33,7 @@ public enum CertificateRenewal {
         guard let until, isNear(until, now) else { return nil }
         let days = days(until, now)
         return (
-            "the cluster's authorities \(days < 0 ? "have ended" : "end in \(days) days"), and all certificates with them",
+            "the cluster's certificate authorities \(days < 0 ? "have expired" : "expire in \(days) days"), and all certificates with them",
             "slipway rotate cluster \(cluster) --authorities --yes"
         )
     }

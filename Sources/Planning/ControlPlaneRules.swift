@@ -44,7 +44,7 @@ enum ControlPlaneRules {
             .refused, at: Address(.etcd, cluster), doing: "checking etcd's quorum",
             cause: parts.joined(separator: " and ")
                 + (count > 1
-                    ? ", \(gone.count) of \(count) members: their majority is lost"
+                    ? ", \(gone.count) of \(count) members: quorum is lost"
                     : ", and with it the cluster's only copy of its objects"),
             hint: wayBack(input.state) + "; Slipway never starts an empty etcd for a cluster that was initialised")
     }

@@ -148,7 +148,7 @@ struct Converge {
         ground.append(
             builder.add(
                 Address(.secrets, name), .record(.ensureSecrets),
-                reason: Reason("certificate authorities and keys", new: "made once, stored encrypted")))
+                reason: Reason("certificate authorities and keys", new: "created once, stored encrypted")))
     }
 
     mutating func planNetwork() throws {
@@ -184,7 +184,7 @@ struct Converge {
         if let other = input.otherMachine(at: design.podCIDR, than: design.name) {
             throw SlipwayError(
                 .refused, at: Address(.route, design.name), doing: "planning",
-                cause: "its pod range \(design.podCIDR) leads to \(other), which is there and has pods in it",
+                cause: "its pod range \(design.podCIDR) is routed to \(other), which exists and has pods in that range",
                 hint: "replace it: slipway rolling-update cluster \(name) --machine \(design.name) --yes")
         }
         if input.observation.cloud.routes["\(design.podCIDR)"] != design.name {
@@ -261,7 +261,7 @@ struct Converge {
                 builder.add(
                     host, .machine(.installBinaries(version: version)), after: [connected],
                     reason: facts?.binaries == version
-                        ? Reason("programs", old: facts?.companions?.joined(separator: ", "), new: companions.joined(separator: ", "))
+                        ? Reason("binaries", old: facts?.companions?.joined(separator: ", "), new: companions.joined(separator: ", "))
                         : Reason("kubernetesVersion", old: unseen ? "not known" : facts?.binaries.map { "\($0)" }, new: "\(version)")))
         }
         if differs || !damaged.isEmpty || renewal != nil {

@@ -97,7 +97,10 @@ public enum Planner {
 
     private static func warnings(on version: KubernetesVersion, _ input: PlanningInput) -> [String] {
         guard let release = SupportedVersions.release(of: version), !release.getsFixes(on: input.now) else { return [] }
-        return ["Kubernetes \(release.title) gets no fixes since \(release.supportedUntil); slipway get versions shows which releases do"]
+        return [
+            "Kubernetes \(release.title) has been out of support since \(release.supportedUntil); "
+                + "for supported releases, run slipway get versions"
+        ]
     }
 
     /// Everything after this reads the marks as if they were right.
@@ -118,8 +121,9 @@ public enum Planner {
             }
         guard let missing else { return }
         throw SlipwayError(
-            .notFound, at: Address(.cluster, input.state.name), doing: "planning the rolling update", cause: "it has no \(missing.what)",
-            hint: "it has: \(missing.known.joined(separator: ", "))")
+            .notFound, at: Address(.cluster, input.state.name), doing: "planning the rolling update",
+            cause: "the cluster has no \(missing.what)",
+            hint: "the cluster has: \(missing.known.joined(separator: ", "))")
     }
 
     /// Checks that `desired` changes nothing that cannot change once machines exist.

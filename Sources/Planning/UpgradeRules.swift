@@ -26,7 +26,8 @@ enum UpgradeRules {
                 "spec.kubernetesVersion is \(wanted), and \(machine.name) has \(version): minor releases cannot be left out",
                 SupportedVersions.leads(from: version, to: wanted)
                     ? "go through each: slipway upgrade cluster \(state.name)"
-                    : "slipway set cluster \(state.name) kubernetesVersion=\(version) takes it back; for \(wanted) make a new cluster and move"
+                    : "slipway set cluster \(state.name) kubernetesVersion=\(version) reverts it; "
+                        + "for \(wanted) create a new cluster and move your workloads"
             )
         }
     }
@@ -44,7 +45,8 @@ enum UpgradeRules {
         throw SlipwayError(
             .refused, at: Address(.machine, behind), doing: "planning the rolling update",
             cause:
-                "it still has Kubernetes \(input.state.machines[behind]?.version.map { "\($0)" } ?? ""): no worker may be ahead of the control plane",
+                "the machine still has Kubernetes \(input.state.machines[behind]?.version.map { "\($0)" } ?? ""): "
+                + "no worker may be ahead of the control plane",
             hint: "roll that first: slipway rolling-update cluster \(input.state.name) --yes")
     }
 }

@@ -73,7 +73,10 @@ public enum Validation {
             condition.problems =
                 condition.name == "network"
                 ? condition.problems.map { problem(Address(.network, state.name), $0.cause, remedy) }
-                : [problem(Address(.cluster, state.name), "it is stopped: none of its \(entries.count) machines runs", remedy)]
+                : [
+                    problem(
+                        Address(.cluster, state.name), "the cluster is stopped: none of its \(entries.count) machines is running", remedy)
+                ]
             return condition
         }
 
@@ -84,7 +87,8 @@ public enum Validation {
             let problems: [ValidationReport.Problem]
             switch observation.cloud.network {
             case nil: problems = [problem(address, "the cloud has no network of this cluster")]
-            case let network? where !network.isUp: problems = [problem(address, "it is down, as after a reboot of the host")]
+            case let network? where !network.isUp:
+                problems = [problem(address, "the network is down, for example after a reboot of the host")]
             case let network?: problems = differences(network).map { problem(address, $0) }
             }
             return condition("network", "the machines' network is up", problems)
@@ -95,7 +99,8 @@ public enum Validation {
             guard let desired = try? desired.spec.networkParts() else { return [] }
             return NetworkDifference.reasons(desired: desired, observed: network.parts ?? [:]).map { difference in
                 difference.old == "missing"
-                    ? "it lacks the \(difference.field)" : "its \(difference.field) is \(difference.old ?? ""), not \(difference.new ?? "")"
+                    ? "the network lacks the \(difference.field)"
+                    : "its \(difference.field) is \(difference.old ?? ""), not \(difference.new ?? "")"
             }
         }
 
@@ -122,7 +127,7 @@ public enum Validation {
             let bastions = (entries.count { $0.role == .bastion }, desired.spec.hasBastion ? 1 : 0)
             if bastions.0 != bastions.1 {
                 problems.append(
-                    problem(Address(.cluster, state.name), "it has \(bastions.0) bastions and should have \(bastions.1)"))
+                    problem(Address(.cluster, state.name), "the cluster has \(bastions.0) bastions and should have \(bastions.1)"))
             }
             let statuses = Dictionary(
                 observation.cloud.machines.map { ($0.name, $0.status) }, uniquingKeysWith: { first, _ in first })
@@ -130,7 +135,7 @@ public enum Validation {
                 let address = Address(.machine, entry.name)
                 switch statuses[entry.name] {
                 case .running?: break
-                case let status?: problems.append(problem(address, "it is \(status.rawValue)"))
+                case let status?: problems.append(problem(address, "the machine is \(status.rawValue)"))
                 case nil:
                     problems.append(problem(address, "the cloud does not have it", entry.role == .controlPlane ? replacement : nil))
                 }
@@ -170,12 +175,12 @@ public enum Validation {
                 for service in wanted where facts.services[service] != "active" {
                     let address = Address(.service, "\(entry.name)/\(service.rawValue)")
                     if service == .apiAddress, observation.cloud.endpointMachines != nil {
-                        problems.append(problem(address, "the API's endpoint does not lead to it"))
+                        problems.append(problem(address, "the API endpoint does not route to it"))
                         continue
                     }
                     problems.append(
                         problem(
-                            address, "it is \(facts.services[service] ?? "not installed")", log(entry.name, service)))
+                            address, "the service is \(facts.services[service] ?? "not installed")", log(entry.name, service)))
                 }
             }
             return condition("services", "every unit that should run does", problems)
@@ -184,7 +189,7 @@ public enum Validation {
         func etcd() -> ValidationReport.Condition {
             var problems: [ValidationReport.Problem] = []
             let initialised = state.etcd.isInitialised
-            if !initialised { problems.append(problem(Address(.etcd, state.name), "it was not formed yet")) }
+            if !initialised { problems.append(problem(Address(.etcd, state.name), "etcd isn't formed yet")) }
             for controlPlaneNode in controlPlane {
                 let address = Address(.etcd, controlPlaneNode.name)
                 guard let facts = observation.hosts[controlPlaneNode.name]?.facts else {
@@ -220,12 +225,12 @@ public enum Validation {
                     "look at: slipway ssh \(state.name) \(machine) -- journalctl -u slipway-etcd-backup -n 20")
             }
             if let (name, age) = ages.min(by: { $0.1 < $1.1 }), age > late {
-                return [problem("the last copy of its data is \(age) old, and there should be one every \(backups.every)", on: name)]
+                return [problem("the last snapshot of its data is \(age) old, and there should be one every \(backups.every)", on: name)]
             }
             guard let store = backups.store else { return [] }
             return controlPlane.compactMap { controlPlaneNode in
                 guard let age = observation.hosts[controlPlaneNode.name]?.facts?.unsentBackupAge, age > late else { return nil }
-                return problem("no copy of its data has reached \(store) for \(age)", on: controlPlaneNode.name)
+                return problem("no snapshot of its data has reached \(store) for \(age)", on: controlPlaneNode.name)
             }
         }
 
@@ -242,7 +247,7 @@ public enum Validation {
             }
             for (name, view) in views {
                 let address = Address(.etcd, name)
-                if view.leader == nil { problems.append(problem(address, "it knows no leader", log(name, .etcd))) }
+                if view.leader == nil { problems.append(problem(address, "the member knows no leader", log(name, .etcd))) }
                 for error in view.errors {
                     let leader = views.first { $0.1.id == view.leader }?.0 ?? name
                     problems.append(problem(address, "etcd says: \(error)", EtcdRoom.remedy(error, state, leader) ?? log(name, .etcd)))
@@ -256,7 +261,7 @@ public enum Validation {
                 }
                 for foreign in listed.subtracting(names).sorted() {
                     let known = foreign.isEmpty ? "a member that never started" : "the member \(foreign)"
-                    problems.append(problem(address, "its list has \(known), which is no machine of this cluster"))
+                    problems.append(problem(address, "its list has \(known), which is not a machine of this cluster"))
                 }
             }
             if Set(views.compactMap(\.1.leader)).count > 1 {
@@ -285,12 +290,15 @@ public enum Validation {
                 guard let version = entry.version ?? desired.spec.kubernetesVersion else { continue }
                 if facts.binaries != version {
                     problems.append(
-                        problem(address, "it has Kubernetes \(facts.binaries.map { "\($0)" } ?? "not at all") and should have \(version)"))
+                        problem(
+                            address,
+                            "the machine has Kubernetes \(facts.binaries.map { "\($0)" } ?? "not at all") and should have \(version)"))
                 } else if let companions = try? NodePrograms.companions(for: entry.role, version), facts.companions ?? [] != companions {
                     problems.append(
                         problem(
                             address,
-                            "it has \(facts.companions?.joined(separator: ", ") ?? "no programs") and should have \(companions.joined(separator: ", "))"
+                            "the machine has \(facts.companions?.joined(separator: ", ") ?? "no binaries") "
+                                + "and should have \(companions.joined(separator: ", "))"
                         ))
                 }
             }
@@ -340,7 +348,11 @@ public enum Validation {
             guard observation.cluster.api.status == .ready || !observation.cluster.nodes.isEmpty else {
                 return condition(
                     "nodes", "",
-                    [problem(Address(.cluster, state.name), "the nodes cannot be read while the API is not ready", "mend the API first")])
+                    [
+                        problem(
+                            Address(.cluster, state.name), "the nodes cannot be read while the API is not ready", "fix the API server first"
+                        )
+                    ])
             }
             var problems: [ValidationReport.Problem] = []
             let nodes = Dictionary(
@@ -375,7 +387,7 @@ public enum Validation {
             if !node.isReady {
                 let ready = node.conditions.first { $0.type == "Ready" }
                 problems.append(
-                    problem(address, "it is not ready: \(ready?.message ?? "no condition was reported")", log(entry.name, .kubelet)))
+                    problem(address, "the node is not ready: \(ready?.message ?? "no condition was reported")", log(entry.name, .kubelet)))
             }
             // Others only inform: newer releases report more of them.
             let faults: Set = ["MemoryPressure", "DiskPressure", "PIDPressure", "NetworkUnavailable"]
@@ -388,7 +400,7 @@ public enum Validation {
                 problems.append(problem(address, "\(difference)"))
             }
             if node.unschedulable {
-                problems.append(problem(address, "it is cordoned", "when its work is done: \(state.kubectl) uncordon \(node.name)"))
+                problems.append(problem(address, "the node is cordoned", "when its work is done: \(state.kubectl) uncordon \(node.name)"))
             }
             if let version = entry.version ?? desired.spec.kubernetesVersion, node.kubeletVersion != version.tag {
                 problems.append(problem(address, "its kubelet is \(node.kubeletVersion) and should be \(version.tag)"))
@@ -400,13 +412,17 @@ public enum Validation {
             guard let workload = observation.cluster.workload else {
                 return condition(
                     "system-pods", "",
-                    [problem(Address(.cluster, state.name), "the pods cannot be read while the API is not ready", "mend the API first")])
+                    [
+                        problem(
+                            Address(.cluster, state.name), "the pods cannot be read while the API is not ready", "fix the API server first")
+                    ])
             }
             let pods = workload.pods.filter { $0.namespace == Validation.systemNamespace }
             let problems = pods.filter { !$0.isReady && !$0.isFinished && !$0.isEnding }.map { pod in
                 problem(
                     Address(.pod, pod.title),
-                    pod.node == nil ? "it has no node yet" : "it is \(pod.phase) and not ready\(pod.waiting.map { ": \($0)" } ?? "")",
+                    pod.node == nil
+                        ? "the pod has no node yet" : "the pod is \(pod.phase) and not ready\(pod.waiting.map { ": \($0)" } ?? "")",
                     "\(state.kubectl) describe pod --namespace \(pod.namespace) \(pod.name)")
             }
             return condition("system-pods", "all pods of \(Validation.systemNamespace) are ready", problems)
@@ -415,20 +431,22 @@ public enum Validation {
         func addons() -> ValidationReport.Condition {
             let there = observation.cluster.addons ?? [:]
             var problems = content.addons.filter { there[$0.name] != $0.digest }.map { addon in
-                let state = there[addon.name].map { $0.isEmpty ? "its installation was not finished" : "it is not as the spec wants it" }
-                return problem(Address(.addon, addon.name), state ?? "it is not installed")
+                let state = there[addon.name].map {
+                    $0.isEmpty ? "its installation was not finished" : "the add-on does not match the spec"
+                }
+                return problem(Address(.addon, addon.name), state ?? "the add-on is not installed")
             }
             for (name, objects) in (observation.cluster.lostObjects ?? [:]).sorted(by: { $0.key < $1.key }) {
                 problems.append(
                     problem(
                         Address(.addon, name), "somebody has deleted its \(objects.joined(separator: ", "))",
-                        "slipway update cluster \(state.name) --yes makes them again"))
+                        "slipway update cluster \(state.name) --yes re-creates them"))
             }
             for (name, objects) in (observation.cluster.idleObjects ?? [:]).sorted(by: { $0.key < $1.key }) {
                 problems += objects.map { problem(Address(.addon, name), $0, "\(state.kubectl) get pods --all-namespaces") }
             }
             for name in there.keys.sorted() where desired.spec.refuses(addon: name) {
-                problems.append(problem(Address(.addon, name), "it is installed, and the spec does not want it"))
+                problems.append(problem(Address(.addon, name), "the add-on is installed, and the spec does not want it"))
             }
             if let names = observation.cluster.names, names.status != .ready {
                 problems.append(
@@ -444,9 +462,9 @@ public enum Validation {
                 guard let network = observation.cloud.network, network.isUp,
                     observation.cloud.routes["\(entry.podCIDR)"] != entry.name
                 else { return nil }
-                return problem(Address(.route, entry.name), "nothing leads \(entry.podCIDR) to it")
+                return problem(Address(.route, entry.name), "no route sends \(entry.podCIDR) to it")
             }
-            return condition("routes", "every pod range leads to its machine", problems)
+            return condition("routes", "every pod range is routed to its machine", problems)
         }
     }
 }

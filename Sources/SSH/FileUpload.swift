@@ -26,7 +26,8 @@ struct FileUpload {
             throw SlipwayError(
                 .bug, at: Address(.host, host.machine), doing: "uploading \(path.debugDescription)",
                 cause:
-                    "the path is not absolute, does not name a file or holds a NUL character, or the mode \(String(mode, radix: 8)) is none"
+                    "the path is not absolute, does not name a file or holds a NUL character, "
+                    + "or the mode \(String(mode, radix: 8)) is not valid"
             )
         }
         let folder = slash == path.startIndex ? "/" : String(path[..<slash])

@@ -24,7 +24,7 @@ struct JumpTransport: SSHTransport {
             return try Tunnel.start(session, channel)
         } catch let failure as ConnectionFailure {
             session.close()
-            throw TransportFailure(reason: "\(jumpHost.machine) does not lead to \(host.address) port \(host.port): \(failure.reason)")
+            throw TransportFailure(reason: "\(jumpHost.machine) cannot connect to \(host.address) port \(host.port): \(failure.reason)")
         } catch {
             session.close()
             throw error

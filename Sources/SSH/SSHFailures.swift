@@ -47,7 +47,7 @@ extension RemoteCommand {
                 .failed, "timed out after \(timeout.text)",
                 hint: "look at the host: slipway ssh CLUSTER \(host.machine)", log: error.log)
         case let error as OutputLimitExceeded:
-            return slipway(.failed, "it writes more output than is kept, and was ended", log: error.log)
+            return slipway(.failed, "the command writes more output than is kept, and was ended", log: error.log)
         case let error as LocalFileFailure:
             return slipway(.failed, "the local file \(error.path) cannot be used: \(error.reason)", hint: "fetch or build the file again")
         case is WorkerStopped:
@@ -69,7 +69,7 @@ extension RemoteCommand {
             .refused,
             "the host key is \(found.presented), but the one pinned for this machine is \(host.acceptedFingerprints.joined(separator: " or "))",
             hint: "something else may answer in the machine's place: find out what runs at \(host.address); "
-                + "if the machine was set up anew by other means, replace it")
+                + "if the machine was reinstalled by other means, replace it")
     }
 
     func slipway(

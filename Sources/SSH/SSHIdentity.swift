@@ -16,14 +16,14 @@ struct SSHIdentity {
         guard let begin = text.range(of: "-----BEGIN OPENSSH PRIVATE KEY-----"),
             let end = text.range(of: "-----END OPENSSH PRIVATE KEY-----", range: begin.upperBound..<text.endIndex),
             let data = Data(base64Encoded: String(text[begin.upperBound..<end.lowerBound]), options: .ignoreUnknownCharacters)
-        else { throw Self.unusable("it is not in OpenSSH's own private key format") }
+        else { throw Self.unusable("the key is not in OpenSSH's own private key format") }
 
         let magic = Array("openssh-key-v1\0".utf8)
         var fields = SSHFields(Array(data))
         guard fields.take(magic.count) == magic, let cipher = fields.text(), fields.string() != nil, fields.string() != nil,
             fields.number() == 1, let publicBlob = fields.string()
         else { throw Self.unusable("its file is damaged") }
-        guard cipher == "none" else { throw Self.unusable("it is protected by a passphrase") }
+        guard cipher == "none" else { throw Self.unusable("the key is protected by a passphrase") }
         var publicFields = SSHFields(publicBlob)
         guard let type = publicFields.text() else { throw Self.unusable("its file is damaged") }
         if type == "ssh-rsa" { throw Self.rsa() }
@@ -35,7 +35,7 @@ struct SSHIdentity {
 
     private static func rsa() -> SlipwayError {
         unusable(
-            "it is an RSA key: libssh2 \(LibSSH2.version) signs with RSA only by SHA-1 (rsa-sha2 came with 1.11), which OpenSSH refuses")
+            "this is an RSA key: libssh2 \(LibSSH2.version) signs with RSA only by SHA-1 (rsa-sha2 came with 1.11), which OpenSSH refuses")
     }
 
     private static func unusable(_ why: String) -> SlipwayError {

@@ -5,11 +5,11 @@ import ClusterModel
 struct Slipway: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "slipway",
-        abstract: "Builds Kubernetes clusters out of machines.",
+        abstract: "Creates, upgrades and repairs Kubernetes clusters.",
         discussion: """
-            One YAML document is one cluster. Slipway plans what differs between the spec and the world, shows the plan, and with --yes \
-            carries it out. Nothing of a cloud or a machine is touched without --yes. Whatever stops it, run the same command again: \
-            it goes on from the facts.
+            A YAML spec describes a cluster. Slipway compares it with what is running, shows a plan, and applies the plan if you pass \
+            --yes. Without --yes, no cloud resource or machine is changed. If a command is interrupted, run the same command again. It \
+            picks up where it left off.
 
             A first cluster on this machine (Debian 12, as root):
 
@@ -18,10 +18,10 @@ struct Slipway: AsyncParsableCommand {
               kubectl get nodes
               slipway delete cluster demo --yes
 
-            For a host without a way to the official releases, slipway get assets --mirror makes a folder of them; --assets takes it.
+            Offline? Run slipway get assets --mirror DIR on a connected host, then pass --assets DIR.
 
-            Exit codes: 0 done; 1 the work failed; 2 the answer is no; 64 usage; 65 invalid spec; 66 no such cluster or file; \
-            69 unreachable; 70 a bug; 73 exists already; 75 locked or interrupted, run it again; 77 refused for safety.
+            Exit codes: 0 done; 1 the work failed; 2 unhealthy, or changes pending; 64 usage; 65 invalid spec; 66 no such cluster or \
+            file; 69 unreachable; 70 a bug; 73 exists already; 75 locked or interrupted, run it again; 77 refused for safety.
             """,
         version: SlipwayVersion.text,
         groupedSubcommands: [
@@ -33,9 +33,9 @@ struct Slipway: AsyncParsableCommand {
                     Apply.self,
                     Stop.self, Start.self, Backup.self, Restore.self, Delete.self,
                 ]),
-            CommandGroup(name: "Looking", subcommands: [Get.self, Validate.self, PlanCommand.self, Rehearse.self]),
+            CommandGroup(name: "Inspect", subcommands: [Get.self, Validate.self, PlanCommand.self, Rehearse.self]),
             CommandGroup(
-                name: "Using", subcommands: [Export.self, SSHCommand.self, Load.self, Login.self, StateCommand.self, Unlock.self]),
+                name: "Access", subcommands: [Export.self, SSHCommand.self, Load.self, Login.self, StateCommand.self, Unlock.self]),
             CommandGroup(name: "Shells and editors", subcommands: [Completion.self, Schema.self, ManPages.self]),
         ])
 }

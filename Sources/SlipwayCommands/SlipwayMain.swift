@@ -71,7 +71,7 @@ public enum SlipwayMain {
             switch Slipway.exitCode(for: error) {
             case .success:
                 // Help, version, completion scripts.
-                console.print(Slipway.fullMessage(for: error, columns: console.output.width))
+                console.print(HelpLayout.withCommonOptionsLast(Slipway.fullMessage(for: error, columns: console.output.width)))
                 return SlipwayExit.done
             case .validationFailure:
                 guard console.json == nil else {

@@ -24,9 +24,9 @@ public enum StateLocation: Sendable, Equatable {
         func wrong(_ cause: String) -> SlipwayError {
             SlipwayError(
                 .usage, doing: "reading the location of the state store", cause: cause,
-                hint: "give a folder, as ./state or file:///srv/slipway, or a bucket, as s3://BUCKET/PREFIX")
+                hint: "give a folder, for example ./state or file:///srv/slipway, or a bucket, for example s3://BUCKET/PREFIX")
         }
-        guard !text.isEmpty else { throw wrong("it is empty") }
+        guard !text.isEmpty else { throw wrong("the location is empty") }
         guard let scheme = text.range(of: "://") else {
             if let meant = Self.url(meantBy: text) {
                 throw wrong("'\(text)' is neither a URL nor a plain path: did you mean \(meant), or the folder ./\(text)?")

@@ -104,7 +104,7 @@ import Testing
 
     @Test(arguments: [
         ("role_arn = x\nsource_profile = a\n[profile a]\nrole_arn = y\nsource_profile = work", "in a circle: work, a, work"),
-        ("role_arn = x\nsource_profile = gone", "'gone', which there is not"),
+        ("role_arn = x\nsource_profile = gone", "'gone', which does not exist"),
         ("role_arn = x\nsource_profile = work", "its own source_profile"),
         ("role_arn = x\nsource_profile = empty\n[profile empty]\nregion = x", "profile empty, the source_profile of work, has nothing"),
         ("role_arn = x", "neither source_profile nor credential_source"),
@@ -114,7 +114,7 @@ import Testing
         ("web_identity_token_file = /x", "no role_arn"),
         ("role_arn = x\nweb_identity_token_file = /nonexistent/token", "/nonexistent/token cannot be read"),
         ("region = x", "nothing else that credentials come from"),
-        ("sso_session = gone", "'gone', which there is not"),
+        ("sso_session = gone", "'gone', which does not exist"),
         ("sso_start_url = https://x\nsso_region = eu-west-1\nsso_account_id = 1", "has no sso_role_name"),
         ("credential_process = /bin/x 'y", "a quote is not closed"),
         ("credential_process = /nonexistent/program", "cannot be started"),

@@ -235,12 +235,13 @@ struct LifeTests {
         try await cloud.preflight(Cluster(name: "demo", spec: spec))
         let second = await #expect(throws: SlipwayError.self) { try await cloud.preflight(Cluster(name: "other", spec: spec)) }
         #expect(
-            second?.cause == "it needs 32 vCPUs of on-demand instances, and of 32 that the account may have in us-east-1 2 are in use"
+            second?.cause
+                == "the cluster needs 32 vCPUs of on-demand instances, and of 32 that the account may have in us-east-1 2 are in use"
                 + " (quota L-1216C47A)")
         for _ in 1...3 { _ = try await account.owner().send(EC2.CreateVpcRequest(cidrBlock: "10.9.0.0/16")) }
         spec.pools[0].spot = true
         let third = await #expect(throws: SlipwayError.self) { try await cloud.preflight(Cluster(name: "other", spec: spec)) }
-        #expect(third?.cause.contains("it needs 1 VPCs, and of 5 that the account may have in us-east-1 5 are in use") == true)
+        #expect(third?.cause.contains("the cluster needs 1 VPCs, and of 5 that the account may have in us-east-1 5 are in use") == true)
     }
 
     @Test func `Pools may differ in their processors, and an image serves those that it was made for`() async throws {
@@ -281,7 +282,8 @@ struct LifeTests {
         let lines = said.value.withLock { $0 }
         #expect(
             lines == [
-                "removing the load balancer service, made for the cluster", "removing the security group k8s-service, made for the cluster",
+                "removing the load balancer service, created for the cluster",
+                "removing the security group k8s-service, created for the cluster",
             ])
         _ = try await aws.send(ELBv2.DeleteLoadBalancerRequest(loadBalancerArn: foreign))
         #expect(try await account.listing() == before)

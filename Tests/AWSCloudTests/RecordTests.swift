@@ -90,7 +90,7 @@ struct RecordLifeTests {
         _ = try await account.zones("put", zone, Self.name, "CNAME", "elsewhere.example.net")
         let cloud = try account.cloud()
         let early = await #expect(throws: SlipwayError.self) { try await cloud.preflight(Cluster(name: "demo", spec: spec())) }
-        let cause = "api.demo.example.com has a record CNAME in the hosted zone \(zone) that Slipway has not made"
+        let cause = "api.demo.example.com has a record CNAME in the hosted zone \(zone) that Slipway has not created"
         #expect(early?.code == .refused && early?.cause == cause)
         let late = await #expect(throws: SlipwayError.self) { try await cloud.ensureNetwork(Sample.network(spec())) }
         #expect(late?.code == .refused && late?.cause == cause)
@@ -119,10 +119,10 @@ struct RecordLifeTests {
         let cloud = try account.cloud()
         let record = try await cloud.ensureNetwork(Sample.network(spec()))
         _ = try await account.zones("put", zone, Self.name, "A", "192.0.2.7")
-        #expect(try await cloud.observe(Sample.identity).network?.parts?["record \(Self.name)"] == "leads elsewhere")
+        #expect(try await cloud.observe(Sample.identity).network?.parts?["record \(Self.name)"] == "points elsewhere")
         _ = try await cloud.ensureNetwork(Sample.network(spec()))
         #expect(try await account.zones("list").contains("api.demo.example.com. A \(record.accessAddress ?? "")"))
-        #expect(try await cloud.observe(Sample.identity).network?.parts?["record \(Self.name)"] == "leads to the API")
+        #expect(try await cloud.observe(Sample.identity).network?.parts?["record \(Self.name)"] == "points to the API")
     }
 
     @Test func `An API inside of the VPC has its name in a private zone, and one that faces the internet in a public one`() async throws {

@@ -116,7 +116,7 @@ struct SharedSubnetsTests {
         let inside = foreign.machines["us-east-1a"] ?? ""
         for part in [
             "\(foreign.vpc) has no subnet subnet-00000000", "\(inside), 10.9.10.0/24, is not within vpcCIDR, 10.9.0.0/21",
-            "\(inside) is no public subnet", "the route table of \(inside) has a route to 10.244.0.0/24 already",
+            "\(inside) is not a public subnet", "the route table of \(inside) has a route to 10.244.0.0/24 already",
         ] { #expect(cause.contains(part), "\(cause)") }
         #expect(try await account.listing() == before)
     }

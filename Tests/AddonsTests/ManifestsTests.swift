@@ -121,7 +121,7 @@ import Testing
         ("{apiVersion: v1, kind: Pod, metadata: {generateName: a}}", "object 1 has no metadata.name"),
         (
             "{apiVersion: v1, kind: Secret, metadata: {name: door, namespace: shop}, data: {a: aHVudGVyMg==}}",
-            "Secret shop/door holds what is secret, and a spec is no place for it"
+            "Secret shop/door holds secret data, which does not belong in a spec"
         ),
     ])
     func whatTheAPIWouldNotTakeIsRefused(_ text: String, _ message: String) {
@@ -135,7 +135,7 @@ import Testing
     ])
     func whatLacksQuotesIsDoubtful(_ kind: String, _ rest: String, _ path: String) {
         let found = problem("{apiVersion: v1, kind: \(kind), metadata: \(rest)}")
-        #expect(found?.message.contains(": \(path) is no text") == true && found?.isDoubt == true, "\(String(describing: found))")
+        #expect(found?.message.contains(": \(path) is not a string") == true && found?.isDoubt == true, "\(String(describing: found))")
         #expect(problem("{apiVersion: v1, kind: ConfigMap, metadata: {name: a, labels: {commit: 12e4567, none: }}}") == nil)
     }
 

@@ -64,7 +64,7 @@ import Testing
     @Test func aFileThatDoesNotEndIsLeft() async throws {
         try await serving(Self.good, largest: Self.body.count - 1) { (mirror, server, _) async throws -> Void in
             let error = await failure { try await mirror.binary(.kubelet, version: Sample.version) }
-            #expect(error?.cause.contains("does not end after") == true && ranges(server).count == 1, "\(error.map { "\($0)" } ?? "")")
+            #expect(error?.cause.contains("the download exceeds") == true && ranges(server).count == 1, "\(error.map { "\($0)" } ?? "")")
         }
         #expect(Download.largest == 2 << 30)
     }
@@ -227,7 +227,7 @@ import Testing
         await mirror.close()
         #expect(error?.cause.contains("\(Self.path).sha256") == true)
         #expect(
-            error?.cause.contains(text.isEmpty ? "it is empty" : text.count > 1000 ? "too long" : "Sign in") == true,
+            error?.cause.contains(text.isEmpty ? "the file is empty" : text.count > 1000 ? "too long" : "Sign in") == true,
             "\(error?.cause ?? "")")
         #expect(server.count("\(Self.path).sha256") == 1 && server.count(Self.path) == 0)
     }
@@ -285,7 +285,7 @@ import Testing
         try await serving(stingy, patience: .seconds(5)) { (mirror, server, seen) async throws -> Void in
             try await expectWhole(mirror)
             #expect(starts(server).count >= 2 && starts(server)[1] > 0, "it goes on where it was")
-            #expect(seen().contains { if case .retrying(let cause) = $0.kind { cause.contains("hardly sends anything") } else { false } })
+            #expect(seen().contains { if case .retrying(let cause) = $0.kind { cause.contains("the server is too slow") } else { false } })
         }
     }
 
@@ -298,7 +298,7 @@ import Testing
         }
         try await serving(stingy, patience: .seconds(2)) { (mirror, server, _) async throws -> Void in
             let error = await failure { try await mirror.binary(.kubelet, version: Sample.version) }
-            #expect(error?.code == .unreachable && error?.cause.contains("hardly sends anything") == true, "\(error?.cause ?? "")")
+            #expect(error?.code == .unreachable && error?.cause.contains("the server is too slow") == true, "\(error?.cause ?? "")")
             #expect(starts(server).count == 4 && starts(server) == starts(server).sorted())
         }
         let server = try LoopbackServer { _, _ in
@@ -310,7 +310,7 @@ import Testing
         let mirror = HTTPMirror(url: server.url, cache: AssetCache(root: cache.path), context: .hurried, patience: .seconds(2))
         let error = await failure { try await mirror.newestVersion() }
         await mirror.close()
-        #expect(error?.cause.contains("hardly sends anything") == true && server.requests.count == 4, "\(error?.cause ?? "")")
+        #expect(error?.cause.contains("the server is too slow") == true && server.requests.count == 4, "\(error?.cause ?? "")")
     }
 
     @Test func aServerThatFallsSilentIsAskedAgain() async throws {

@@ -123,7 +123,7 @@ import Testing
             let runc = try await source.program(NodeProgram(.runc, "1.3.0", "runc"))
             #expect(runc.sha256 == ReleaseServer.digest(ReleaseServer.content("runc.\(arch)")))
             let error = await failure { try await source.program(NodeProgram(.crictl, "1.20.0", "critest")) }
-            #expect(error?.code == .failed && error?.cause == "it holds no critest")
+            #expect(error?.code == .failed && error?.cause == "the archive holds no critest")
             // What was damaged in the cache is unpacked again by the next process.
             let ctr = try await source.program(wanted[1].0)
             try Data("changed".utf8).write(to: URL(fileURLWithPath: ctr.path))
@@ -255,7 +255,7 @@ import Testing
         }
         try await serving({ $0.path == file ? .ok("<html>Please log in</html>") : nil }) { (source, _) async throws -> Void in
             let error = await failure { try await source.newestVersion() }
-            #expect(error?.code == .failed && error?.cause.contains("it begins with '<html>Please log in") == true)
+            #expect(error?.code == .failed && error?.cause.contains("the file begins with '<html>Please log in") == true)
         }
     }
 
@@ -314,7 +314,7 @@ import Testing
         let page: @Sendable (LoopbackServer.Request) -> LoopbackServer.Answer? = { $0.path.hasSuffix("3.2") ? .ok("<html>") : nil }
         try await serving(page) { (source, _) async throws -> Void in
             let error = await failure { try await source.pauseImage(named: "pause:1", for: Self.version) }
-            #expect(error?.code == .failed && error?.cause.contains("it begins with '<html>'") == true)
+            #expect(error?.code == .failed && error?.cause.contains("the file begins with '<html>'") == true)
         }
         try await serving { (source, _) async throws -> Void in
             let error = await failure {

@@ -43,7 +43,7 @@ import Testing
     @Test func damageAndNewerFormatsAreToldWithoutAWordOfTheContent() throws {
         defer { folder.remove() }
         for (text, cause) in [
-            ("a private key", "it is damaged"), ("{\"formatVersion\":1}", "it is damaged"),
+            ("a private key", "the recovery kit is damaged"), ("{\"formatVersion\":1}", "the recovery kit is damaged"),
             (
                 kit().bytes.revealText().replacing("\"formatVersion\":1", with: "\"formatVersion\":2"),
                 "its format version is 2, this version of Slipway reads up to 1"

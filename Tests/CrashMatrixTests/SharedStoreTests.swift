@@ -122,7 +122,7 @@ struct SharedStoreTests {
             first.proceed()
             #expect(try await first.wait() == .exited(75), "\(first.errors.suffix(2000))")
             let said = first.errors.split(whereSeparator: \.isWhitespace).joined(separator: " ")
-            #expect(said.contains("it ended while this process stood still"), "\(said.suffix(2000))")
+            #expect(said.contains("the lock expired while this process was suspended"), "\(said.suffix(2000))")
             #expect(try stage.contents() == after, "it changed something after it lost the lock")
             environment["SLIPWAY_S3_LEASE"] = nil
             let store = try Self.store(.s3, stage, prefix: prefix)
@@ -187,7 +187,7 @@ struct SharedStoreTests {
                 let errors = child.errors.split(whereSeparator: \.isWhitespace).joined(separator: " ")
                 if number % 2 == 1, end == .exited(75) {
                     told += 1
-                    let parts = ["it is held by \(NSUserName())@", "(process ", ") since 20", "for 'create cluster demo', lock "]
+                    let parts = ["the lock is held by \(NSUserName())@", "(process ", ") since 20", "for 'create cluster demo', lock "]
                     let isTold = parts.allSatisfy { errors.contains($0) }
                     #expect(isTold, "\(errors.suffix(600))")
                 } else {

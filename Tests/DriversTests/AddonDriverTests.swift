@@ -244,7 +244,7 @@ import Testing
         }
         let chart = deployment("app") + hook("migrate", "pre-install")
         let error = try await expectError(.failed) { _ = try await bring([("app", chart)]) }
-        #expect(error.cause == "it failed" && error.hint == "kubectl --context demo logs --namespace shop job/migrate")
+        #expect(error.cause == "the hook failed" && error.hint == "kubectl --context demo logs --namespace shop job/migrate")
         #expect(store["Deployment shop/app"] == nil)
         // It runs again: this is still the first installation.
         _ = try await bring([("app", chart)])

@@ -48,7 +48,7 @@ import Testing
         #expect(bench.log.all.first == "cloud.joinEndpoint \(Sample.controlPlaneNode)")
         #expect(bench.log.all.last == "cloud.observe demo" && asked.withLock { $0 } == 4)
         #expect(!hosts.calls.contains { $0.script.contains("slipway-api-address") }, "there is no such unit")
-        #expect(bench.progress.contains("waiting for the API's endpoint to lead to it"))
+        #expect(bench.progress.contains("waiting for the API endpoint to route to the machine"))
     }
 
     @Test func anEndpointThatNeverLeadsToItIsAnError() async throws {

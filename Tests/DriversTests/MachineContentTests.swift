@@ -74,7 +74,9 @@ import Testing
 
     /// Nobody could look at it when the plan was made.
     @Test func nothingLaterIsTakenBack() async throws {
-        for (secrets, release, cause) in [("1-0abc", "", "they were exchanged since"), ("", "99.0.0", "it has files of Slipway 99.0.0")] {
+        for (secrets, release, cause) in [
+            ("1-0abc", "", "they were rotated since"), ("", "99.0.0", "the machine has files from Slipway 99.0.0"),
+        ] {
             let scene = try Scene()
             scene.facts(digest: "0000", secrets: secrets, release: release)
             let error = try await expectError(.refused) { _ = try await scene.run() }

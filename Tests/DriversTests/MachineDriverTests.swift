@@ -38,7 +38,7 @@ import Testing
         let error = try await expectError(.failed) {
             try await login.run("false", on: Sample.worker, state: Fixtures.state([Fixtures.machine(.worker)]), doing: "testing")
         }
-        #expect(error.cause == "it ended with status 3" && error.address == Address(.host, Sample.worker))
+        #expect(error.cause == "the command ended with status 3" && error.address == Address(.host, Sample.worker))
         #expect(error.log.count == 15 && error.log.last == "out" && error.log.first == "line 7")
     }
 

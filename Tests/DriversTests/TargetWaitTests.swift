@@ -49,7 +49,7 @@ import Testing
         }
         #expect((60...65).contains(done.seconds), "\(done.seconds)")
         #expect(done.patches.map { $0["metadata"]?["labels"] } == [[NodeDesign.unbalancedLabel: "leaving"]])
-        #expect(bench.progress == ["waiting until load balancers lead to demo-nodes-a-2"])
+        #expect(bench.progress == ["waiting until load balancers route to demo-nodes-a-2"])
     }
 
     /// Another one is excluded for good, as a control plane node is.
@@ -68,7 +68,8 @@ import Testing
         }
         #expect((runsController ? 310...315 : 120...125).contains(done.seconds), "\(done.seconds)")
         #expect(done.patches.isEmpty)
-        let last = runsController ? "waiting until load balancers have let go of it" : "nobody takes it out of its load balancers: going on"
+        let last =
+            runsController ? "waiting until load balancers have let go of it" : "nothing deregisters it from its load balancers: continuing"
         #expect(bench.progress.last == last)
     }
 

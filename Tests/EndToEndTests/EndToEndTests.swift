@@ -97,7 +97,7 @@ struct EndToEndTests {
             let result = try await standing.store.slipway(
                 "create", "cluster", Standing.name, "--cloud", "local", "--zones", "local-a", "--control-plane-count", "1", "--node-count",
                 "2", "--assets", bench.mirror, "--yes")
-            try result.expect(73).expectErrors(contain: "exists with another spec", "count")
+            try result.expect(73).expectErrors(contain: "exists with a different spec", "count")
             try check(result.errors.contains(/1 ->\s+2/), "the difference is not shown:\(result.lastWords)")
             try await standing.store.expectHealthy(Standing.name)
         }
@@ -326,7 +326,7 @@ struct EndToEndTests {
             let preview = try await standing.store.slipway("update", "cluster", Standing.name, "-f", file).expect(0).output
             for line in [
                 "what others have changed in Deployment shop/shop is overwritten: .spec.replicas (kubectl-patch)",
-                "Job shop/migrate cannot be changed: it is deleted and made anew",
+                "Job shop/migrate cannot be changed: it is deleted and re-created",
             ] { try check(preview.contains(line), "the preview says: \(preview)") }
             try await standing.update(wanted)
             let now = try await standing.kubectl(
@@ -806,7 +806,8 @@ struct EndToEndTests {
             if FileManager.default.fileExists(atPath: store.folder(of: Standing.name)) {
                 try await store.slipway("delete", "cluster", Standing.name, "--yes").expect(0)
             }
-            try await store.slipway("delete", "cluster", Standing.name, "--yes").expect(66).expectErrors(contain: "it was deleted already")
+            try await store.slipway("delete", "cluster", Standing.name, "--yes").expect(66).expectErrors(
+                contain: "the cluster was deleted already")
         }
     }
 

@@ -98,7 +98,7 @@ struct HostRefusalTests {
                 set -- true
                 """
             let result = try await create(bench, on: host, unsharing: ["--mount"], state: "state-full")
-            try result.expect(0).expectErrors(contain: "No space left on device", "make space on its disk")
+            try result.expect(0).expectErrors(contain: "No space left on device", "free up space on its disk")
             try check(result.output.contains("went on"), "with room it does not go on:\(result.lastWords)")
             try check(HostMachines.names(in: bench.localRoot).isEmpty, "the local cloud has \(HostMachines.names(in: bench.localRoot))")
             try? FileManager.default.removeItem(atPath: bench.keyFile)

@@ -101,13 +101,13 @@ struct RecoveryTests {
                 host.leaders()[controlPlaneNode.key] == nil ? true : nil
             }
             try await lost.recover().expect(77).expectErrors(
-                contain: "it was initialised once, and is never begun anew", "with --yes the network is brought up")
+                contain: "it was initialised once, and is never initialised again", "with --yes the network is brought up")
             let create = try await bench.run(
                 bench.binary, Store.createArguments(lost.name, mirror: bench.mirror), environment: lost.store.environment)
-            try create.expect(77).expectErrors(contain: "was made from this store, which has lost its state")
+            try create.expect(77).expectErrors(contain: "was created from this store, which has lost its state")
             try await lost.store.slipway("update", "cluster", lost.name, "--recover", "--yes").expect(77).expectErrors(contain: "--ssh-key")
             let recovered = try await lost.recover("--yes").expect(0)
-            try recovered.expectErrors(contain: "the spec and the secrets from its control plane", "made the key")
+            try recovered.expectErrors(contain: "the spec and the secrets from its control plane", "created the key")
             let after = try await lost.looks()
             try check(after == before, "it is not what it was:\n\(after)\nwas\n\(before)")
             try await lost.scale(to: 3)

@@ -70,7 +70,7 @@ import Testing
     @Test func serverOfAnotherAuthorityIsRefused() async throws {
         try await scenario(serverIdentity: \.strangeServer) { client, server in
             let error = await #expect(throws: SlipwayError.self) { try await client.nodes() }
-            expectUnreachable(error, "not signed by the cluster's authority", retry: .permanent)
+            expectUnreachable(error, "not signed by the cluster's certificate authority", retry: .permanent)
             #expect(server.script.received.isEmpty)
         }
     }

@@ -25,8 +25,9 @@ import Testing
     @Test func refusalIsNotReady() async throws {
         try await scenario([(Self.readyz, [.status(401, "Unauthorized", "Unauthorized"), .text("", status: 503)])]) { client, _ in
             #expect(
-                await client.health() == APIHealth(status: .notReady, details: ["it answered 401 (Unauthorized): Unauthorized"]))
-            #expect(await client.health() == APIHealth(status: .notReady, details: ["it answered 503"]))
+                await client.health() == APIHealth(status: .notReady, details: ["the API server answered 401 (Unauthorized): Unauthorized"])
+            )
+            #expect(await client.health() == APIHealth(status: .notReady, details: ["the API server answered 503"]))
         }
     }
 
@@ -59,7 +60,7 @@ import Testing
         try await scenario(serverIdentity: \.strangeServer) { client, _ in
             let health = await client.health()
             #expect(health.status == .unreachable)
-            #expect(health.details.first?.contains("its certificate is not signed by the cluster's authority") == true)
+            #expect(health.details.first?.contains("its certificate is not signed by the cluster's certificate authority") == true)
         }
     }
 

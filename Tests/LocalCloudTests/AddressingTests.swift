@@ -77,7 +77,7 @@ import Testing
         let other = UsedRange(cidr: own, by: "an address of slw0011aabb", link: "slw0011aabb")
         let ends = [
             (vpn, "end what uses tun0 (a VPN, a network of containers)"),
-            (other, "either this cluster or the one whose link is slw0011aabb has to be made anew with another range"),
+            (other, "either this cluster or the one whose link is slw0011aabb has to be re-created with another range"),
             (UsedRange(cidr: own, by: "a route over no link"), "end what uses it (a VPN, a network of containers)"),
         ]
         for (used, end) in ends { #expect(hint([used]) == "a cluster's range cannot be changed: \(end), then run the same again") }
@@ -98,7 +98,7 @@ import Testing
         try RangeChoice.check(try cidr("10.2.0.0/24"), used: used)
         let error = #expect(throws: SlipwayError.self) { try RangeChoice.check(try cidr("10.1.4.0/24"), used: used) }
         #expect(error?.code == .refused)
-        #expect(error?.cause == "it is in use: 10.1.0.0/16 by cluster other (12345678)")
+        #expect(error?.cause == "the range is in use: 10.1.0.0/16 by cluster other (12345678)")
     }
 
     @Test func hostRangesAreReadFromReports() throws {

@@ -119,7 +119,7 @@ import Testing
         let many = try await cloud(gib: 8).remarks(on: spec(controlPlane: 3, workers: 2))
         #expect(many.count == 1 && many[0].hasPrefix("the machines may use 10 GiB of memory in all, this host has 8 GiB:"), "\(many)")
         let large = try await cloud(gib: 6).remarks(on: spec(type: "local.large"))
-        #expect(large.count == 2 && large[0].hasPrefix("it would be refused: this host has"), "\(large)")
+        #expect(large.count == 2 && large[0].hasPrefix("creating a cluster would be refused: this host has"), "\(large)")
     }
 
     /// The kernel takes what is written, and keeps it until the cgroup goes.

@@ -30,7 +30,7 @@ extension MachineTests {
                     iptables -t nat -A POSTROUTING -s 10.244.7.0/24 ! -d 10.244.0.0/16 -j MASQUERADE
                     """)
                 #expect(try await world.ssh(cluster, machine, "\(fetch) --interface 10.244.7.2") == Outside.page)
-                #expect(try await world.cloud.observe(cluster).network?.parts == ["way out": "open"])
+                #expect(try await world.cloud.observe(cluster).network?.parts == ["egress": "open"])
 
                 // Gone with its process, as after a reboot: the network is down until it is brought up again.
                 try await Uplink(names: try LocalNames(uid: cluster.uid)).stop()
@@ -43,7 +43,7 @@ extension MachineTests {
                 request.spec = spec
                 _ = try await world.cloud.ensureNetwork(request)
                 let observed = try await world.cloud.observe(cluster).network
-                #expect(observed?.isUp == true && observed?.parts == ["way out": "closed"])
+                #expect(observed?.isUp == true && observed?.parts == ["egress": "closed"])
                 #expect(try await world.ssh(cluster, machine, "\(fetch) >/dev/null 2>&1 || echo closed") == "closed")
             }
             try await expectHostUnchanged(since: before)

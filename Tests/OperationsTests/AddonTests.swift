@@ -323,7 +323,7 @@ import Testing
                 network.objects["ConfigMap/coredns-old"] = old
                 network.objects["ConfigMap/slipway-addon-dns"] = earlier.object(cluster: identity)
             }
-            #expect(try await bench.validate()["addons"] == ["addon/dns: it is not as the spec wants it"])
+            #expect(try await bench.validate()["addons"] == ["addon/dns: the add-on does not match the spec"])
             try await bench.update()
             #expect(try await objects(bench)["ConfigMap/coredns-old"] == nil)
             #expect(try await bench.validate() == [:])
@@ -338,7 +338,7 @@ import Testing
             #expect(
                 try await bench.validate()["addons"] == [
                     "addon/dns: somebody has deleted its Deployment kube-system/coredns",
-                    "addon/dns: no name can be looked up: it does not answer",
+                    "addon/dns: no name can be looked up: the DNS server does not answer",
                 ])
             #expect(try await status(bench)["dns"] == "objects are missing")
             let update = try await bench.update()
@@ -375,7 +375,7 @@ import Testing
             #expect(
                 preview.warnings == [
                     "shop: what others have changed in ConfigMap shop/web is overwritten: .data (kubectl-edit)",
-                    "shop: Job shop/migrate cannot be changed: it is deleted and made anew",
+                    "shop: Job shop/migrate cannot be changed: it is deleted and re-created",
                 ])
             #expect(try await objects(bench)["ConfigMap/web"]?["data"] == theirs, "a preview changes nothing")
             bench.world.changes.clear()

@@ -147,10 +147,10 @@ import Testing
             // The clock of this bench counts from the beginning, and would give the first cluster's uid once more.
             while bench.clock.context.randomHex(8) != (try await bench.uid) {}
             let none = try await expectError(.notFound) { try await copy("copy") }
-            #expect(none.hint == "make one in the store first: slipway backup cluster demo")
+            #expect(none.hint == "create one in the store first: slipway backup cluster demo")
             _ = try await BackupCluster(bench.context)("demo")
             let asked = try await expectError(.refused) { try await copy("copy", yes: false) }
-            #expect(asked.cause.hasPrefix("a copy of demo would be made from backup "))
+            #expect(asked.cause.hasPrefix("a copy of demo would be created from backup "))
             try await expectError(.usage) { try await copy("No Name") }
 
             // The second time as after a kill: it goes on with the same cluster.
@@ -173,7 +173,7 @@ import Testing
             other.metadata.name = "other"
             _ = try await bench.create(other)
             let stranger = try await expectError(.exists) { try await copy("other") }
-            #expect(stranger.cause == "it exists, and is no copy of demo")
+            #expect(stranger.cause == "the cluster exists and is not a copy of demo")
         }
     }
 
@@ -191,7 +191,7 @@ import Testing
             let aws = try #require(try await bench.store.readState("copy")?.desired.spec.cloud.aws)
             #expect(aws.dnsName == nil && aws.hostedZone == nil)
             #expect(try await bench.state().desired.spec.cloud.aws?.dnsName == "api.example.com")
-            #expect(bench.events.all.contains { $0.message.hasPrefix("api.example.com leads to demo as before") })
+            #expect(bench.events.all.contains { $0.message.hasPrefix("api.example.com still points to demo") })
             #expect(try await bench.validate("copy") == [:])
         }
     }

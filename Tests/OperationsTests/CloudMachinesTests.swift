@@ -148,7 +148,7 @@ import Testing
             #expect(
                 problems["services"]
                     == Self.controlPlane.dropFirst().map {
-                        "service/\($0)/slipway-api-address: the API's endpoint does not lead to it"
+                        "service/\($0)/slipway-api-address: the API endpoint does not route to it"
                     })
             bench.world.changes.clear()
             let plan = try await bench.update().plan

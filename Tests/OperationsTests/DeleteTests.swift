@@ -19,7 +19,7 @@ import Testing
             #expect(try await bench.store.clusters().isEmpty)
             #expect(try await bench.store.readSecrets("demo") == nil)
             let error = try await expectError(.notFound) { _ = try await bench.delete() }
-            #expect(error.hint == "it was deleted already, or --state names another store")
+            #expect(error.hint == "the cluster was deleted already, or --state names another store")
         }
     }
 
@@ -139,7 +139,7 @@ import Testing
             let hers = bench.other(store: "hers")
             try FileManager.default.removeItem(atPath: "\(hers.store.root)/demo")
             let error = try await expectError(.refused) { _ = try await hers.create() }
-            #expect(error.cause.contains("(\(uid)) was made from this store, which has lost its state"), "\(error)")
+            #expect(error.cause.contains("(\(uid)) was created from this store, which has lost its state"), "\(error)")
             _ = try await hers.deleteLost()
             #expect(bench.world.isEmpty)
         }

@@ -48,7 +48,7 @@ import Testing
                 }
             }),
         Wait(
-            testDescription: "a load balancer", action: .startServices, says: "waiting for the API's endpoint to lead to it",
+            testDescription: "a load balancer", action: .startServices, says: "waiting for the API endpoint to route to the machine",
             provider: .aws,
             damage: { world, change in
                 guard change == "joinEndpoint \(node)" else { return }

@@ -74,7 +74,7 @@ import Testing
             _ = try await bench.update(Fixtures.cluster(workers: 2))
             let (before, state) = (try await routes(bench), try await bench.state())
             try putBack(copy, in: bench)
-            try await expectRefusedAndTakenIn(bench, "demo-nodes-a-2 was made after it")
+            try await expectRefusedAndTakenIn(bench, "demo-nodes-a-2 was created after it")
             #expect(try await routes(bench) == before)
             let after = try await bench.state()
             #expect(after.machines == state.machines && after.desired == state.desired && after.serial > state.serial)
@@ -107,7 +107,7 @@ import Testing
             _ = try await bench.update(Fixtures.cluster(workers: 2))
             #expect(try await routes(bench)["\(gone.podCIDR)"] == "demo-nodes-a-3")
             try putBack(copy, in: bench)
-            try await expectRefusedAndTakenIn(bench, "demo-nodes-a-3 was made after it")
+            try await expectRefusedAndTakenIn(bench, "demo-nodes-a-3 was created after it")
             #expect(try await routes(bench)["\(gone.podCIDR)"] == "demo-nodes-a-3")
             #expect(try await bench.state().machines["demo-nodes-a-2"] == nil)
         }
@@ -120,7 +120,7 @@ import Testing
             _ = try await RollCluster(bench.context)("demo", options: .init(selection: .all), yes: true) { _ in }
             let machines = try await bench.state().machines
             try putBack(copy, in: bench)
-            try await expectRefusedAndTakenIn(bench, "were made after it")
+            try await expectRefusedAndTakenIn(bench, "were created after it")
             #expect(try await Set(bench.state().machines.keys) == Set(machines.keys))
             _ = try await bench.update(nil)
             #expect(try await bench.validate() == [:])
@@ -141,7 +141,7 @@ import Testing
                 try old.write(to: URL(filePath: "\(bench.store.root)/demo/secrets.enc"))
             }
             #expect(try await secrets(bench).encryptionKey != latest.encryptionKey)
-            try await expectRefusedAndTakenIn(bench, "they were exchanged since")
+            try await expectRefusedAndTakenIn(bench, "they were rotated since")
             #expect(try await secrets(bench).versionID == latest.versionID)
             #expect(try await secrets(bench).encryptionKeys == latest.encryptionKeys)
         }
@@ -154,7 +154,7 @@ import Testing
             _ = try await RotateCluster(bench.context)("demo", kinds, yes: true) { _ in }
             let latest = try await secrets(bench)
             try putBack(copy, in: bench)
-            try await expectRefusedAndTakenIn(bench, "were made after it")
+            try await expectRefusedAndTakenIn(bench, "were created after it")
             #expect(try await secrets(bench).versionID == latest.versionID)
         }
     }
@@ -198,7 +198,7 @@ import Testing
             let begun = try await secrets(bench)
             #expect(begun.rotation?.stage == .keysUsed)
             try putBack(copy, in: bench)
-            try await expectRefusedAndTakenIn(bench, "they were exchanged since")
+            try await expectRefusedAndTakenIn(bench, "they were rotated since")
             #expect(try await secrets(bench) == begun)
             _ = try await RotateCluster(bench.context)("demo", [], yes: true) { _ in }
             #expect(try await secrets(bench).rotation == nil)
@@ -218,7 +218,7 @@ import Testing
             bench.world.reboot()
             bench.world.changes.clear()
             let failure = try await #require(throws: RunFailure.self) { _ = try await bench.update() }
-            #expect(failure.report.errors.contains { $0.code == .refused && $0.cause.contains("they were exchanged since") })
+            #expect(failure.report.errors.contains { $0.code == .refused && $0.cause.contains("they were rotated since") })
             #expect(bench.world.with { $0.machines.mapValues(\.recoveryKit) } == kits)
             #expect(bench.world.changes.all.allSatisfy { !$0.contains("deliver") && !$0.contains("recovery kit") })
             var context = bench.context
@@ -242,7 +242,7 @@ import Testing
             var context = bench.context
             context.recovery = RecoveryRequest()
             _ = try await RestoreCluster(context)("demo", backup: made.id, yes: true) { _ in }
-            #expect(bench.events.all.contains { $0.message.hasPrefix("nobody keeps the latest keys") })
+            #expect(bench.events.all.contains { $0.message.hasPrefix("no longer exist anywhere") })
             #expect(try await bench.validate() == [:])
         }
     }
@@ -255,7 +255,7 @@ import Testing
             #expect(try await bench.update().plan.isEmpty, "there is nothing that it would take back")
             bench.world.changes.clear()
             let error = try await expectError(.refused) { _ = try await bench.update(Fixtures.cluster(workers: 2)) }
-            #expect(error.cause.contains("it has files of Slipway 9.1.0, and this is Slipway \(SlipwayVersion.text)"))
+            #expect(error.cause.contains("the machine has files from Slipway 9.1.0, and this is Slipway \(SlipwayVersion.text)"))
             #expect(error.hint == "install Slipway 9.1.0 or a later release")
             #expect(bench.world.changes.all.isEmpty)
             // A build of one's own is no later release.

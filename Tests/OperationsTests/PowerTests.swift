@@ -32,7 +32,7 @@ import Testing
             #expect(result.plan.steps[2].after == [result.plan.steps[0].id, result.plan.steps[1].id])
             #expect(try await bench.state().machines == before.machines, "what was made is remembered")
             let problems = try await bench.validate()
-            #expect(problems["machines"] == ["cluster/demo: it is stopped: none of its 2 machines runs"])
+            #expect(problems["machines"] == ["cluster/demo: the cluster is stopped: none of its 2 machines is running"])
             #expect(problems["network"] == nil, "the network stays")
             #expect(Set(problems.values).count == 1, "one cause for all")
             let again = try await StopCluster(bench.context)("demo", yes: true) { _ in }

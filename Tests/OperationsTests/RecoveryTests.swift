@@ -145,7 +145,7 @@ import Testing
             try lose(bench, "state.json")
             let error = try await expectError(.refused) { try await recover(bench) }
             #expect(error.hint == "give the spec with -f FILE: the secrets are here, and the rest is in tags")
-            #expect(error.cause.contains("it keeps no recovery kit"))
+            #expect(error.cause.contains("the machine keeps no recovery kit"))
             let plan = try await recover(bench, spec: Self.spec()).plan
             #expect(plan.steps.allSatisfy { $0.action.name == .keepRecoveryKit }, "\(plan.steps.map(\.id))")
             _ = try await bench.update()
@@ -178,7 +178,7 @@ import Testing
             let secrets = try #require(try await bench.store.readSecrets("demo"))
             try loseStore(bench)
             _ = try await recover(bench, key: Self.operatorKey)
-            #expect(bench.events.all.contains { $0.message.hasPrefix("made the key \(bench.store.key.keyFile.path)") == true })
+            #expect(bench.events.all.contains { $0.message.hasPrefix("created the key \(bench.store.key.keyFile.path)") == true })
             #expect(try await bench.store.readSecrets("demo") == secrets, "none of them was made anew")
             try await expectWhole(bench, like: before)
         }
@@ -291,14 +291,14 @@ import Testing
                 for spec in [nil, Self.spec()] {
                     let error = try await expectError(.refused) { try await recover(bench, key: key, spec: spec, yes: true) }
                     #expect(error.cause.contains("no machine of its control plane can be asked"))
-                    #expect(error.cause.contains("it was initialised once, and is never begun anew"))
+                    #expect(error.cause.contains("it was initialised once, and is never initialised again"))
                 }
                 #expect(bench.world.changes.all.isEmpty)
                 // And not by a create beside it either.
                 let create = try await expectError(.refused) { _ = try await bench.create(Self.spec()) }
                 #expect(
                     create.cause.contains(
-                        key == nil ? "was made from this store, which has lost its state" : "made from a store at this path"))
+                        key == nil ? "was created from this store, which has lost its state" : "created from a store at this path"))
                 #expect(bench.world.changes.all.isEmpty)
             }
         }

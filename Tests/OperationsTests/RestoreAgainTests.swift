@@ -132,7 +132,7 @@ import Testing
                 machine.files["/etc/systemd/system/etcd.service"] = SimulatedFile("of an earlier Slipway")
             }
             let preview = try await restore(bench, yes: false)
-            #expect(taken(preview) == "made now of what \(Self.controlPlane[2]) has")
+            #expect(taken(preview) == "taken now from what \(Self.controlPlane[2]) has")
             let made = try await BackupCluster(bench.context)("demo")
             #expect(BackupID.revision(made.id) == BackupID.revision(copy.id) + 500)
             #expect(bench.events.all.contains { $0.message.contains("etcd has no leader") })

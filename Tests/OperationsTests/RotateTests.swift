@@ -160,7 +160,7 @@ import Testing
         let api = FakeClusterAccess { answers in
             answers.podsOnNode = { _ in [pod("bare", uid: "1", controller: nil), pod("web-1", uid: "2", controller: "web")] }
             answers.pods = { _ in [pod("web", uid: deleted.withLock { $0.isEmpty } ? "2" : "3", controller: "web")] }
-            answers.evict = { _ in .blocked(reason: "it is the only one") }
+            answers.evict = { _ in .blocked(reason: "this is the only member") }
             answers.delete = { object in deleted.withLock { $0.append(object["metadata"]?["uid"]) } }
         }
         let left = try await PodRestart(api: api, run: TestClock().context, drain: DrainOverrides())(on: "a")
@@ -224,7 +224,7 @@ import Testing
         try await Bench.withCluster { bench in
             try await expectError(.usage) { _ = try await rotate(bench) }
             let error = try await expectError(.refused) { _ = try await rotate(bench, [.serviceAccountKey]) }
-            #expect(error.cause.contains("1.20.2 have tokens without an end"))
+            #expect(error.cause.contains("1.20.2 have tokens that never expire"))
             #expect(try await secrets(bench).rotation == nil)
         }
     }

@@ -125,7 +125,7 @@ import Testing
         }
         try await Bench.withCluster { bench in
             let across = try await expectError(.refused) { _ = try await upgrade(bench, UpgradeCluster.Options(version: Self.new)) }
-            #expect(across.cause.contains("the way from 1.20.2 to 1.36.3 leads through 1.21"))
+            #expect(across.cause.contains("an upgrade from 1.20.2 to 1.36.3 has to pass through 1.21"))
             #expect(try await upgrade(bench).isEmpty, "there is nothing newer of its own")
         }
     }

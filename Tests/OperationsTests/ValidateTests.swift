@@ -18,7 +18,10 @@ import Testing
     }
 
     private static let damages: [Damage] = [
-        Damage(testDescription: "a stopped kubelet", wanted: ["services": "demo-nodes-a-1/kubelet: it is inactive", "nodes": "not ready"]) {
+        Damage(
+            testDescription: "a stopped kubelet",
+            wanted: ["services": "demo-nodes-a-1/kubelet: the service is inactive", "nodes": "not ready"]
+        ) {
             bench, _ in
             bench.world.machine(Bench.worker) { $0.services[.kubelet] = "inactive" }
         },
@@ -54,7 +57,7 @@ import Testing
         },
         Damage(
             testDescription: "a pod of the system that is not ready",
-            wanted: ["system-pods": "pod/kube-system/name-service: it is Running and not ready"]
+            wanted: ["system-pods": "pod/kube-system/name-service: the pod is Running and not ready"]
         ) { bench, uid in
             func pod(_ name: String, namespace: String = "kube-system", phase: String = "Running", isReady: Bool = false) -> PodObservation
             {
@@ -69,7 +72,7 @@ import Testing
                 ]
             }
         },
-        Damage(testDescription: "a cordoned node", wanted: ["nodes": "node/demo-nodes-a-1: it is cordoned"]) { bench, uid in
+        Damage(testDescription: "a cordoned node", wanted: ["nodes": "node/demo-nodes-a-1: the node is cordoned"]) { bench, uid in
             bench.world.node(uid, Bench.worker) { $0.unschedulable = true }
         },
         Damage(testDescription: "the startup taint left", wanted: ["nodes": "taint slipway.dev/starting: NoSchedule -> none"]) {
@@ -83,7 +86,9 @@ import Testing
             bench, uid in
             bench.world.node(uid, Bench.worker) { $0.kubeletVersion = "v1.19.9" }
         },
-        Damage(testDescription: "binaries of another version", wanted: ["content": "it has Kubernetes 1.20.1 and should have 1.20.2"]) {
+        Damage(
+            testDescription: "binaries of another version", wanted: ["content": "the machine has Kubernetes 1.20.1 and should have 1.20.2"]
+        ) {
             bench, _ in
             bench.world.machine(Bench.worker) { $0.files["/opt/slipway/bin/.version"] = SimulatedFile("1.20.1\n") }
         },
@@ -97,11 +102,11 @@ import Testing
         { bench, _ in
             bench.world.machine(Bench.worker) { $0.certificatesUntil = Int(bench.clock.now.timeIntervalSince1970) + 88 * 86_400 + 10 }
         },
-        Damage(testDescription: "a route missing", wanted: ["routes": "route/demo-nodes-a-1: nothing leads 10.244.1.0/24 to it"]) {
+        Damage(testDescription: "a route missing", wanted: ["routes": "route/demo-nodes-a-1: no route sends 10.244.1.0/24 to it"]) {
             bench, uid in
             bench.world.network(uid) { $0.routes["10.244.1.0/24"] = nil }
         },
-        Damage(testDescription: "a route to another machine", wanted: ["routes": "route/demo-nodes-a-1: nothing leads"]) { bench, uid in
+        Damage(testDescription: "a route to another machine", wanted: ["routes": "route/demo-nodes-a-1: no route sends"]) { bench, uid in
             bench.world.network(uid) { $0.routes["10.244.1.0/24"] = Bench.controlPlaneNode }
         },
         Damage(
@@ -128,7 +133,8 @@ import Testing
         Damage(
             testDescription: "a machine in an unknown state",
             wanted: [
-                "machines": "machine/demo-nodes-a-1: it is unknown", "logins": "not known", "nodes": "not ready", "services": "not known",
+                "machines": "machine/demo-nodes-a-1: the machine is unknown", "logins": "not known", "nodes": "not ready",
+                "services": "not known",
                 "content": "not known",
             ]
         ) {
@@ -138,10 +144,12 @@ import Testing
         Damage(
             testDescription: "everything stopped",
             wanted: [
-                "network": "it is down", "machines": "cluster/demo: it is stopped: none of its 2 machines runs", "api": "it is stopped",
-                "logins": "it is stopped",
-                "nodes": "it is stopped", "etcd": "it is stopped", "services": "it is stopped", "content": "it is stopped",
-                "system-pods": "it is stopped",
+                "network": "the network is down", "machines": "cluster/demo: the cluster is stopped: none of its 2 machines is running",
+                "api": "the cluster is stopped",
+                "logins": "the cluster is stopped",
+                "nodes": "the cluster is stopped", "etcd": "the cluster is stopped", "services": "the cluster is stopped",
+                "content": "the cluster is stopped",
+                "system-pods": "the cluster is stopped",
             ]
         ) { bench, _ in
             bench.world.reboot()

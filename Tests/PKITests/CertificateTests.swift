@@ -198,7 +198,7 @@ import Testing
         let leaf = try authority.issue(Self.server, now: someMoment)
         let cases: [(String, Secret, String)] = [
             (authority.certificatePEM, other.key, "does not belong"),
-            (leaf.certificatePEM, leaf.key, "not an authority's"),
+            (leaf.certificatePEM, leaf.key, "not a CA certificate"),
             ("", authority.key, "not one PEM certificate"),
             (authority.certificatePEM + other.certificatePEM, authority.key, "not one PEM certificate"),
             (authority.certificatePEM, Secret("hunter2"), "not a P-256 key"),

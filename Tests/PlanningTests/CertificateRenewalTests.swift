@@ -27,9 +27,9 @@ import Testing
     @Test func authoritiesAreNamedInTheirLastDays() {
         #expect(CertificateRenewal.end(ofAuthorities: Self.day(91), of: "demo", now: Self.now) == nil)
         let near = CertificateRenewal.end(ofAuthorities: Self.day(59.5), of: "demo", now: Self.now)
-        #expect(near?.cause == "the cluster's authorities end in 59 days, and all certificates with them")
+        #expect(near?.cause == "the cluster's certificate authorities expire in 59 days, and all certificates with them")
         #expect(near?.command == "slipway rotate cluster demo --authorities --yes")
-        #expect(CertificateRenewal.end(ofAuthorities: Self.day(-1), of: "demo", now: Self.now)?.cause.contains("have ended") == true)
+        #expect(CertificateRenewal.end(ofAuthorities: Self.day(-1), of: "demo", now: Self.now)?.cause.contains("have expired") == true)
     }
 
     /// With certificates that have ended etcd's members do not reach each other, and none comes back alone.

@@ -193,7 +193,7 @@ import Testing
         world.now.addTimeInterval(2 * 86_400)
         let plan = try world.plan()
         let step = try #require(plan.steps.first { $0.id == "host/demo-nodes-a-1#install-content" })
-        #expect(step.reason.description == "certificates: 89 days left -> issued anew")
+        #expect(step.reason.description == "certificates: 89 days left -> renewed")
     }
 
     @Test func stoppedServicesAreStartedAgain() throws {

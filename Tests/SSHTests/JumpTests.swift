@@ -70,7 +70,7 @@ extension SSHTests {
                 let hosts = SSHHosts(options: .patient { $0.connectBudget = .seconds(15) })
                 let error = try await #require(throws: SlipwayError.self) { try await hosts.run("true", on: endpoint) }
                 #expect(error.code == .unreachable && error.retry == .transient)
-                #expect(error.cause.contains("gate does not lead to \(target.address) port \(target.port)"), "\(error.cause)")
+                #expect(error.cause.contains("gate cannot connect to \(target.address) port \(target.port)"), "\(error.cause)")
                 await hosts.close()
             }
         }

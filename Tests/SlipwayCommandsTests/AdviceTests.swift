@@ -82,7 +82,7 @@ import Testing
             return ["update", "cluster", "demo", "--yes"]
         },
         Situation(
-            testDescription: "a cluster was deleted that has a backup", sources: ["makes the cluster again"],
+            testDescription: "a cluster was deleted that has a backup", sources: ["re-creates the cluster"],
             commands: ["restore cluster demo"]
         ) { shell in
             await shell.expectDone("backup", "cluster", "demo")
@@ -158,7 +158,7 @@ import Testing
             return ["validate", "cluster", "demo"]
         },
         Situation(
-            testDescription: "another key is asked for once they have", sources: ["exchange them first: slipway rotate cluster"],
+            testDescription: "another key is asked for once they have", sources: ["rotate them first: slipway rotate cluster"],
             commands: ["rotate cluster demo --authorities --yes"],
             end: .healthy(without: [worker])
         ) { shell in
@@ -173,7 +173,7 @@ import Testing
             return ["rotate", "cluster", "demo", "--authorities", "--yes"]
         },
         Situation(
-            testDescription: "the state was lost while a key was exchanged", sources: ["an exchange of keys was under way: "],
+            testDescription: "the state was lost while a key was exchanged", sources: ["a key rotation was under way: "],
             commands: ["rotate cluster demo --yes"]
         ) { shell in
             await shell.cut(at: ": deliver", "rotate", "cluster", "demo", "--encryption-key", "--yes")
@@ -239,7 +239,7 @@ import Testing
             "or allow its loss: --delete-volumes",
         ],
         "no command of Slipway does it, and what is milder comes first": [
-            "or remove something", "or remove the record, if nobody uses that name any more", "mend or remove what the API names there",
+            "or remove something", "or remove the record, if nobody uses that name any more", "fix or remove what the API names there",
             "remove what nobody needs any more", "save what it holds, delete it by kubectl", "delete objects that nobody needs",
             "if it never answers, remove it there", "remove it by hand", "if nothing works on the cluster, remove that object",
             "remove one of them", "remove what is not Slipway's", "remove the foreign node", "delete them first",

@@ -45,7 +45,7 @@ import Testing
             let run = await sick.run(LifeTests.create + ["--yes"])
             let said = run.messages.replacing(/\s+/, with: " ")
             #expect(run.code == 1, "\(run.messages)")
-            #expect(said.contains("error: \(address): starting \(service.rawValue): it was not healthy within"), "\(run.messages)")
+            #expect(said.contains("error: \(address): starting \(service.rawValue): the service was not healthy within"), "\(run.messages)")
             #expect(run.messages.contains("last lines of its log:\n    | first words\n    | listen tcp: address already in use"))
             #expect(said.contains("try: slipway ssh demo \(machine) -- journalctl -u \(service.rawValue)"))
             // Well again: the same command goes on from there.

@@ -112,15 +112,15 @@ import Testing
             let rows: [(arguments: [String], code: Int32, words: String)] = [
                 (
                     ["create", "cluster", "demo", "-f", other, "--yes"], 73,
-                    "it exists with another spec: spec.deletionProtection: false -> true"
+                    "a cluster of this name exists with a different spec: spec.deletionProtection: false -> true"
                 ),
-                (["update", "cluster", "none", "--yes"], 66, "it has: demo"),
+                (["update", "cluster", "none", "--yes"], 66, "the store has: demo"),
                 (["delete", "cluster", "none", "--yes"], 66, "neither the store nor the cloud's tags know it"),
                 (["replace", "-f", renamed], 66, "has no such cluster"),
                 (["update", "cluster", "demo", "-f", renamed, "--yes"], 65, "the file is of the cluster 'none', the command of 'demo'"),
                 (["update", "cluster", "demo", "-f", missing], 66, "there is no such file"),
-                (["update", "cluster", "demo", "-f", folder], 66, "it cannot be read"),
-                (["validate", "spec", "-f", folder], 66, "it cannot be read"),
+                (["update", "cluster", "demo", "-f", folder], 66, "the file cannot be read"),
+                (["validate", "spec", "-f", folder], 66, "the file cannot be read"),
                 (["get", "runs", "demo", "nothing"], 66, "there is no such run"),
                 (["get", "runs", "demo", "../../key"], 64, "run"),
                 (["get", "machines", "../demo"], 64, "cluster"),

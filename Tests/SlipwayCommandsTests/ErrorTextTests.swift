@@ -25,7 +25,10 @@ import Testing
             + ErrorText.text(
                 SlipwayError(
                     .exists, at: Address(.cluster, "demo"), doing: "creating the cluster",
-                    cause: "it exists with another spec:\n  spec.pools[nodes].count: 1 -> 3\n  spec.assets.source: official -> /mirror"),
+                    cause:
+                        "a cluster of this name exists with a different spec:\n  spec.pools[nodes].count: 1 -> 3\n"
+                        + "  spec.assets.source: official -> /mirror"
+                ),
                 page: page) + "\n"
         // Lines of a log stay as they are, and commands are whole, so that both can be copied.
         expectFits(
@@ -45,7 +48,7 @@ import Testing
         let text = ErrorText.text(RunFailure(report: report), page: Page(width: 80, color: false))
         try Golden.expect(text + "\n", equals: "run-failure.txt")
         report.skipped = ["a"]
-        #expect(ErrorText.text(RunFailure(report: report), page: Page(width: 80, color: false)).contains("\n1 step not started"))
+        #expect(ErrorText.text(RunFailure(report: report), page: Page(width: 80, color: false)).contains("\n1 step was skipped"))
     }
 
     @Test func onATerminalTheLabelsHaveColours() {

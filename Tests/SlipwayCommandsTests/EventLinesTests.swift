@@ -26,7 +26,7 @@ import Testing
             event(.stepFailed, 3599.94, "the checksum does not match\nof kubelet", duration: 12),
             event(.stepSkipped, 3600.05, "host/demo-nodes-a-1 failed"),
             event(.interrupted, 4000, "finishing 2 running steps, leaving out 17", address: nil, action: nil),
-            event(.message, 0, "made the key /root/.config/slipway/key: back it up", address: nil, action: nil, done: nil),
+            event(.message, 0, "created the key /root/.config/slipway/key: back it up", address: nil, action: nil, done: nil),
             event(.runFinished, 4001, "5 steps done", address: nil, action: nil),
         ]
     }()

@@ -16,19 +16,19 @@ import Testing
             let preview = await shell.run(LifeTests.create)
             #expect(preview.code == 0)
             #expect(preview.messages.contains("no network-policy-enforcer: it needs Kubernetes 1.33\n"))
-            #expect(preview.messages.hasSuffix("Nothing was changed. To carry this out: the same command with --yes\n"))
+            #expect(preview.messages.hasSuffix("This was a preview. To apply it, run the same command with --yes\n"))
             #expect(shell.world.isEmpty && !shell.exists("kube/config"))
 
             let made = await shell.run(LifeTests.create + ["--yes"])
             #expect(made.code == 0, "\(made.messages)")
             #expect(made.output.isEmpty, "what is told while it runs is no data")
             #expect(made.messages.contains("Plan to create cluster demo"))
-            #expect(made.messages.contains("made the key \(shell.folder)/key"))
+            #expect(made.messages.contains("created the key \(shell.folder)/key"))
             #expect(made.messages.contains("kubectl context demo in \(shell.folder)/kube/config, valid for 18h"))
 
             let again = await shell.run(LifeTests.create + ["--yes"])
             #expect(again.code == 0)
-            #expect(again.messages.contains("no changes: cluster demo is as its spec says"))
+            #expect(again.messages.contains("no changes: cluster demo matches its spec"))
 
             let other = await shell.run(LifeTests.create + ["--node-count", "3", "--yes"])
             #expect(other.code == 73)
@@ -62,14 +62,14 @@ import Testing
         try await Shell.with { shell in
             shell.world.fail { what, _ in
                 what == "createMachine demo-nodes-a-1"
-                    ? SlipwayError(.failed, doing: "making the machine", cause: "no space left", hint: "make space") : nil
+                    ? SlipwayError(.failed, doing: "creating the machine", cause: "no space left", hint: "free up space") : nil
             }
             let failed = await shell.run(LifeTests.create + ["--yes"])
             #expect(failed.code == 1)
             #expect(failed.messages.contains("failed  create-machine machine/demo-nodes-a-1: no space left\n"))
             #expect(
-                failed.messages.contains("error: machine/demo-nodes-a-1: making the machine: no space left\n  try: make space\n")
-                    && failed.messages.contains("steps not started because of this"), "\(failed.messages)")
+                failed.messages.contains("error: machine/demo-nodes-a-1: creating the machine: no space left\n  try: free up space\n")
+                    && failed.messages.contains("steps were skipped"), "\(failed.messages)")
             #expect(shell.exists("kube/config"), "its API serves")
             shell.world.fail(nil)
             #expect(await shell.run(LifeTests.create + ["--yes"]).code == 0)
@@ -134,12 +134,12 @@ import Testing
 
             shell.world.fail { what, _ in
                 what == "createMachine demo-nodes-a-1"
-                    ? SlipwayError(.failed, doing: "making the machine", cause: "no \u{1B}[31mspace", hint: "make space") : nil
+                    ? SlipwayError(.failed, doing: "creating the machine", cause: "no \u{1B}[31mspace", hint: "free up space") : nil
             }
             let failed = try objects(await shell.run(LifeTests.create + json))
             let error = try #require(failed.first { $0["kind"] as? String == "error" })
             #expect(error["address"] as? String == "machine/demo-nodes-a-1" && error["exitCode"] as? Int == 1)
-            #expect(error["cause"] as? String == "no \u{1B}[31mspace" && error["hint"] as? String == "make space", "nothing is lost")
+            #expect(error["cause"] as? String == "no \u{1B}[31mspace" && error["hint"] as? String == "free up space", "nothing is lost")
             shell.world.fail(nil)
             let made = try objects(await shell.run(LifeTests.create + json))
             #expect(made.contains { ($0["message"] as? String)?.hasPrefix("kubectl context demo in ") == true })
@@ -234,7 +234,7 @@ import Testing
         try await Shell.with { shell in
             _ = await shell.run(LifeTests.create)
             let early = await shell.run("export", "kubeconfig", "demo")
-            #expect(early.code == 1 && early.messages.contains("not made yet"))
+            #expect(early.code == 1 && early.messages.replacing(/\s+/, with: " ").contains("not been created yet"))
         }
         try await Shell.withCluster { shell in
             let before = try String(contentsOfFile: "\(shell.folder)/kube/config", encoding: .utf8)

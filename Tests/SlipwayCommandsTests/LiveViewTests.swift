@@ -133,7 +133,7 @@ import Testing
             #expect(hidden == 1 && shown == 1)
             let end = try #require(run.messages.components(separatedBy: "\u{1B}[?25h").last)
             #expect(!end.contains("\u{1B}[") && end.contains("finished:"), "nothing is drawn any more: \(end)")
-            #expect(run.messages.contains("made the key"), "what is said stays")
+            #expect(run.messages.contains("created the key"), "what is said stays")
         }
     }
 

@@ -61,8 +61,8 @@ import Testing
     @Test(arguments: [
         ("none.yaml", "there is no such file", nil), ("empty", "there is no YAML or JSON file in this folder", nil),
         ("https://example.com/a.yaml", "an address needs the digest of the file: another one may be there tomorrow", "#sha256=DIGEST"),
-        ("built", "it is a kustomization, and there is no kubectl here to read it", "install kubectl"),
-        ("chart", "it is a chart, and there is no helm here to read it", "install helm"),
+        ("built", "this is a kustomization, and there is no kubectl here to read it", "install kubectl"),
+        ("chart", "this is a chart, and there is no helm here to read it", "install helm"),
     ])
     func whatIsNoObjectsIsSaid(_ path: String, _ cause: String, _ hint: String?) async throws {
         try await with(["empty/x.txt": "", "built/kustomization.yaml": "", "chart/Chart.yaml": "", "chart/values.yaml": ""]) {

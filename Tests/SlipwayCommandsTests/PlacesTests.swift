@@ -19,7 +19,7 @@ import Testing
             #expect(!FileManager.default.fileExists(atPath: "./~"), "no folder of that name")
             #expect(await shell.run("get", "clusters", "--state", "\(shell.folder)/clusters").output.contains("demo"))
             let made = await shell.run(create + ["--yes"])
-            #expect(made.code == 0 && made.messages.contains("made the key \(shell.folder)/keys/one"), "\(made.messages)")
+            #expect(made.code == 0 && made.messages.contains("created the key \(shell.folder)/keys/one"), "\(made.messages)")
         }
     }
 
@@ -55,7 +55,7 @@ import Testing
             let run = await shell.run(LifeTests.create + ["--yes"])
             let words = run.messages.replacing(/\s+/, with: " ")
             #expect(run.code == 1, "\(words)")
-            #expect(words.contains("cluster demo is made and healthy, but its kubeconfig could not be written"), "\(words)")
+            #expect(words.contains("cluster demo was created and is healthy, but its kubeconfig could not be written"), "\(words)")
             #expect(words.contains("slipway export kubeconfig demo"))
             #expect(await shell.run("validate", "cluster", "demo").code == 0)
         }

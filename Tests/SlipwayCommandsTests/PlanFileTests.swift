@@ -37,7 +37,7 @@ import Testing
             let file = "\(shell.folder)/demo.plan"
             let planned = await shell.run("plan", "cluster", "demo", "--out", file)
             #expect(
-                planned.code == 0 && planned.messages.hasSuffix("To carry this out: slipway apply \(file) --yes\n"), "\(planned.messages)")
+                planned.code == 0 && planned.messages.hasSuffix("To apply it, run slipway apply \(file) --yes\n"), "\(planned.messages)")
             let preview = await shell.run("apply", file)
             #expect(preview.code == 0 && preview.output == planned.output)
             #expect(shell.world.isEmpty)
@@ -150,7 +150,7 @@ import Testing
             #expect(await shell.run("plan", "cluster", "demo", "--out", file).code == 0)
             let text = try String(contentsOfFile: file, encoding: .utf8)
             for (name, damaged) in [
-                ("it is no plan file", "{}"), ("it is no plan file", "not JSON"),
+                ("the file is not a plan file", "{}"), ("the file is not a plan file", "not JSON"),
                 (
                     "its format is version 9",
                     text.replacing("\"formatVersion\" : 1,\n  \"kind\"", with: "\"formatVersion\" : 9,\n  \"kind\"")
@@ -161,7 +161,7 @@ import Testing
                 try #require(damaged != text, "\(name)")
                 let path = try shell.write(damaged, to: "damaged.plan")
                 let run = await shell.run("apply", path, "--yes")
-                #expect(run.code == 64 && run.messages.contains(name), "\(run.messages)")
+                #expect(run.code == 64 && run.messages.replacing(/\s+/, with: " ").contains(name), "\(run.messages)")
             }
             #expect(await shell.run("apply", "\(shell.folder)/none.plan").code == 66)
             #expect(await shell.run("plan", "cluster", "demo", "--out", "\(shell.folder)/no/such/folder").code == 1)

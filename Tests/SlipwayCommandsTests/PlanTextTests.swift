@@ -130,7 +130,7 @@ import Testing
                         new: "ba9876543210")),
                 Step(
                     Address(.host, "demo-nodes-a-3"), .machine(.installContent(specDigest: "ffff")),
-                    reason: Reason("certificates", old: "89 days left", new: "issued anew")),
+                    reason: Reason("certificates", old: "89 days left", new: "renewed")),
                 Step(
                     Address(.service, "\(name)/node"), .machine(.startServices(services: [.proxy, .kubelet])),
                     reason: Reason("services", old: "failed", new: "active")),
@@ -213,7 +213,7 @@ import Testing
             let lines = text.split(separator: "\n").map(String.init)
             #expect(lines.count >= 4, "\(text)")
             #expect(!text.contains(action.name.rawValue) || action.name == .connect, "\(text)")
-            #expect(lines.last?.hasPrefix("1 step: 1 \(PlanVerb(of: action).rawValue)") == true)
+            #expect(lines.last?.hasPrefix("1 step: 1 to \(PlanVerb(of: action).rawValue)") == true)
             #expect(lines[2].hasPrefix("  \(PlanVerb(of: action).symbol)\(action.isIrreversible ? "!" : " ") "))
             let outline = PlanOutline(
                 plan: Plan(intent: .update, cluster: Fixtures.state.identity, steps: [step]), page: Page(width: 80, color: false)
@@ -236,7 +236,7 @@ import Testing
                   -! with its data: Cluster shop/orders
                   -  Deployment shop/web, Service shop/web
                 """
-            #expect(text.contains(expected) && text.contains("1 cannot be taken back (marked !)"), "\(text)")
+            #expect(text.contains(expected) && text.contains("1 can't be undone (marked !)"), "\(text)")
         }
     }
 

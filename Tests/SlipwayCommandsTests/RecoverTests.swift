@@ -46,7 +46,7 @@ import Testing
             try FileManager.default.removeItem(atPath: "\(shell.folder)/key")
 
             let neither = await shell.run("update", "cluster", "demo", "--recover")
-            #expect(neither.code == 77 && neither.messages.contains("--ssh-key FILE"), "\(neither.messages)")
+            #expect(neither.code == 77 && neither.messages.replacing(/\s+/, with: " ").contains("--ssh-key FILE"), "\(neither.messages)")
             let path = try shell.write(key.privateKeyFile.revealText(), to: "operator")
             let command = ["update", "cluster", "demo", "--recover", "--ssh-key", path, "--yes"]
             try FileManager.default.setAttributes([.posixPermissions: 0o644], ofItemAtPath: path)
@@ -55,7 +55,7 @@ import Testing
             try FileManager.default.setAttributes([.posixPermissions: 0o600], ofItemAtPath: path)
             let back = await shell.run(command)
             #expect(back.code == 0 && back.messages.contains("no changes"), "\(back.messages)")
-            #expect(back.messages.contains("made the key \(shell.folder)/key"))
+            #expect(back.messages.contains("created the key \(shell.folder)/key"))
             #expect(!(back.output + back.messages).contains("PRIVATE KEY"))
             #expect(await shell.run("delete", "cluster", "demo", "--yes").code == 0)
             #expect(shell.world.isEmpty)

@@ -53,7 +53,7 @@ import Testing
     @Test func theShippedProgramHasNone() async throws {
         try await Program.with { program in
             let run = try await program.run("create --yes", environment: ["SLIPWAY": Program.shipped])
-            #expect(run.code == 64 && run.messages.contains("this program simulates none"), "\(run)")
+            #expect(run.code == 64 && run.messages.contains("this binary has no simulated cloud"), "\(run)")
             #expect(!FileManager.default.fileExists(atPath: "\(program.folder)/state/demo/state.json"))
         }
     }

@@ -39,8 +39,9 @@ import Testing
     }
 
     @Test(arguments: [
-        ("count", 64, "is no assignment"), ("=3", 64, "is no assignment"), ("pools[nodes.count=3", 64, "is no assignment"),
-        ("pools..count=3", 64, "is no path"), ("pools[workers].count=3", 64, "has no 'workers'"),
+        ("count", 64, "is not a valid assignment"), ("=3", 64, "is not a valid assignment"),
+        ("pools[nodes.count=3", 64, "is not a valid assignment"),
+        ("pools..count=3", 64, "is not a valid spec path"), ("pools[workers].count=3", 64, "has no 'workers'"),
         ("pools.nodes.count.more=3", 64, "has no fields"), ("pools.nodes.count=many", 65, "expected a whole number"),
         ("pools.nodes.cuont=3", 65, "did you mean 'count'?"), ("pools.nodes.count=-1", 65, "cannot have -1 machines"),
         ("metadata.name=other", 65, "'other'"), ("access.api=[", 64, "is not YAML"),
@@ -223,7 +224,7 @@ import Testing
             let other = await shell.run("unlock", "demo", "abc")
             #expect(other.code == 77 && other.messages.contains(owner.id))
             let held = await shell.run("unlock", "demo", owner.id)
-            #expect(held.code == 77 && held.messages.contains("which is alive"), "\(held.messages)")
+            #expect(held.code == 77 && held.messages.replacing(/\s+/, with: " ").contains("which is alive"), "\(held.messages)")
             await session.abandon()
             let left = await shell.run("unlock", "demo", owner.id)
             #expect(left.code == 0, "\(left.messages)")

@@ -231,7 +231,7 @@ import Testing
                 #expect(run.code == code && isSaid, "\(words): \(run.code): \(run.messages)", sourceLocation: sourceLocation)
             }
             let created = await shell.run(LifeTests.create + ["--yes", "--kms-key", "alias/slipway"])
-            #expect(created.code == 0 && !created.messages.contains("made the key"), "\(created.messages)")
+            #expect(created.code == 0 && !created.messages.contains("created the key"), "\(created.messages)")
             #expect(!shell.exists("key"), "no key file is made")
             await run("get", "machines", "demo")
             await run("update", "cluster", "demo", "--yes", code: 66, says: "\(first) encrypted them, and none is named")
@@ -262,7 +262,7 @@ import Testing
             shell.environment["SLIPWAY_PASSPHRASE"] = "correct horse battery"
             let run = await shell.run(LifeTests.create + ["--yes"])
             #expect(run.code == 0, "\(run.messages)")
-            #expect(!shell.exists("key") && !run.messages.contains("made the key"))
+            #expect(!shell.exists("key") && !run.messages.contains("created the key"))
             #expect(await shell.run("delete", "cluster", "demo", "--yes").code == 0)
             shell.environment["SLIPWAY_PASSPHRASE"] = "too short"
             let short = await shell.run(LifeTests.create + ["--yes"])

@@ -45,7 +45,7 @@ import Testing
             let made = await shell.run(Self.flags + ["--assets", "/mirror", "--yes"])
             #expect(made.code == 0, "\(made.messages)")
             let run = await shell.run("plan", "cluster", "demo", "--target", "terraform", "--out", "\(shell.folder)/net")
-            #expect(run.code == 77 && run.messages.contains("Slipway has made"), "\(run.messages)")
+            #expect(run.code == 77 && run.messages.replacing(/\s+/, with: " ").contains("Slipway has created"), "\(run.messages)")
             #expect(await shell.run("plan", "cluster", "other", "--target", "terraform", "--out", "\(shell.folder)/net").code == 66)
             #expect(!FileManager.default.fileExists(atPath: "\(shell.folder)/net"))
         }

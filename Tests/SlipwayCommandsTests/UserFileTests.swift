@@ -121,7 +121,7 @@ import Testing
             }
             for script in ["slipway validate spec -f - < .", "slipway validate spec -f - <&-"] {
                 let run = try await program.run(script)
-                #expect(run.code == 66 && run.messages.contains("it cannot be read"), "\(script): \(run)")
+                #expect(run.code == 66 && run.messages.replacing(/\s+/, with: " ").contains("the file cannot be read"), "\(script): \(run)")
             }
         }
     }

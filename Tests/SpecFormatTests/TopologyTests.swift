@@ -56,11 +56,11 @@ struct TopologyTests {
         }
         #expect(
             contains(
-                found, "spec.cloud.aws.subnets[eu-central-1a]: 'subnet-0A' is no id of a subnet",
+                found, "spec.cloud.aws.subnets[eu-central-1a]: 'subnet-0A' is not a valid subnet id",
                 "spec.cloud.aws.subnets: subnets that are there are in a VPC that is there",
-                "natGateways: subnets that are there have ways out",
-                "subnets: it names no subnet for the zone 'eu-central-1b'",
-                "subnets: the balancer that faces the internet has no public subnet in 'eu-central-1a'"), "\(found)")
+                "natGateways: existing subnets have their own egress",
+                "subnets: no subnet is given for the zone 'eu-central-1b'",
+                "subnets: the load balancer that faces the internet has no public subnet in 'eu-central-1a'"), "\(found)")
     }
 
     @Test func `No pool may be called as bastions are counted`() {

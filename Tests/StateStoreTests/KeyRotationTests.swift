@@ -142,7 +142,7 @@ import Testing
             let error = try await expectError(.refused) {
                 _ = try PrivateFile.password(at: try fixture.privateFile("hunter2\nuser: ann\n"))
             }
-            #expect(error.cause == "it has more than one line" && !error.description.contains("hunter2"))
+            #expect(error.cause == "the file has more than one line" && !error.description.contains("hunter2"))
         }
     }
 

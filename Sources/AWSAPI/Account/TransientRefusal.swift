@@ -65,7 +65,7 @@ struct TransientRefusal: Sendable, Equatable {
             for: .seconds(30), "a new address is not known everywhere at once"),
         TransientRefusal(
             "EC2", ["CreateRoute", "ReplaceRoute", "CreateTags"], ["InvalidNatGatewayID.NotFound", "NatGatewayNotFound"],
-            for: .seconds(60), "routes take a NAT gateway some time after it was made"),
+            for: .seconds(60), "a new NAT gateway takes some time to become usable in routes"),
         TransientRefusal(
             "EC2",
             [
@@ -82,7 +82,7 @@ struct TransientRefusal: Sendable, Equatable {
         TransientRefusal(
             "EC2", ["CreateTags"],
             ["InvalidVolume.NotFound", "InvalidNetworkInterfaceID.NotFound", "InvalidID", "InvalidSecurityGroupRuleId.NotFound"],
-            for: .seconds(30), "what was just made is not known everywhere at once"),
+            for: .seconds(30), "a new resource is not visible everywhere at once"),
         TransientRefusal(
             "EC2", ["CreateTags", "DeleteTags"], ["ConcurrentTagAccess"], for: .seconds(30), "somebody else is writing tags of the same"),
         TransientRefusal(
@@ -98,7 +98,7 @@ struct TransientRefusal: Sendable, Equatable {
         TransientRefusal(
             "EC2",
             ["DeleteInternetGateway", "DetachInternetGateway", "AttachInternetGateway", "CreateRoute", "ReplaceRoute", "DeleteRoute"],
-            ["IncorrectState", "Gateway.NotAttached"], for: .seconds(60), "it is just changing its state"),
+            ["IncorrectState", "Gateway.NotAttached"], for: .seconds(60), "the resource is changing state"),
         TransientRefusal(
             "EC2", ["StartInstances", "StopInstances", "TerminateInstances", "ModifyInstanceAttribute"],
             ["IncorrectInstanceState", "IncorrectState"], for: .seconds(300), "the instance is just changing its state"),
@@ -122,7 +122,7 @@ struct TransientRefusal: Sendable, Equatable {
             "a new load balancer is not known everywhere at once"),
         TransientRefusal(
             "ELBv2", ["CreateLoadBalancer"], ["SubnetNotFound", "InvalidSubnet", "InvalidSecurityGroup"], for: .seconds(60),
-            "new subnets, their way to the internet and new security groups are not known everywhere at once"),
+            "new subnets, their internet routes and new security groups are not known everywhere at once"),
         TransientRefusal(
             "ELBv2", ["RegisterTargets"], ["InvalidTarget"], for: .seconds(120), "targets must run before they are registered"),
         TransientRefusal(
@@ -141,11 +141,11 @@ struct TransientRefusal: Sendable, Equatable {
                 "CreateRole", "DeleteRole", "TagRole", "PutRolePolicy", "DeleteRolePolicy", "CreateInstanceProfile",
                 "DeleteInstanceProfile", "AddRoleToInstanceProfile", "RemoveRoleFromInstanceProfile",
             ], ["ConcurrentModification", "ConcurrentModificationException", "EntityTemporarilyUnmodifiable"], for: .seconds(60),
-            "an earlier change of the same is still going on"),
+            "an earlier change to the same resource is still in progress"),
         // MARK: Everywhere
         TransientRefusal(
             "Route53", ["ChangeResourceRecordSets"], ["PriorRequestNotComplete"], for: .seconds(120),
-            "an earlier change of the zone is still going on"),
+            "an earlier change to the zone is still in progress"),
         everywhere(
             ["RequestLimitExceeded", "Throttling", "ThrottlingException", "TooManyRequestsException", "EC2ThrottledException"],
             for: .seconds(120), "the account asks for more than AWS lets it just now"),

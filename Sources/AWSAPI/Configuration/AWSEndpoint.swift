@@ -18,9 +18,9 @@ package enum AWSPartition: String, Sendable {
             self = .standard
         } else {
             throw SlipwayError(
-                .usage, doing: "looking for AWS' endpoints", cause: "'\(region)' is no region that Slipway knows",
+                .usage, doing: "looking for AWS' endpoints", cause: "'\(region)' is not a region that Slipway knows",
                 hint: isName
-                    ? "it is of a partition of its own: give the services' addresses with $AWS_ENDPOINT_URL_EC2 and so on"
+                    ? "the region is in a separate partition: give the services' addresses with $AWS_ENDPOINT_URL_EC2 and so on"
                     : "set $AWS_REGION to one as eu-central-1")
         }
     }
@@ -62,7 +62,7 @@ struct AWSEndpoint: Sendable, Equatable {
         let partition = try AWSPartition(region: region)
         let host = service.isGlobal ? partition.globalHost(of: service) : "\(service.endpointPrefix).\(region).\(partition.domain)"
         guard let url = URL(string: "https://\(host)") else {
-            throw SlipwayError(.bug, doing: "looking for AWS' endpoints", cause: "'\(host)' is no host")
+            throw SlipwayError(.bug, doing: "looking for AWS' endpoints", cause: "'\(host)' is not a valid host")
         }
         self.url = url
         signingRegion = service.isGlobal ? partition.home(of: service) : region

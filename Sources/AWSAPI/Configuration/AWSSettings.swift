@@ -88,7 +88,7 @@ public struct AWSSettings: Sendable {
         switch setting.value.lowercased() {
         case "standard", "legacy": return .standard
         case "adaptive": return .adaptive
-        default: throw Self.wrong(setting, hint: "it can be standard or adaptive; legacy is taken as standard")
+        default: throw Self.wrong(setting, hint: "the value can be standard or adaptive; legacy is taken as standard")
         }
     }
 

@@ -19,7 +19,7 @@ struct ContainerCredentials: CredentialSource {
             return nil
         }
         guard let url = URL(string: address), let host = url.host?.trimmingCharacters(in: ["[", "]"]) else {
-            throw CredentialChain.error("the address of the container's credentials, '\(address)', is none", hint: nil)
+            throw CredentialChain.error("the address of the container's credentials, '\(address)', is not valid", hint: nil)
         }
         guard url.scheme == "https" || Self.trusted.contains(host) || host.hasPrefix("127.") else {
             throw CredentialChain.error(

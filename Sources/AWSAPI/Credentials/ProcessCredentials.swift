@@ -16,15 +16,16 @@ enum ProcessCredentials {
         guard let line = profile["credential_process"], !line.isEmpty else { return nil }
         let place = "the credential_process of profile \(name)"
         guard let words = CommandWords.words(line), let program = words.first else {
-            throw CredentialChain.error("\(place) is no command: a quote is not closed", hint: "correct it in ~/.aws/config")
+            throw CredentialChain.error("\(place) is not a valid command: a quote is not closed", hint: "correct it in ~/.aws/config")
         }
         let output = try await output(program, Array(words.dropFirst()), place)
         guard let version = try? JSONDecoder().decode(Answer.self, from: Data(output.utf8)).Version, version == 1 else {
             throw CredentialChain.error(
-                "\(place) printed no credentials of version 1", hint: "it has to print JSON with Version, AccessKeyId and SecretAccessKey")
+                "\(place) printed no credentials of version 1",
+                hint: "the command has to print JSON with Version, AccessKeyId and SecretAccessKey")
         }
         return try LentCredentials.read(
-            Array(output.utf8), from: place, hint: "it has to print JSON with Version, AccessKeyId and SecretAccessKey")
+            Array(output.utf8), from: place, hint: "the command has to print JSON with Version, AccessKeyId and SecretAccessKey")
     }
 
     /// What it prints. What it says otherwise may hold anything, so of that only its last line is told.

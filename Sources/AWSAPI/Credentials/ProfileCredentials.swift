@@ -23,7 +23,7 @@ struct ProfileCredentials: CredentialSource {
         guard let profile = settings.shared.profiles[name] else {
             guard let last = path.last else { return nil }
             throw CredentialChain.error(
-                "source_profile of profile \(last) is '\(name)', which there is not", hint: "correct it in ~/.aws/config")
+                "source_profile of profile \(last) is '\(name)', which does not exist", hint: "correct it in ~/.aws/config")
         }
         if let role = try ProfileRole.read(profile, name: name, settings: settings, context: tokens.context) {
             return try await credentials(for: role, profile, name, path + [name])
@@ -86,7 +86,8 @@ struct ProfileCredentials: CredentialSource {
         ]
         guard let source = sources[place.lowercased()] else {
             throw CredentialChain.error(
-                "credential_source of profile \(name) is '\(place)'", hint: "it can be Environment, Ec2InstanceMetadata or EcsContainer")
+                "credential_source of profile \(name) is '\(place)'",
+                hint: "the value can be Environment, Ec2InstanceMetadata or EcsContainer")
         }
         guard let found = try await source.credentials() else {
             throw CredentialChain.error(

@@ -67,7 +67,7 @@ struct SSOCredentials: Sendable {
         if let session {
             guard let found = settings.shared.sessions[session] else {
                 throw CredentialChain.error(
-                    "sso_session of profile \(name) is '\(session)', which there is not",
+                    "sso_session of profile \(name) is '\(session)', which does not exist",
                     hint: "add [sso-session \(session)] to ~/.aws/config")
             }
             all.merge(found) { $1 }

@@ -27,7 +27,7 @@ struct ListPage: Sendable, Equatable {
             prefixes: root.all("CommonPrefixes").compactMap { $0.first("Prefix")?.text })
         guard root.first("IsTruncated")?.text == "true" else { return }
         guard let token = root.first("NextContinuationToken")?.text, !token.isEmpty else {
-            throw problem("it goes on, and does not say where")
+            throw problem("the listing is truncated but has no continuation token")
         }
         next = token
     }

@@ -24,7 +24,8 @@ struct S3Address: Sendable, Equatable {
         let address = S3Folder.address(of: bucket, region: region)
         root = address.root
         guard let url = URL(string: address.server) else {
-            throw SlipwayError(.usage, doing: "looking for bucket \(bucket)", cause: "'\(region)' is no region", hint: "set $AWS_REGION")
+            throw SlipwayError(
+                .usage, doing: "looking for bucket \(bucket)", cause: "'\(region)' is not a valid region", hint: "set $AWS_REGION")
         }
         endpoint = url
     }

@@ -119,9 +119,9 @@ public struct AWSError: Error, Sendable, Equatable, CustomStringConvertible {
         case "ExpiredToken", "ExpiredTokenException", "TokenRefreshRequired", "RequestExpired":
             "the credentials have ended: get new ones"
         case "RequestTimeTooSkewed", "RequestInTheFuture": "this machine's clock is wrong: set it"
-        case "NoSuchBucket": "make the bucket, or name another one"
+        case "NoSuchBucket": "create the bucket, or name another one"
         case "PermanentRedirect", "AuthorizationHeaderMalformed", "IllegalLocationConstraintException", "HTTP301":
-            region.map { "it is in another region: AWS_REGION=\($0)" } ?? "is $AWS_REGION the right one?"
+            region.map { "the bucket is in another region: AWS_REGION=\($0)" } ?? "is $AWS_REGION the right one?"
         case "NotImplemented": "this endpoint does not know what is asked for; Slipway needs PutObject with If-Match and If-None-Match"
         case "TagLimitExceeded": "AWS lets one thing have 50 tags: take away some that are yours"
         case _ where code.hasSuffix("LimitExceeded") && !RetryTable.isThrottling(self):

@@ -29,7 +29,7 @@ extension AWSService {
         if case .json = wire {
             guard !answer.body.isEmpty else { return AWSNode(JSONValue.object([:])) }
             guard let value = try? JSONDecoder().decode(JSONValue.self, from: Data(answer.body)), case .object = value else {
-                throw TransportFailure("the answer to \(operation) is no JSON, or not all of it")
+                throw TransportFailure("the response to \(operation) is not valid JSON, or is incomplete")
             }
             return AWSNode(value)
         }
@@ -37,7 +37,7 @@ extension AWSService {
         do {
             root = try XMLReader.read(answer.body)
         } catch let problem as XMLReader.Problem {
-            throw TransportFailure("the answer to \(operation) is no XML, or not all of it: \(problem.text)")
+            throw TransportFailure("the response to \(operation) is not valid XML, or is incomplete: \(problem.text)")
         }
         guard root.name == "\(operation)Response" else {
             throw TransportFailure("the answer to \(operation) is a \(root.name)")

@@ -85,14 +85,14 @@ struct XMLReader {
 
     /// Stands before `<`.
     private mutating func element(depth: Int) throws -> XMLElement {
-        guard depth < Self.deepest else { throw problem("it is too deep") }
+        guard depth < Self.deepest else { throw problem("the XML is nested too deeply") }
         guard starts("<"), !starts("<!"), !starts("</") else { throw problem("no element begins") }
         place += 1
         var element = XMLElement(name: try name())
         if try skipAttributes() { return element }
         var text: [UInt8] = []
         while true {
-            guard place < bytes.count else { throw problem("it ends within \(element.name)") }
+            guard place < bytes.count else { throw problem("the XML ends within \(element.name)") }
             if bytes[place] != UInt8(ascii: "<"), bytes[place] != UInt8(ascii: "&") {
                 text.append(bytes[place])
                 place += 1

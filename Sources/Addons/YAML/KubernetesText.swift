@@ -111,7 +111,7 @@ enum KubernetesText {
             if tag == "!!null" { return .null }
             if tag == "!!binary" {
                 guard let data = Data(base64Encoded: text, options: .ignoreUnknownCharacters) else {
-                    throw refusal("'!!binary' is no base64")
+                    throw refusal("'!!binary' is not valid base64")
                 }
                 return .string(String(decoding: data, as: UTF8.self))
             }
@@ -120,7 +120,7 @@ enum KubernetesText {
             }
             switch (tag, value) {
             case ("", _), ("!!int", .int), ("!!float", .int), ("!!float", .double), ("!!bool", .bool): return value
-            default: throw refusal("\(TerminalText.quoted(text)) is no '\(tag)'")
+            default: throw refusal("\(TerminalText.quoted(text)) is not a valid '\(tag)'")
             }
         }
     }

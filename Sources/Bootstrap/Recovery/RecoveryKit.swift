@@ -70,15 +70,17 @@ public struct RecoveryKit: Sendable, Equatable {
             SlipwayError(.failed, doing: Self.reading, cause: cause, hint: hint)
         }
         let data = Data(bytes.reveal())
-        guard let version = try? JSONDecoder().decode(Version.self, from: data).formatVersion else { throw failure("it is damaged") }
+        guard let version = try? JSONDecoder().decode(Version.self, from: data).formatVersion else {
+            throw failure("the recovery kit is damaged")
+        }
         guard version <= Self.formatVersion else {
             throw failure(
                 "its format version is \(version), this version of Slipway reads up to \(Self.formatVersion)",
                 "use the version of Slipway that wrote it, or a newer one")
         }
-        guard let file = try? JSONDecoder().decode(File.self, from: data) else { throw failure("it is damaged") }
+        guard let file = try? JSONDecoder().decode(File.self, from: data) else { throw failure("the recovery kit is damaged") }
         let secrets = try file.secrets.mapValues { text in
-            guard let bytes = Data(base64Encoded: text) else { throw failure("it is damaged") }
+            guard let bytes = Data(base64Encoded: text) else { throw failure("the recovery kit is damaged") }
             return Secret([UInt8](bytes))
         }
         self.init(cluster: file.cluster, lineage: file.lineage, serial: file.serial, desired: file.desired, secrets: secrets)

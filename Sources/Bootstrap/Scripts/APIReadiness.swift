@@ -17,10 +17,10 @@ public enum APIReadiness {
         let lines = output.split(whereSeparator: \.isNewline)
         guard let status = lines.last.flatMap({ Int($0) }), status > 0 else {
             let said = errors.split(whereSeparator: \.isNewline).last.map(String.init)
-            return APIHealth(status: .unreachable, details: [said ?? "it does not answer on the machine itself"])
+            return APIHealth(status: .unreachable, details: [said ?? "the API server does not answer on the machine itself"])
         }
         guard status != 200 else { return APIHealth(status: .ready) }
         let failing = APIHealth.failures(in: output)
-        return APIHealth(status: .notReady, details: failing.isEmpty ? ["it answered HTTP \(status)"] : failing)
+        return APIHealth(status: .notReady, details: failing.isEmpty ? ["the API server answered HTTP \(status)"] : failing)
     }
 }

@@ -29,15 +29,16 @@ public enum NameQuestion {
         // Two bytes of length, then the header: its fourth byte ends with the verdict, the seventh and eighth count the answers.
         guard bytes.count > 14 else {
             let said = errors.split(whereSeparator: \.isNewline).last.map(String.init)
-            return APIHealth(status: .unreachable, details: [said ?? "it does not answer"])
+            return APIHealth(status: .unreachable, details: [said ?? "the DNS server does not answer"])
         }
         let verdict = bytes[5] & 15
         guard verdict == 0, bytes[8] > 0 || bytes[9] > 0 else {
-            return APIHealth(status: .notReady, details: ["it does not know the kubernetes Service (response code \(verdict))"])
+            return APIHealth(status: .notReady, details: ["the DNS server does not know the kubernetes Service (response code \(verdict))"])
         }
         let address = IPv4Address(rawValue: bytes.suffix(4).reduce(0) { $0 << 8 | UInt32($1) })
         guard address == expected else {
-            return APIHealth(status: .notReady, details: ["it says that the kubernetes Service is at \(address), not at \(expected)"])
+            return APIHealth(
+                status: .notReady, details: ["the DNS server says that the kubernetes Service is at \(address), not at \(expected)"])
         }
         return APIHealth(status: .ready)
     }

@@ -96,7 +96,8 @@ extension Action {
             self = .record(action)
         } else {
             throw DecodingError.dataCorrupted(
-                DecodingError.Context(codingPath: decoder.codingPath, debugDescription: "It is no action that this program knows."))
+                DecodingError.Context(
+                    codingPath: decoder.codingPath, debugDescription: "This version of Slipway does not know this action."))
         }
     }
 

@@ -30,7 +30,7 @@ public enum ReleaseTable {
             let runtime = runtimes.first(where: { $0.minors.contains(version.minor) })
         else {
             throw SlipwayError(
-                .usage, doing: "choosing what goes with Kubernetes \(version)", cause: "it is not in the table of releases",
+                .usage, doing: "choosing what goes with Kubernetes \(version)", cause: "this release is not in the table of releases",
                 hint: "known are 1.\(minors.lowerBound) to 1.\(minors.upperBound)")
         }
         return Companions(

@@ -63,7 +63,7 @@ extension ProxySettings.Server {
         credentials = nil
         if let at = rest.lastIndex(of: "@") {
             guard let decoded = String(rest[..<at]).removingPercentEncoding else {
-                throw refusal("its user or password is not encoded rightly")
+                throw refusal("the user or password is not encoded correctly")
             }
             credentials = Secret(decoded)
             rest = rest[rest.index(after: at)...]
@@ -71,12 +71,12 @@ extension ProxySettings.Server {
         port = 80
         if let colon = rest.lastIndex(of: ":") {
             guard let number = Int(rest[rest.index(after: colon)...]), (1...65535).contains(number) else {
-                throw refusal("its port is no number")
+                throw refusal("the port is not a number")
             }
             port = number
             rest = rest[..<colon]
         }
         host = String(rest)
-        guard !host.isEmpty else { throw refusal("it names no host") }
+        guard !host.isEmpty else { throw refusal("the URL names no host") }
     }
 }

@@ -22,9 +22,9 @@ public enum SystemReason {
         case .fileReadNoPermission, .fileWriteNoPermission: "you have no right to do that"
         case .fileWriteFileExists: "something else is there already"
         case .fileWriteOutOfSpace: "the disk is full"
-        case .fileWriteVolumeReadOnly: "it is mounted read-only"
-        case .fileReadInapplicableStringEncoding, .fileReadCorruptFile: "it is not text"
-        default: "it cannot be read or written"
+        case .fileWriteVolumeReadOnly: "the file system is mounted read-only"
+        case .fileReadInapplicableStringEncoding, .fileReadCorruptFile: "the file is not text"
+        default: "the file cannot be read or written"
         }
     }
 }

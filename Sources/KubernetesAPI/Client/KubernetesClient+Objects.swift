@@ -16,7 +16,7 @@ extension KubernetesClient {
     /// An empty patch: the API server writes nothing for it unless what is stored is not as it would write it now, for example encrypted
     /// with an older key.
     public func rewrite(path: String) async throws {
-        try await reporting("writing \(path) anew") {
+        try await reporting("rewriting \(path)") {
             var request = try APIRequest(target: path)
             request.method = .patch
             request.body = .init(type: "application/merge-patch+json", bytes: Array("{}".utf8))

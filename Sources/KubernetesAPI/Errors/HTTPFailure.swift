@@ -62,7 +62,7 @@ extension HTTPFailure {
         // A date, which HTTP allows here, is not sent by Kubernetes; a day is as good as for ever.
         retryAfter = seconds.flatMap { $0 > 0 ? .seconds(min($0, 86_400)) : nil }
         if withholdingMessage {
-            message = "the API's message is withheld, as it may quote the secret"
+            message = "the API's message is withheld, because it may quote the secret"
         } else {
             causes = explanation?.details?.causes ?? []
             let text = explanation?.message ?? Self.firstLine(of: answer.body)

@@ -40,7 +40,7 @@ extension KubernetesAPIError {
         case .refused(let failure) where failure.status == 401: "the client certificate may have expired, or be of another cluster"
         case .refused(let failure) where failure.isTransient: "try again in a moment"
         case .refused(let failure) where failure.isAboutFixedFields:
-            "it has to be made anew: save what it holds, delete it by kubectl, and run the same command again"
+            "the object has to be re-created: save what it holds, delete it by kubectl, and run the same command again"
         case .unserved: "see that the API version fits the cluster's Kubernetes version, and that its definitions are installed"
         case .refused, .unreadable, .tooLarge, .impossible, .closed: nil
         }

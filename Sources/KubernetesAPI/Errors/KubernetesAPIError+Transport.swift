@@ -58,14 +58,14 @@ extension KubernetesAPIError {
         }
         let text = "\(error)"
         if text.contains("CERTIFICATE_VERIFY_FAILED") {
-            self = .untrusted("its certificate is not signed by the cluster's authority, or not valid at this time")
+            self = .untrusted("its certificate is not signed by the cluster's certificate authority, or not valid at this time")
         } else if let name = [
             "UNKNOWN_CA", "BAD_CERTIFICATE", "CERTIFICATE_EXPIRED", "CERTIFICATE_REQUIRED", "CERTIFICATE_UNKNOWN",
             "UNSUPPORTED_CERTIFICATE", "ACCESS_DENIED", "DECRYPT_ERROR", "HANDSHAKE_FAILURE",
         ].first(where: { text.contains("ALERT_\($0)") }) {
-            self = .untrusted("it does not accept the client certificate (\(name.lowercased().replacing("_", with: " ")))")
+            self = .untrusted("the server does not accept the client certificate (\(name.lowercased().replacing("_", with: " ")))")
         } else if text.contains("WRONG_VERSION_NUMBER") || text.contains("HTTP_REQUEST") {
-            self = .untrusted("it does not speak TLS")
+            self = .untrusted("the server does not speak TLS")
         } else {
             self = .interrupted("the TLS connection broke")
         }

@@ -19,7 +19,7 @@ struct APIAnswer: Sendable {
         } catch let error as DecodingError {
             throw KubernetesAPIError.unreadable(error.place)
         } catch {
-            throw KubernetesAPIError.unreadable("it cannot be decoded")
+            throw KubernetesAPIError.unreadable("the response cannot be decoded")
         }
     }
 }
@@ -34,9 +34,10 @@ extension DecodingError {
         return switch self {
         case .keyNotFound(let key, let context): text(context.codingPath + [key], "is missing")
         case .valueNotFound(_, let context): text(context.codingPath, "is null")
-        case .typeMismatch(let type, let context): text(context.codingPath, "is no \(type)")
-        case .dataCorrupted(let context): text(context.codingPath, context.codingPath.isEmpty ? "it is no JSON" : "is malformed")
-        @unknown default: "it cannot be decoded"
+        case .typeMismatch(let type, let context): text(context.codingPath, "is not of type \(type)")
+        case .dataCorrupted(let context):
+            text(context.codingPath, context.codingPath.isEmpty ? "the response is not valid JSON" : "is malformed")
+        @unknown default: "the response cannot be decoded"
         }
     }
 }

@@ -24,7 +24,7 @@ enum APIPath {
         switch parts.count {
         case 1: return "/api/\(parts[0])"
         case 2: return "/apis/\(parts[0])/\(parts[1])"
-        default: throw KubernetesAPIError.impossible("'\(apiVersion)' is no API version")
+        default: throw KubernetesAPIError.impossible("'\(apiVersion)' is not a valid API version")
         }
     }
 

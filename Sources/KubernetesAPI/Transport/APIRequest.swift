@@ -33,7 +33,7 @@ struct APIRequest: Sendable {
     /// A plain read of a target from outside.
     init(target: String) throws {
         let legal = target.utf8.allSatisfy { (0x21...0x7e).contains($0) && !"\"#<>\\^`{|}".utf8.contains($0) }
-        guard target.hasPrefix("/"), legal else { throw KubernetesAPIError.impossible("'\(target)' is no API path") }
+        guard target.hasPrefix("/"), legal else { throw KubernetesAPIError.impossible("'\(target)' is not a valid API path") }
         self.init(.get, target)
     }
 }

@@ -7,6 +7,6 @@ struct ReadinessReport {
 
     init(_ answer: APIAnswer) {
         let failing = APIHealth.failures(in: String(decoding: answer.body, as: UTF8.self))
-        failures = failing.isEmpty ? ["it answered \(HTTPFailure(answer))"] : failing
+        failures = failing.isEmpty ? ["the API server answered \(HTTPFailure(answer))"] : failing
     }
 }

@@ -17,8 +17,8 @@ public struct BackupCluster: Sendable {
             state.etcd.mayHaveAPI
         else {
             throw SlipwayError(
-                .refused, at: Address(.cluster, name), doing: "making a backup", cause: "the cluster was not made yet",
-                hint: "make it with: slipway update cluster \(name) --yes")
+                .refused, at: Address(.cluster, name), doing: "creating a backup", cause: "the cluster has not been created yet",
+                hint: "create it with: slipway update cluster \(name) --yes")
         }
         let machines = try await ControlPlaneMachines(state, secrets: secrets, context: context)
         let copy = try await copy(machines)
@@ -53,8 +53,8 @@ public struct BackupCluster: Sendable {
         guard let newest = copies.last else {
             if let failure = failures.first { throw failure }
             throw SlipwayError(
-                .unreachable, at: Address(.etcd, name), doing: "making a backup", cause: "no machine with etcd's data answers",
-                hint: "slipway validate cluster \(name) says why; earlier copies: slipway get backups \(name)")
+                .unreachable, at: Address(.etcd, name), doing: "creating a backup", cause: "no machine with etcd's data answers",
+                hint: "slipway validate cluster \(name) says why; earlier backups: slipway get backups \(name)")
         }
         context.say("etcd has no leader: the backup has what \(newest.machine) knows, and what others wrote last may be missing")
         return newest

@@ -52,10 +52,12 @@ struct BackupShelf: Sendable {
             try await files.write(part(record.id, index), try key.seal(bytes, index, of: record))
             progress(index + 1)
         }
-        guard hash.finalize().hexadecimal == record.sha256 else { throw damage(record, "it is not what its machine said of it") }
+        guard hash.finalize().hexadecimal == record.sha256 else {
+            throw damage(record, "the snapshot does not match the checksum that its machine reported")
+        }
         let there = Set(try await files.list("\(cluster)/\(record.id)"))
         guard (0..<record.parts).allSatisfy({ there.contains(part(record.id, $0)) }) else {
-            throw damage(record, "parts of it were removed while it was made")
+            throw damage(record, "parts of it were removed while it was being created")
         }
         try await save(record, secrets: secrets)
     }
@@ -80,7 +82,7 @@ struct BackupShelf: Sendable {
             hash.update(data: bytes)
             try file.append(bytes)
         }
-        guard hash.finalize().hexadecimal == record.sha256 else { throw damage(record, "its checksum is another one") }
+        guard hash.finalize().hexadecimal == record.sha256 else { throw damage(record, "its checksum does not match") }
         return file
     }
 

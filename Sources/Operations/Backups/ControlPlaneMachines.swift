@@ -81,7 +81,7 @@ struct ControlPlaneMachines: Sendable {
         } catch let failure as Failure {
             throw SlipwayError(
                 .failed, at: Address(.host, machine), doing: "copying etcd's data",
-                cause: "it ended with status \(failure.result.exitStatus)",
+                cause: "the command ended with status \(failure.result.exitStatus)",
                 log: failure.result.errorText.split(separator: "\n").suffix(5).map(String.init))
         }
     }

@@ -21,7 +21,7 @@ extension RestoreCluster {
         else {
             var error = missing(wanted, of: source, known: records.map(\.id))
             // The machines' own copies stay with their cluster.
-            if records.isEmpty { error.hint = "make one in the store first: slipway backup cluster \(source)" }
+            if records.isEmpty { error.hint = "create one in the store first: slipway backup cluster \(source)" }
             throw error
         }
         let secrets = try ClusterSecrets(decoding: try await context.store.openSecrets(sealed, cluster: source))
@@ -47,10 +47,10 @@ extension RestoreCluster {
         // Two clusters cannot share a name, and the other one keeps it.
         if let dnsName = desired.spec.cloud.settings.dnsName {
             desired.spec.cloud = desired.spec.cloud.unnamed
-            context.say("\(dnsName) leads to \(original.record.cluster.name) as before: the copy's API has no name yet")
+            context.say("\(dnsName) still points to \(original.record.cluster.name): the copy's API has no name yet")
         }
         _ = try SpecValidation.check(desired)
-        guard yes else { throw wouldBeMade(name, "a copy of \(original.record.cluster.name) would be made from", original.record) }
+        guard yes else { throw wouldBeMade(name, "a copy of \(original.record.cluster.name) would be created from", original.record) }
         let secrets = try original.secrets.forCopy(named: name, now: context.run.now(), keepsTokens: desired.spec.hasEndlessTokens)
         var state = ClusterState(lineage: UUID().uuidString.lowercased(), uid: context.run.randomHex(8), desired: desired)
         state.restoring = RestoreNote(
@@ -65,7 +65,7 @@ extension RestoreCluster {
         guard let own, own.reads(dataOf: original.secrets) else {
             throw SlipwayError(
                 .exists, at: Address(.cluster, name), doing: "planning the restore",
-                cause: "it exists, and is no copy of \(original.record.cluster.name)", hint: "choose another name for the copy")
+                cause: "the cluster exists and is not a copy of \(original.record.cluster.name)", hint: "choose another name for the copy")
         }
         return try await open(original.record, on: original.shelf, key: BackupKey(original.secrets))
     }

@@ -89,7 +89,7 @@ public struct RestoreCluster: Sendable {
         if case .begun(let note, _) = progress, copies[note.backup] != nil || known().contains(note.backup),
             !known().contains(where: { $0.prefix(16) > max(note.id.prefix(16), note.backup.prefix(16)) })
         {
-            context.say("the restore of backup \(note.backup) was interrupted: it goes on")
+            context.say("the restore of backup \(note.backup) was interrupted: resuming it")
             chosen = note.backup
         } else if wanted == nil, let made = try await copyWhatIsLeft(machines, yes: yes) {
             guard yes else { return made }
@@ -128,16 +128,17 @@ public struct RestoreCluster: Sendable {
         guard machines.stopped.isEmpty else {
             throw SlipwayError(
                 .refused, at: Address(.machine, machines.stopped[0]), doing: "looking for the newest data",
-                cause: "it is stopped, and may have what was written last",
+                cause: "the machine is stopped, and may have what was written last",
                 hint: "start it: slipway start cluster \(name) --yes; or choose a backup with --backup: slipway get backups \(name)")
         }
         let left = facts.filter(\.value.hasEtcdData).keys.sorted()
         guard !left.isEmpty else { return nil }
-        guard yes else { return Found(id: "made now of what \(left.joined(separator: " or ")) has", machine: left[0]) }
+        guard yes else { return Found(id: "taken now from what \(left.joined(separator: " or ")) has", machine: left[0]) }
         context.say("etcd has no leader: copying what \(left.joined(separator: " and ")) still \(left.count == 1 ? "has" : "have")")
         let (copies, failures) = try await machines.copies(onAllWithData: facts)
         if var failure = failures.first {
-            failure.hint = "it may have what was written last; to do without it choose a backup with --backup: slipway get backups \(name)"
+            failure.hint =
+                "the machine may have what was written last; to do without it choose a backup with --backup: slipway get backups \(name)"
             throw failure
         }
         return copies.last.map { Found(id: $0.id, machine: $0.machine) }
@@ -162,7 +163,7 @@ public struct RestoreCluster: Sendable {
         if FileManager.default.fileExists(atPath: path, isDirectory: &isFolder), isFolder.boolValue {
             throw SlipwayError(
                 .usage, doing: "looking for the backup", cause: "'\(path)' is a folder",
-                hint: "--backup takes the id of a backup, or a file that etcdctl snapshot save made")
+                hint: "--backup takes the id of a backup, or a file created by etcdctl snapshot save")
         }
         guard let handle = FileHandle(forReadingAtPath: path) else {
             throw SlipwayError(
@@ -183,7 +184,7 @@ public struct RestoreCluster: Sendable {
             .notFound, at: Address(.cluster, name), doing: "looking for the backup",
             cause: id.map { "there is no backup \($0)" } ?? "there is none, neither in the store nor on a machine that answers",
             hint: known.isEmpty
-                ? "a file that etcdctl snapshot save made can be given, too: --backup FILE"
+                ? "a file created by etcdctl snapshot save can be given, too: --backup FILE"
                 : "there are: \(known.suffix(5).joined(separator: ", "))")
     }
 
@@ -196,7 +197,7 @@ public struct RestoreCluster: Sendable {
         guard let record = records.chosen(wanted) else { return }
         let cloud = try context.infrastructure(record.desired.spec.cloud.place).cloud
         guard try await !cloud.clusters().contains(where: { $0.identity == record.cluster }) else { return }
-        guard yes else { throw wouldBeMade(name, "the cluster is no more: it would be made again from", record) }
+        guard yes else { throw wouldBeMade(name, "the cluster no longer exists: it would be re-created from", record) }
         guard let sealed = try await shelf.secrets(of: record) else { throw missing(record.id, of: name, known: []) }
         let secrets = try await context.store.openSecrets(sealed, cluster: name)
         var state = ClusterState(lineage: record.lineage, uid: record.cluster.uid, desired: record.desired)
@@ -228,6 +229,6 @@ public struct RestoreCluster: Sendable {
             .refused, at: Address(.cluster, name), doing: "planning the restore",
             cause: "\(how) backup \(record.id), with \(record.desired.spec.controlPlane.count) control plane machines and "
                 + "\(record.desired.spec.pools.map(\.count).reduce(0, +)) workers",
-            hint: "the same command with --yes makes it")
+            hint: "the same command with --yes creates it")
     }
 }

@@ -48,7 +48,7 @@ struct SentBackups: Sendable {
         var size = 0
         while true {
             guard let bytes = try await files.read(path(id), from: size, count: BackupShelf.partSize) else {
-                throw damage(id, "it is not there any more")
+                throw damage(id, "the backup is not there any more")
             }
             try sealed.append(bytes)
             size += bytes.count

@@ -56,7 +56,7 @@ struct KitReading: Sendable {
         do {
             let result = try await hosts.run(RecoveryKit.readScript, on: host, timeout: timeout)
             guard result.exitStatus == 0 else {
-                return .without(why: result.exitStatus == 3 ? "it keeps no recovery kit" : "its recovery kit is damaged")
+                return .without(why: result.exitStatus == 3 ? "the machine keeps no recovery kit" : "its recovery kit is damaged")
             }
             return try checked(RecoveryKit(Secret(result.output)), from: controlPlaneNode, pin: pin)
         } catch let error as SlipwayError where error.doing == RecoveryKit.reading {
@@ -77,7 +77,7 @@ struct KitReading: Sendable {
         guard let secrets = try? ClusterSecrets(decoding: kit.secrets),
             hostKeysAreSeeds || secrets.hostKey(for: controlPlaneNode.name).fingerprint == pin
         else {
-            return .without(why: "the secrets in its recovery kit are not those that its host key was made from")
+            return .without(why: "the secrets in its recovery kit are not those that its host key was derived from")
         }
         return .kit(kit)
     }

@@ -55,7 +55,7 @@ struct LostCluster {
         return SlipwayError(
             .notFound, at: Address(.cluster, name), doing: doing, cause: "neither the store nor the cloud's tags know it",
             hint: others.isEmpty
-                ? "it was deleted already, or --state names another store"
+                ? "the cluster was deleted already, or --state names another store"
                 : "a cluster of that name belongs to another store: --state \(others.sorted().joined(separator: " or "))")
     }
 }

@@ -122,7 +122,7 @@ public struct RecoverCluster: Sendable {
         if !taken.isEmpty { text += ", \(taken) from its control plane" }
         if !isKitLater { text += ", the spec as \(old == nil ? "given" : "it was stored")" }
         if !rebuilt.lost.isEmpty { text += "; gone from the cloud, and to be replaced by update: \(rebuilt.lost.joined(separator: ", "))" }
-        let rotation = secrets.rotation == nil ? nil : "an exchange of keys was under way: slipway rotate cluster \(name) --yes ends it"
+        let rotation = secrets.rotation == nil ? nil : "a key rotation was under way: slipway rotate cluster \(name) --yes finishes it"
         await say([text] + rebuilt.remarks + [remark, rotation].compactMap(\.self), log: session)
     }
 
@@ -191,10 +191,11 @@ public struct RecoverCluster: Sendable {
             throw SlipwayError(
                 .refused, at: Address(.secrets, asked.cluster.name), doing: "recovering the secrets",
                 cause:
-                    "machines have later keys and authorities than the store, and \(silent.joined(separator: ", ")) cannot be asked for them",
+                    "machines have later keys and certificate authorities than the store, "
+                    + "and \(silent.joined(separator: ", ")) cannot be asked for them",
                 hint: "bring back one of the control plane, then run the same command again; or a later copy of the store")
         }
-        context.say("nobody keeps the latest keys and authorities any more: those that were found take their place")
+        context.say("the latest keys and certificate authorities no longer exist anywhere: using those that were found")
         return secrets.following(later)
     }
 
@@ -337,9 +338,9 @@ public struct RecoverCluster: Sendable {
             cause: (isReached
                 ? "no machine of its control plane has what a successor needs" : "no machine of its control plane can be asked")
                 + (each.isEmpty ? ": it has none" : " (\(each.joined(separator: "; ")))")
-                + (isInitialised ? "; it was initialised once, and is never begun anew" : ""),
+                + (isInitialised ? "; it was initialised once, and is never initialised again" : ""),
             hint: isLocked
-                ? "their key was exchanged since this store was copied: bring a later copy of the store; or give the private key of one of "
+                ? "their key was rotated since this store was copied: bring a later copy of the store; or give the private key of one of "
                     + "access.sshPublicKeys: slipway update cluster \(cluster.name) --recover --ssh-key FILE"
                 : isStopped && !request.mayStart
                     ? "with --yes the network is brought up and the control plane started, to be asked"

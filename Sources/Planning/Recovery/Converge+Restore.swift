@@ -25,8 +25,9 @@ extension Converge {
             throw SlipwayError(
                 .unreachable, at: Address(.machine, silent.design.name), doing: "planning the restore",
                 cause:
-                    "it runs and does not answer (\(silent.unreachable ?? "nobody asked it")): it may still serve what the restore replaces",
-                hint: "mend it, or stop it in its cloud, and run the same again, which starts it; if it never answers, remove it there: "
+                    "the machine is running but does not answer (\(silent.unreachable ?? "nobody asked it")): "
+                    + "it may still serve what the restore replaces",
+                hint: "fix it, or stop it in its cloud, and run the same again, which starts it; if it never answers, remove it there: "
                     + "another one takes its place")
         }
         if members.isEmpty, let new = controlPlane.first(where: \.needsCreation) { members = [new] }
@@ -92,7 +93,7 @@ extension Converge {
                 reason: Reason("services", old: "active", new: "started again with the API"))
         }
         warnings.append(
-            "pods that watch the API, as operators do, have to be started again afterwards: etcd of this release cannot tell them that it "
+            "pods that watch the API, such as operators, have to be restarted afterwards: etcd of this release cannot tell them that it "
                 + "went back")
     }
 

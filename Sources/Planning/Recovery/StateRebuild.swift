@@ -31,7 +31,7 @@ public struct StateRebuild: Sendable {
             throw SlipwayError(
                 .refused, at: Address(.machine, record.name), doing: "rebuilding the state from tags",
                 cause: "its tags do not say its pool and its pod range, or its name ends with no number",
-                hint: "nothing is guessed: if it is none of the cluster's, take the cluster's tags off it")
+                hint: "nothing is guessed: if it does not belong to the cluster, take the cluster's tags off it")
         }
         return MachineEntry(
             name: record.name, pool: pool, zone: record.zone, role: record.role, ordinal: ordinal, instanceType: record.instanceType,
@@ -86,7 +86,7 @@ public struct StateRebuild: Sendable {
             let pool = MachineRole.controlPlanePool
             let prefix = "\(state.name)-\(pool)-"
             guard member.name.hasPrefix(prefix), let ordinal = Self.ordinal(member.name), let podCIDR = freeRange else {
-                remarks.append("etcd has a member \(member.name) that is no machine of the cluster")
+                remarks.append("etcd has a member \(member.name) that is not a machine of the cluster")
                 continue
             }
             let zones = state.desired.spec.controlPlane.zones

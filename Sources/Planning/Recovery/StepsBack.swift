@@ -15,7 +15,8 @@ public enum StepsBack {
             throw SlipwayError(
                 .refused, at: Address(.state, state.name), doing: doing,
                 cause:
-                    "the store has an older copy of the state: \(later.joined(separator: ", ")) \(later.count == 1 ? "was" : "were") made after it",
+                    "the store has an older copy of the state: \(later.joined(separator: ", ")) "
+                    + "\(later.count == 1 ? "was" : "were") created after it",
                 hint: recovery(of: state.name, seen))
         }
         guard let secrets else { return }
@@ -45,7 +46,8 @@ public enum StepsBack {
     private static func olderSecrets(of cluster: String, _ sign: String, hint: String) -> SlipwayError {
         SlipwayError(
             .refused, at: Address(.secrets, cluster), doing: doing,
-            cause: "the store has an older copy of the cluster's keys and authorities: they were exchanged since, and \(sign)", hint: hint)
+            cause: "the store has an older copy of the cluster's keys and certificate authorities: they were rotated since, and \(sign)",
+            hint: hint)
     }
 
     /// - Parameter seen: nil where a machine has let the store's key in. After an exchange of that key none does.
@@ -72,7 +74,7 @@ public enum StepsBack {
         guard let release = facts.release, SlipwayVersion.isOlder(than: release) else { return }
         throw SlipwayError(
             .refused, at: Address(.machine, machine), doing: "comparing releases of Slipway",
-            cause: "it has files of Slipway \(release), and this is Slipway \(SlipwayVersion.text), which would take them back",
+            cause: "the machine has files from Slipway \(release), and this is Slipway \(SlipwayVersion.text), which would downgrade them",
             hint: "install Slipway \(release) or a later release")
     }
 }

@@ -125,7 +125,7 @@ struct ControlPlaneRoster: Equatable {
         case .alive: resizes.append(resize)
         case .hung:
             throw SlipwayError(
-                .unreachable, at: Address(.machine, name), doing: "planning to change it in place", cause: "it does not answer",
+                .unreachable, at: Address(.machine, name), doing: "planning to change it in place", cause: "the machine does not answer",
                 hint: "bring it back first: update starts what is stopped, and validate says what it lacks")
         // It is started anyway, and is another size by then.
         case .dead:
@@ -135,14 +135,14 @@ struct ControlPlaneRoster: Equatable {
     }
 
     private mutating func refuseReplacingTheOnly(_ entry: MachineEntry, _ selection: RollSelection, differs: Reason?) throws {
-        let hint = "spec.controlPlane.update.strategy: replace has a second one made beside it for a while; three are better"
+        let hint = "spec.controlPlane.update.strategy: replace creates a temporary second one beside it; three are better"
         guard selection == .machine(entry.name) || differs != nil else {
             warnings.append("\(entry.name) is the only control plane node, and is left as it is: \(hint)")
             return
         }
         throw SlipwayError(
             .refused, at: Address(.machine, entry.name), doing: "planning the rolling update",
-            cause: "it is the only control plane node, and "
+            cause: "this is the only control plane node, and "
                 + (differs.map { "\($0) cannot be changed in place" } ?? "a new machine for it was asked for"), hint: hint)
     }
 

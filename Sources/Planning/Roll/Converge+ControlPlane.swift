@@ -110,7 +110,7 @@ extension Converge {
                 before = [
                     builder.add(
                         Address(.service, "\(name)/control-plane"), .machine(.stopServices(services: services)), after: before,
-                        guards: [.etcdQuorum], reason: Reason("services", old: "active", new: "others go on"))
+                        guards: [.etcdQuorum], reason: Reason("services", old: "active", new: "others continue"))
                 ]
             }
         case .hung, .dead: break

@@ -82,7 +82,7 @@ extension Converge {
         let admitted = builder.add(
             node, .cluster(.admitNode(design: input.content.node(design))), after: [active], reason: Reason("node", new: "verified again"))
         let open = builder.add(
-            node, .cluster(.uncordonNode), after: [admitted], reason: Reason("spec.unschedulable", old: "set", new: "taken back"))
+            node, .cluster(.uncordonNode), after: [admitted], reason: Reason("spec.unschedulable", old: "set", new: "reverted"))
         return builder.add(node, .cluster(.validateNode), after: [open], reason: Reason("node", new: "healthy before others follow"))
     }
 }

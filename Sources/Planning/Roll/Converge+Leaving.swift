@@ -212,7 +212,7 @@ extension Converge {
         where (node.isMarkedByRoll || node.isUnbalanced) && !leaving.contains(node.name) && input.state.machines[node.name] != nil {
             builder.add(
                 Address(.node, node.name), .cluster(.uncordonNode), after: [lastStep(of: node.name)],
-                reason: Reason("spec.unschedulable", old: "set by a run that did not reach its end", new: "taken back"))
+                reason: Reason("spec.unschedulable", old: "set by a run that did not reach its end", new: "reverted"))
         }
     }
 }

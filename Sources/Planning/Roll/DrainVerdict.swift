@@ -18,7 +18,7 @@ public enum DrainVerdict: Sendable, Equatable {
             } else if pod.isFinished || pod.isEnding {
                 .evict
             } else if pod.controller == nil || pod.controller?.kind == "DaemonSet", !options.deletesUnmanagedPods {
-                .refuse(why: "nothing makes it anew", flag: "--delete-unmanaged-pods")
+                .refuse(why: "no controller will re-create it", flag: "--delete-unmanaged-pods")
             } else if pod.usesEmptyDir, !options.deletesEmptyDirData {
                 .refuse(why: "its emptyDir volumes would be lost", flag: "--delete-emptydir-data")
             } else {

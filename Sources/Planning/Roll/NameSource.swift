@@ -36,7 +36,7 @@ struct NameSource {
     ) throws -> MachineDesign {
         let emptiest = zones.min { perZone[$0, default: 0] < perZone[$1, default: 0] }
         guard let chosen = zone ?? emptiest else {
-            throw SlipwayError(.bug, doing: "planning pool '\(pool)'", cause: "it has no zones")
+            throw SlipwayError(.bug, doing: "planning pool '\(pool)'", cause: "the pool has no zones")
         }
         if zone == nil { perZone[chosen, default: 0] += 1 }
         ordinal += 1

@@ -8,11 +8,11 @@ extension Planner {
         for node in input.observation.cluster.nodes.sorted(by: { $0.name < $1.name })
         where (node.isMarkedByRoll || node.isUnbalanced) && !going.contains(node.name) {
             builder.add(
-                Address(.node, node.name), .cluster(.uncordonNode), reason: Reason("spec.unschedulable", old: "set", new: "taken back"))
+                Address(.node, node.name), .cluster(.uncordonNode), reason: Reason("spec.unschedulable", old: "set", new: "reverted"))
         }
         for name in going.sorted() {
             guard let entry = input.state.machines[name] else { continue }
-            let reason = Reason("new machine", old: "it never served")
+            let reason = Reason("new machine", old: "the machine never served")
             let isRunning = input.observation.cloud.machines.first { $0.name == name }?.status == .running
             // A member that only stops would count against the majority.
             let left =

@@ -23,7 +23,7 @@ struct RollBudget: Equatable {
         throw SlipwayError(
             .refused, at: Address(.cluster, cluster), doing: "planning to roll pool '\(pool)'",
             cause: "\(unhealthy) of its machines are not healthy, and no more than \(allowed) may be missing (maxUnavailable)",
-            hint: "mend them first: slipway validate cluster \(cluster); or allow a surge: spec.pools[\(pool)].update.maxSurge")
+            hint: "fix them first: slipway validate cluster \(cluster); or allow a surge: spec.pools[\(pool)].update.maxSurge")
     }
 
     /// Whether the n-th machine that is rolled goes before or after its replacement comes: both kinds in the budget's proportion.

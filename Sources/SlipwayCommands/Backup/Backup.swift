@@ -10,17 +10,18 @@ struct Backup: AsyncParsableCommand {
 struct BackupClusterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
-        abstract: "Copy all objects of a cluster into the state store, encrypted.",
+        abstract: "Save an encrypted etcd snapshot of a cluster in the state store.",
         usage: "slipway backup cluster <name> [--keep <n>] [-o <output>] [options]",
         discussion: """
-            The copy is of etcd, with the cluster's spec and secrets: enough to make the cluster again, also after its delete. It holds no \
-            volumes. It needs no lock, so it can run on a timer beside everything else, and no leader of etcd.
+            A backup is an etcd snapshot plus the cluster's spec and secrets: enough to re-create the cluster, even after it is deleted. \
+            It doesn't include volume data. It needs neither a lock nor an etcd leader, so it can run on a timer alongside other \
+            commands.
             """)
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @Option(help: ArgumentHelp("Remove all but the newest backups of the cluster from the store.", valueName: "n")) var keep: Int?
     @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table
-    @OptionGroup var store: StoreOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func validate() throws {
         if let keep, keep < 1 { throw ValidationError("--keep takes 1 or more: the new backup is one of them.") }

@@ -11,28 +11,28 @@ struct Restore: AsyncParsableCommand {
 struct RestoreClusterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
-        abstract: "Put a backup in the place of a cluster's objects, and bring the cluster to its spec.",
+        abstract: "Replace a cluster's objects with a backup, and bring the cluster in line with its spec.",
         usage: "slipway restore cluster <name> [--from <cluster>] [--yes] [options]",
         discussion: """
-            For a control plane that has lost its majority, its data or all of its machines, and to take back what was deleted by mistake. \
-            What was written to the API after the backup is lost. Workers and their pods go on meanwhile. A cluster that was deleted is \
-            made again, with new machines. After an interruption the same command goes on.
+            Use it when the control plane has lost its quorum, its data or all of its machines, or to recover objects deleted by mistake. \
+            Anything written to the API after the backup is lost. Workers and their pods keep running. A deleted cluster is re-created \
+            with new machines. If interrupted, run the same command again to resume.
 
-            With --from the cluster is a new one: it begins with the spec and the objects of another cluster, which goes on.
+            With --from, a new cluster is created from the spec and objects of another cluster, which keeps running.
             """)
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @Option(
-        help: ArgumentHelp("The cluster whose backup it is, to make a copy of it.", valueName: "cluster"), completion: LiveNames.clusters)
+        help: ArgumentHelp("Create a copy of this cluster from its backup.", valueName: "cluster"), completion: LiveNames.clusters)
     var from: String?
     @Option(
         help: ArgumentHelp(
-            "One of those that get backups lists, or a file that etcdctl snapshot save made. Unless it is given: the newest data that a "
-                + "machine or a backup has.",
+            "A backup that get backups lists, or a file created by etcdctl snapshot save. Default: the newest data on a "
+                + "machine or in a backup.",
             valueName: "id|file"))
     var backup: String?
     @OptionGroup var run: RunOptions
-    @OptionGroup var store: StoreOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     mutating func validate() throws {
         if from == name { throw ValidationError("--from names another cluster") }

@@ -9,18 +9,20 @@ import SpecFormat
 struct CreateClusterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
-        abstract: "Create a cluster, or go on with a create that was cut short.",
+        abstract: "Create a cluster, or resume an interrupted create.",
         usage: "slipway create cluster <name> [--cloud <cloud> ...] [options]\nslipway create cluster [<name>] -f <file> [options]",
         discussion: """
-            Describe the cluster by a file (-f) or by flags. The spec is stored; the plan is shown; with --yes it is carried out and \
-            the cluster is added to your kubeconfig. The same command again continues where it stopped, or says "no changes".
+            Describe the cluster with a file (-f) or with flags. Slipway stores the spec and shows the plan. With --yes it applies the \
+            plan and adds the cluster to your kubeconfig. Running the command again resumes where it stopped, or says "no changes".
 
             Examples:
               slipway create cluster demo --yes
               slipway create cluster demo --node-count 3 --assets /srv/kubernetes
               slipway create cluster -f demo.yaml --yes
-              slipway create cluster demo --cloud aws --zones us-east-1a,us-east-1b,us-east-1c --access 203.0.113.7/32
-              slipway create cluster demo --cloud aws --zones us-east-1a --access 203.0.113.7/32 --topology private --bastion
+              slipway create cluster demo --cloud aws --access 203.0.113.7/32 \\
+                --zones us-east-1a,us-east-1b,us-east-1c
+              slipway create cluster demo --cloud aws --access 203.0.113.7/32 \\
+                --zones us-east-1a --topology private --bastion
               slipway create cluster demo --cloud local --dry-run -o yaml > demo.yaml
             """)
 
@@ -35,21 +37,22 @@ struct CreateClusterCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Worker machines.", valueName: "n")) var nodeCount: Int?
     @Option(help: ArgumentHelp("Instance type of the workers.", valueName: "type"), completion: LiveNames.instanceTypes)
     var nodeSize: String?
-    @Option(help: ArgumentHelp("As 1.20.2. Default: the newest of the asset source.", valueName: "version")) var kubernetesVersion: String?
+    @Option(help: ArgumentHelp("For example 1.36.3. Default: the newest release available.", valueName: "version")) var kubernetesVersion:
+        String?
     @Option(help: ArgumentHelp("Ranges that may reach the API and SSH, separated by commas.", valueName: "cidr,...")) var access: String?
     @Flag(help: "Let everyone reach the API and SSH; with -f, let the file do so.") var openToWorld = false
     @Option(help: ArgumentHelp("official, or a mirror: a folder or a URL (or $SLIPWAY_ASSETS).", valueName: "source")) var assets: String?
     @Option(help: ArgumentHelp("The machines' range on the local cloud. Default: a free one.", valueName: "cidr")) var localCIDR: String?
     @Option(help: ArgumentHelp("Where machines on AWS are: public or private subnets. Default: public.", valueName: "topology"))
     var topology: String?
-    @Flag(help: "With private subnets: make a bastion, through which Slipway logs in.") var bastion = false
+    @Flag(help: "With private subnets: create a bastion, through which Slipway logs in.") var bastion = false
     @Option(help: ArgumentHelp("The pods' range. Default: 10.244.0.0/16.", valueName: "cidr")) var podCIDR: String?
     @Option(help: ArgumentHelp("The services' range. Default: 10.96.0.0/16.", valueName: "cidr")) var serviceCIDR: String?
     @Flag(help: "Print the spec with every default and store nothing.") var dryRun = false
     @Option(help: ArgumentHelp("How long the client certificate in your kubeconfig is valid.", valueName: "duration"))
     var adminTTL: Seconds = Seconds(18 * 3600)
     @OptionGroup var run: RunOptions
-    @OptionGroup var store: StoreOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func validate() throws {
         if name == nil, file == nil { throw ValidationError("Give the cluster's name, or its spec with -f.") }

@@ -20,13 +20,14 @@ struct DeleteClusterCommand: AsyncParsableCommand {
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @Option(help: "Where to look for a cluster whose state was lost: local or aws.") var cloud: String = CloudProvider.local.rawValue
-    @Option(help: ArgumentHelp("The uid of a cluster whose state was lost, as the refusal names it.", valueName: "uid")) var uid: String?
+    @Option(help: ArgumentHelp("The uid of a cluster whose state was lost, as shown in the error message.", valueName: "uid")) var uid:
+        String?
     @Flag(help: "Forget machines that the cloud does not show, though they may run in another account or on another host.")
     var forgetMachines = false
-    @Flag(help: "Also delete the volumes that were made for the cluster's claims, with their data.") var deleteVolumes = false
+    @Flag(help: "Also delete the volumes that were created for the cluster's claims, with their data.") var deleteVolumes = false
     @Flag(help: "Also delete the cluster's backups from the state store.") var deleteBackups = false
     @OptionGroup var run: RunOptions
-    @OptionGroup var store: StoreOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
         let console = Console.current

@@ -97,7 +97,7 @@ struct ExclusiveEdit {
             try FileManager.default.createDirectory(
                 atPath: folder, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
         } catch {
-            throw SlipwayError(.failed, doing: doing, cause: "the folder \(folder) cannot be made", hint: Self.hint)
+            throw SlipwayError(.failed, doing: doing, cause: "the folder \(folder) cannot be created", hint: Self.hint)
         }
     }
 

@@ -13,30 +13,31 @@ struct ExportKubeconfig: AsyncParsableCommand {
         abstract: "Add a cluster to your kubeconfig, with a fresh short-lived certificate.",
         usage: "slipway export kubeconfig <name> [--as <person> | --oidc] [options]",
         discussion: """
-            Writes to the first file of $KUBECONFIG, or to ~/.kube/config, beside whatever is there, and makes the cluster the current \
-            context. Run it again when the certificate has expired.
+            Adds the cluster to the first file of $KUBECONFIG, or to ~/.kube/config, and sets it as the current context. Other entries \
+            are kept. Run it again when the certificate has expired.
 
-            With --as it is for one of the spec's people, who may do what their role says. To hand it over: \
-            KUBECONFIG=ana.yaml slipway export kubeconfig demo --as ana
+            With --as, the kubeconfig is for a user in spec.access.people, with the permissions of their role. To hand it over:
 
-            With --auth-plugin it does not expire: kubectl runs slipway for a fresh certificate. It serves whoever has the state store \
-            and its key.
+              KUBECONFIG=ana.yaml slipway export kubeconfig demo --as ana
 
-            With --oidc it holds no secret and is for everybody: people log in where they have an account.
+            With --auth-plugin it does not expire: kubectl runs slipway for a fresh certificate. It works for anyone who has the state \
+            store and its key.
+
+            With --oidc it holds no secret and can be shared: users log in with their identity provider.
             """)
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
-    @Option(help: ArgumentHelp("How long the client certificate is valid, as 8h.", valueName: "duration"))
+    @Option(help: ArgumentHelp("How long the client certificate is valid, for example 8h.", valueName: "duration"))
     var adminTTL: Seconds = Seconds(18 * 3600)
-    @Option(name: .customLong("as"), help: ArgumentHelp("For one of the people in spec.access.people.", valueName: "person"))
+    @Option(name: .customLong("as"), help: ArgumentHelp("For one of the users in spec.access.people.", valueName: "person"))
     var person: String?
     @Flag(help: "Let kubectl run slipway for a fresh certificate when it needs one.") var authPlugin = false
-    @Flag(help: "For people of the issuer in spec.access.oidc. kubectl needs its plugin oidc-login.") var oidc = false
-    @OptionGroup var store: StoreOptions
+    @Flag(help: "For users of the issuer in spec.access.oidc. kubectl needs its plugin oidc-login.") var oidc = false
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     mutating func validate() throws {
         if oidc, person != nil { throw ValidationError("--as is for one person, --oidc for all: give one of them") }
-        if oidc, authPlugin { throw ValidationError("with --oidc people log in at the issuer: leave --auth-plugin out") }
+        if oidc, authPlugin { throw ValidationError("with --oidc users log in at the issuer: leave --auth-plugin out") }
     }
 
     func run() async throws {

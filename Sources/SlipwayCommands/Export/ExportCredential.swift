@@ -14,9 +14,9 @@ struct ExportCredential: AsyncParsableCommand {
     private static let lifetime: Duration = .seconds(3600)
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
-    @Option(name: .customLong("as"), help: ArgumentHelp("For one of the people in spec.access.people.", valueName: "person"))
+    @Option(name: .customLong("as"), help: ArgumentHelp("For one of the users in spec.access.people.", valueName: "person"))
     var person: String?
-    @OptionGroup var store: StoreOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
         let console = Console.current
@@ -36,7 +36,7 @@ struct ExportCredential: AsyncParsableCommand {
         do {
             program = try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
         } catch {
-            throw SlipwayError(.failed, doing: "looking for this program's own path", cause: "/proc cannot be read")
+            throw SlipwayError(.failed, doing: "looking for the path of the slipway binary", cause: "/proc cannot be read")
         }
         let who = person.map { ["--as", $0] } ?? []
         return .program(program, arguments: ["export", "credential", name] + who + (try store.fromAnywhere()))

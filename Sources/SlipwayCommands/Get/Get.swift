@@ -17,7 +17,7 @@ struct Get: AsyncParsableCommand {
 /// What every `get` takes.
 struct GetOptions: ParsableArguments {
     @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table
-    @OptionGroup var store: StoreOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func print<Value: Encodable & Sendable>(
         _ kind: String, _ read: (Inspect) async throws -> Value, table: (Value) -> String
@@ -126,7 +126,7 @@ struct GetSpec: AsyncParsableCommand {
         discussion: "With -o json it is the same document as JSON; both can be given back with -f.")
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @Option(name: .shortAndLong, help: "yaml or json.") var output: OutputFormat = .yaml
-    @OptionGroup var store: StoreOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
         let console = Console.current

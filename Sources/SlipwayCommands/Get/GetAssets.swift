@@ -7,15 +7,14 @@ import Foundation
 
 struct GetAssets: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "assets", abstract: "List what nodes are made of and where it comes from, or fetch it.",
+        commandName: "assets", abstract: "List or fetch the binaries and images that nodes need, and show where they come from.",
         usage: "slipway get assets [--fetch] [--mirror <folder>] [options]",
         discussion: """
-            Kubernetes' programs, the pod sandbox's image and those of the add-ons; with --all also the etcd, containerd, runc and CNI plugins that go with \
-            that release, for machines whose image has none (those of the local cloud have them). With --fetch all of it is brought \
-            into the cache and checked against the publishers' checksums; a create finds it there then. A fetch that was cut short goes \
-            on where it stopped.
+            Lists the Kubernetes binaries, the pod sandbox image and the add-on images. --all adds the etcd, containerd, runc and CNI \
+            plugins for that release, for machines whose image lacks them (local machines have them). --fetch downloads everything into \
+            the cache, where create finds it, and verifies the upstream checksums. An interrupted fetch resumes where it stopped.
 
-            With --mirror a folder gets all of it, laid out as its publishers do: for machines without a way to them.
+            --mirror writes everything to a folder in the layout of the official releases, for machines without internet access.
 
             Examples:
               slipway get assets --kubernetes-version 1.20.15 --all
@@ -23,7 +22,8 @@ struct GetAssets: AsyncParsableCommand {
               slipway get assets --kubernetes-version 1.36.3 --mirror /srv/kubernetes
             """)
 
-    @Option(help: ArgumentHelp("As 1.20.2. Default: the newest of the asset source.", valueName: "version")) var kubernetesVersion: String?
+    @Option(help: ArgumentHelp("For example 1.36.3. Default: the newest release available.", valueName: "version")) var kubernetesVersion:
+        String?
     @Option(help: ArgumentHelp("amd64 or arm64. Default: this machine's.", valueName: "arch")) var arch: Architecture?
     @Option(help: ArgumentHelp("official, or a mirror: a folder or a URL (or $SLIPWAY_ASSETS).", valueName: "source")) var assets: String?
     @Flag(help: "Also what the machine images of a cloud may lack.") var all = false
@@ -103,7 +103,7 @@ struct GetAssets: AsyncParsableCommand {
         guard let version = KubernetesVersion(kubernetesVersion) else {
             throw SlipwayError(
                 .usage, doing: "reading --kubernetes-version", cause: "'\(kubernetesVersion)' is not a release",
-                hint: "give three numbers, as \(SupportedVersions.example)")
+                hint: "give three numbers, for example \(SupportedVersions.example)")
         }
         return version
     }

@@ -4,9 +4,9 @@ import Operations
 
 struct GetBackups: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "backups", abstract: "List the copies of a cluster's objects, and where they are.",
+        commandName: "backups", abstract: "List a cluster's backups and etcd snapshots, and where they are.",
         usage: "slipway get backups <name> [-o <output>] [options]",
-        discussion: "Each control plane machine makes copies by itself; slipway backup cluster puts one in the state store.")
+        discussion: "Each control plane machine takes etcd snapshots automatically; slipway backup cluster puts one in the state store.")
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @OptionGroup var options: GetOptions
 

@@ -7,8 +7,8 @@ struct GetInstanceTypes: AsyncParsableCommand {
         commandName: "instance-types", abstract: "List the sizes of machines, and what each leaves to pods.",
         usage: "slipway get instance-types [--cloud <cloud>] [-o <output>]",
         discussion: """
-            A node keeps a part of its machine for its system and for Kubernetes' own programs; what is left is its allocatable: \
-            so much can the pods on it ask for.
+            A node reserves part of its machine for the system and for Kubernetes itself. The rest is allocatable: the amount that its \
+            pods can request.
             """)
     @Option(help: "Where machines come from: local or aws.") var cloud = CloudProvider.local.rawValue
     @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table

@@ -8,11 +8,13 @@ struct Completion: AsyncParsableCommand {
         discussion: """
             Install it once; names of clusters, machines and pools are read from the state store each time.
 
-              bash   slipway completion bash > ~/.local/share/bash-completion/completions/slipway
-              zsh    slipway completion zsh > "${fpath[1]}/_slipway"
-              fish   slipway completion fish > ~/.config/fish/completions/slipway.fish
+              slipway completion bash > ~/.local/share/bash-completion/completions/slipway
+              slipway completion zsh > "${fpath[1]}/_slipway"
+              slipway completion fish > ~/.config/fish/completions/slipway.fish
 
-            Make the folder first where there is none, and open a new shell. For this shell only: source <(slipway completion bash)
+            Create the folder first if it does not exist, then open a new shell. For this shell only:
+
+              source <(slipway completion bash)
             """)
 
     enum Shell: String, ExpressibleByArgument, CaseIterable {
@@ -23,7 +25,7 @@ struct Completion: AsyncParsableCommand {
 
     func run() async throws {
         guard let known = CompletionShell(rawValue: shell.rawValue) else {
-            throw SlipwayError(.bug, doing: "making the script", cause: "\(shell.rawValue) is not known")
+            throw SlipwayError(.bug, doing: "generating the script", cause: "\(shell.rawValue) is not known")
         }
         Console.current.print(Slipway.completionScript(for: known))
     }

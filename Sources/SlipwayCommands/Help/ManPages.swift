@@ -8,7 +8,7 @@ struct ManPages: AsyncParsableCommand {
         usage: "slipway man <folder>",
         discussion: "For man 1: slipway man /usr/local/share/man/man1. make install does so.")
 
-    @Argument(help: "Where to; made when it is not there.", completion: .directory) var folder: String
+    @Argument(help: "The output folder; created if it does not exist.", completion: .directory) var folder: String
 
     func run() async throws {
         let pages = try ManPage.all()

@@ -14,8 +14,8 @@ struct LoadImageCommand: AsyncParsableCommand {
         abstract: "Bring container images to all machines that run pods, present and future ones.",
         usage: "slipway load image <name> <archive|image> ... [--yes] [options]",
         discussion: """
-            The state store keeps the archives, so that new machines get the images, too. Nodes do not remove them. Run it again after each \
-            build: pods that are made from then on have the new image, unless their imagePullPolicy is Always.
+            The state store keeps the archives, so that new machines get the images, too. Nodes do not remove them. Run it again after \
+            each build: pods created from then on use the new image, unless their imagePullPolicy is Always.
 
             With --replace, nodes remove other tags of the same images when their disk fills.
 
@@ -23,17 +23,18 @@ struct LoadImageCommand: AsyncParsableCommand {
               docker build --tag web:1 .
               slipway load image demo web:1 --yes
               slipway load image demo web:2 --replace --yes
-              slipway load image demo web.tar --yes     # of docker save, or podman save --format docker-archive
+              # an archive from docker save, or podman save --format docker-archive
+              slipway load image demo web.tar --yes
             """)
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @Argument(
-        help: ArgumentHelp("A file that docker save made, or an image that docker or podman of this host has.", valueName: "archive|image"),
+        help: ArgumentHelp("A file created by docker save, or an image in this host's docker or podman.", valueName: "archive|image"),
         completion: .file())
     var images: [String]
     @Flag(help: "Let go of other tags of the same images.") var replace = false
     @OptionGroup var run: RunOptions
-    @OptionGroup var store: StoreOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
         let preview = Preview(console: Console.current, options: run)

@@ -5,7 +5,7 @@ import StateStore
 
 struct Login: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Let a cluster's machines log in where they need to.", subcommands: [LoginRegistry.self])
+        abstract: "Store registry credentials for a cluster.", subcommands: [LoginRegistry.self])
 }
 
 struct LoginRegistry: AsyncParsableCommand {
@@ -14,23 +14,24 @@ struct LoginRegistry: AsyncParsableCommand {
         abstract: "Let all machines pull images from a registry that asks for a password.",
         usage: "slipway login registry <name> <registry> --username <user> [options]",
         discussion: """
-            The password is asked for unseen, or read from a file. It is kept among the cluster's secrets, and on its machines where only \
-            root reads it. Every pod may then run the images that this user may pull. For pods of one namespace alone use an \
-            imagePullSecret.
+            Slipway prompts for the password without echoing it, or reads it from a file. It is stored with the cluster's secrets, and on \
+            the machines, where only root can read it. Every pod may then run the images that this user may pull. To limit access to one \
+            namespace, use an imagePullSecret.
 
             Examples:
               slipway login registry demo registry.example.com --username deploy --yes
-              pass show registry | head -n 1 | slipway login registry demo docker.io --username deploy --password-file /dev/stdin --yes
+              pass show registry | head -n 1 | slipway login registry demo docker.io \\
+                --username deploy --password-file /dev/stdin --yes
               slipway login registry demo docker.io --remove --yes
             """)
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
-    @Argument(help: "As images name it, for example docker.io or registry.example.com:5000.") var registry: String
+    @Argument(help: "The registry as it appears in image names, for example docker.io or registry.example.com:5000.") var registry: String
     @Option(name: .shortAndLong, help: ArgumentHelp("Who to log in as.", valueName: "user")) var username: String?
     @Option(help: ArgumentHelp("A file with the password on one line.", valueName: "file"), completion: .file()) var passwordFile: String?
     @Flag(help: "Forget the login.") var remove = false
     @OptionGroup var run: RunOptions
-    @OptionGroup var store: StoreOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func validate() throws {
         guard remove == (username == nil) else { throw ValidationError("Give --username, or --remove to forget the login.") }

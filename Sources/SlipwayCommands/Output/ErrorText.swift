@@ -22,7 +22,8 @@ enum ErrorText {
     /// What was not done; nil when everything was tried.
     static func left(_ failure: RunFailure) -> String? {
         let left = failure.report.skipped.count
-        return left == 0 ? nil : "\(counted(left, "step")) not started because of this; run the same command again to go on from here"
+        return left == 0
+            ? nil : "\(counted(left, "step")) \(left == 1 ? "was" : "were") skipped. Fix the error and run the same command again to resume"
     }
 
     /// The label is as wide as the indent of the lines that follow.

@@ -48,7 +48,7 @@ struct PlanText {
         return switch plan.intent {
         case .stop: "no changes: no machine of cluster \(plan.cluster.name) runs\n"
         case .start: "no changes: cluster \(plan.cluster.name) runs\n"
-        default: "no changes: cluster \(plan.cluster.name) is as its spec says\n"
+        default: "no changes: cluster \(plan.cluster.name) matches its spec\n"
         }
     }
 
@@ -57,9 +57,9 @@ struct PlanText {
         let verbs = plan.steps.map { PlanVerb(of: $0.action) }
         let counts = PlanVerb.allCases.map { verb in (verb, verbs.count { $0 == verb }) }.filter { $0.1 > 0 }
         let irreversible = plan.steps.count(where: \.isIrreversible)
-        let tail = irreversible == 0 ? "" : "; \(irreversible) cannot be taken back (marked !)"
+        let tail = irreversible == 0 ? "" : "; \(irreversible) can't be undone (marked !)"
         return wrap(
-            "\(counted(plan.steps.count, "step")): " + counts.map { "\($0.1) \($0.0.rawValue)" }.joined(separator: ", ") + tail + more,
+            "\(counted(plan.steps.count, "step")): " + counts.map { "\($0.1) to \($0.0.rawValue)" }.joined(separator: ", ") + tail + more,
             width: page.textWidth)
     }
 
@@ -108,7 +108,8 @@ struct PlanText {
 
 /// What a step comes to, for whoever counts.
 enum PlanVerb: String, CaseIterable {
-    case make, change, remove
+    case make = "create"
+    case change, remove
 
     init(of action: Action) {
         switch action.name {

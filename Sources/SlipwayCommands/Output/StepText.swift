@@ -36,7 +36,7 @@ enum StepText {
         case .machine(.stopServices(let services)): return "stop \(list(services)) on \(machine(step))"
         case .etcd(.joinEtcd): return "\(name) joins etcd, at first without a vote"
         case .etcd(.leaveEtcd): return "\(name) as a member of etcd"
-        case .etcd(.handOverEtcd): return "\(name) leads etcd no more, if it does"
+        case .etcd(.handOverEtcd): return "move etcd leadership off \(name)"
         case .etcd(.restoreEtcd(let backup, let machine, _)): return "etcd's data becomes backup \(backup), on \(machine)"
         case .etcd(.formEtcd(_, let members)): return "form etcd on \(members.joined(separator: ", "))"
         case .cluster(.waitForAPI): return "wait until the API answers"
@@ -52,7 +52,7 @@ enum StepText {
         case .cluster(.validateNode): return "wait until \(name) is healthy, before others follow"
         case .record(.ensureSecrets): return "certificate authorities and keys, stored encrypted"
         case .record(.markEtcd(.initialised)): return "note that etcd exists: it is never formed again"
-        case .record(.markEtcd): return "note that etcd may form now, this once"
+        case .record(.markEtcd): return "allow etcd to bootstrap, once"
         case .record(.markDeleting): return "note that the delete has begun: only delete works from here on"
         case .record(.forgetCluster): return "state and secrets of \(name)"
         }

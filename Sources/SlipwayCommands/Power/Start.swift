@@ -12,13 +12,13 @@ struct StartClusterCommand: AsyncParsableCommand {
         abstract: "Start the machines that a cluster has, and all that runs on them.",
         usage: "slipway start cluster <name> [--yes] [options]",
         discussion: """
-            As update does it, but no machine is made or removed: a changed number of machines waits for the next update. After a reboot \
-            of a laptop it brings a local cluster back.
+            Like update, but no machine is created or removed: a changed number of machines waits for the next update. Use it to bring a \
+            local cluster back after a reboot.
             """)
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @OptionGroup var run: RunOptions
-    @OptionGroup var store: StoreOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
         let preview = Preview(console: Console.current, options: run)

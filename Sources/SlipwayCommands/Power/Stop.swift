@@ -18,7 +18,7 @@ struct StopClusterCommand: AsyncParsableCommand {
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @OptionGroup var run: RunOptions
-    @OptionGroup var store: StoreOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
         let console = Console.current

@@ -14,15 +14,13 @@ struct RehearseClusterCommand: AsyncParsableCommand {
         abstract: "Try a plan out on a simulated cloud: order, concurrency, expected duration.",
         usage: "slipway rehearse cluster <name> [-f <file>] [--delete] [options]",
         discussion: """
-            Makes the plan that create, update or delete would carry out now, and carries it out on a simulated cloud that looks like \
-            the real one, on a clock that does not wait. The same engine and the same drivers do it; the real cluster is only \
-            looked at, and nothing is stored.
+            Computes the plan that create, update or delete would apply now, and applies it to a simulated copy of the cloud, on a \
+            simulated clock. It uses the same engine and drivers as a real run. The real cluster is only read, and nothing is stored.
 
-            How long things take is drawn from what was measured with local machines; machines do not slow each other down. Steps \
-            marked with * are critical: the end waited for them, one after the other. Only what makes one of them faster makes \
-            the whole faster. Another --seed draws other times.
+            Durations are sampled from measurements of local machines; machines do not slow each other down. Steps marked with * are on \
+            the critical path: only speeding up one of them shortens the run. A different --seed samples different durations.
 
-            A cluster that is not stored yet needs a file; flags make one:
+            A cluster that is not stored yet needs a spec file, which you can generate from flags:
 
               slipway create cluster demo --cloud local --node-count 9 --dry-run \\
                 -o yaml > demo.yaml
@@ -40,7 +38,7 @@ struct RehearseClusterCommand: AsyncParsableCommand {
         help: ArgumentHelp("How many machines are worked on at once. Default: 16, or more where pools may surge by more.", valueName: "n"))
     var parallelism: Int?
     @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table
-    @OptionGroup var store: StoreOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     mutating func validate() throws {
         guard (1...256).contains(parallelism ?? 1) else { throw ValidationError("--parallelism is a number from 1 to 256") }

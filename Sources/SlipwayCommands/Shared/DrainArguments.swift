@@ -6,13 +6,13 @@ import Planning
 struct DrainLimits: ParsableArguments {
     @Option(
         name: .long,
-        help: ArgumentHelp("How long a drain may take, as 5m. Default: the pool's update.drainTimeout", valueName: "duration"))
+        help: ArgumentHelp("How long a drain may take, for example 5m. Default: the pool's update.drainTimeout", valueName: "duration"))
     var drainTimeout: Seconds?
 
     @Flag(name: .customLong("delete-emptydir-data"), help: "Evict pods with emptyDir volumes, whose content is lost.")
     var deleteEmptyDirData = false
 
-    @Flag(name: .long, help: "Evict pods that nothing makes anew.")
+    @Flag(name: .long, help: "Evict pods that no controller will re-create.")
     var deleteUnmanagedPods = false
 
     @Flag(name: .long, help: "Remove machines although persistent volumes are on their disks, whose content is lost.")
@@ -34,6 +34,8 @@ struct DrainLimits: ParsableArguments {
 struct DrainArguments: ParsableArguments {
     @OptionGroup var limits: DrainLimits
 
-    @Flag(name: .long, help: "Ask before each machine is replaced, changed or removed; anything but yes stops, to be gone on with later.")
+    @Flag(
+        name: .long,
+        help: "Ask before each machine is replaced, changed or removed; any answer but yes stops; run the command again to resume.")
     var interactive = false
 }

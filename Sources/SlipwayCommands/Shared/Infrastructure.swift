@@ -24,7 +24,7 @@ extension Infrastructure {
                 cloud: LocalCloud(progress: say), hosts: SSHHosts(), assets: { try sources.source($0, $1) },
                 connect: { try KubernetesClient(endpoint: $0) }, mirrors: { MirrorFolder.known() })
         case .simulated:
-            throw SlipwayError(.usage, doing: "choosing a cloud", cause: "this program simulates none")
+            throw SlipwayError(.usage, doing: "choosing a cloud", cause: "this binary has no simulated cloud")
         }
     }
 

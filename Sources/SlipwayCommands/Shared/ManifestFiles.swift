@@ -98,9 +98,9 @@ struct ManifestFiles: Sendable {
             return try text(result.standardOutput, of: path)
         } catch let error as SubprocessError where error.code == .executableNotFound {
             throw refusal(
-                path, "it is \(kind), and there is no \(program) here to read it", "install \(program), or name a file with its objects")
+                path, "this is \(kind), and there is no \(program) here to read it", "install \(program), or name a file with its objects")
         } catch is SubprocessError {
-            throw refusal(path, "it is \(kind), and \(program) could not make objects of it, or made more than \(Self.limit >> 20) MiB")
+            throw refusal(path, "this is \(kind), and \(program) could not render it, or produced more than \(Self.limit >> 20) MiB")
         }
     }
 

@@ -44,7 +44,7 @@ struct Preview: Sendable {
         if let report = result.report {
             console.say("finished: \(report.summary)")
         } else if !result.plan.isEmpty, !isCarriedOut {
-            console.say("Nothing was changed. To carry this out: \(next)")
+            console.say("This was a preview. To apply it, run \(next)")
             if detailedExitCode { throw Answer.no }
         }
     }

@@ -19,7 +19,7 @@ struct SSHCommand: AsyncParsableCommand {
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @Argument(help: "The machine's name, as slipway get machines lists it.", completion: LiveNames.machines) var machine: String
     @Argument(parsing: .postTerminator, help: "A command to run instead of a shell, after --.") var command: [String] = []
-    @OptionGroup var store: StoreOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
         let way = try await CommandContext.with(store) { try await AdminAccess($0).login(name, machine: machine) }

@@ -47,7 +47,7 @@ struct SSHSession {
         // It is shorter than what a pipe holds, so this waits for nobody.
         let sent = key.withUnsafeBytes { write(ends[1], $0.baseAddress, $0.count) }
         close(ends[1])
-        guard sent == key.count else { throw SlipwayError(.bug, doing: "giving the key to the ssh-agent", cause: "it is too long") }
+        guard sent == key.count else { throw SlipwayError(.bug, doing: "giving the key to the ssh-agent", cause: "the key is too long") }
         guard access("/usr/bin/ssh-agent", X_OK) == 0 else {
             throw SlipwayError(
                 .failed, at: Address(.machine, host.endpoint.machine), doing: "starting /usr/bin/ssh-agent",

@@ -6,6 +6,9 @@ import StateStore
 
 /// Where clusters are remembered, and the key that their secrets are encrypted with.
 struct StoreOptions: ParsableArguments {
+    /// Their heading in help pages.
+    static let title = "Common options"
+
     @Option(
         name: .long,
         help: ArgumentHelp(
@@ -33,15 +36,15 @@ struct StoreOptions: ParsableArguments {
 
     @Option(
         name: .long,
-        help: ArgumentHelp("Stop after this long: start nothing new, save, exit with 75. As 30m.", valueName: "duration"))
+        help: ArgumentHelp("Stop after this long: start nothing new, save, exit with 75. For example 30m.", valueName: "duration"))
     var timeout: Seconds?
 
-    @Option(name: .long, help: ArgumentHelp("How much is told of a run.", valueName: "level"))
+    @Option(name: .long, help: ArgumentHelp("Log level.", valueName: "level"))
     var logLevel: LogLevel = .info
 
     @Flag(
         name: .long,
-        help: "First rebuild what the store has lost of the cluster, from its tags, its nodes and its control plane.")
+        help: "First rebuild lost state from the cluster's tags and control plane nodes.")
     var recover = false
 
     @Option(
@@ -95,13 +98,15 @@ extension StoreOptions {
 
 /// How long to wait for others.
 struct LockOptions: ParsableArguments {
-    @Option(name: .long, help: ArgumentHelp("Wait this long for a lock that somebody else holds, as 30s or 5m.", valueName: "duration"))
+    @Option(
+        name: .long, help: ArgumentHelp("Wait this long for a lock that somebody else holds, for example 30s or 5m.", valueName: "duration")
+    )
     var lockTimeout: Seconds = Seconds(0)
 }
 
 /// How a run is carried out and told.
 struct RunOptions: ParsableArguments {
-    @Flag(name: .long, help: "Carry the plan out. Without it the plan is only shown.")
+    @Flag(name: .long, help: "Apply the plan. Without --yes, only show it.")
     var yes = false
 
     @OptionGroup var lock: LockOptions
@@ -113,7 +118,7 @@ struct RunOptions: ParsableArguments {
     var parallelism: Int?
 
     @Option(
-        name: .shortAndLong, help: "Form of the plan: table (for people), json or yaml. With json, events are JSON lines on standard error."
+        name: .shortAndLong, help: "Format of the plan: table, json or yaml. With json, events are JSON lines on standard error."
     )
     var output: OutputFormat = .table
 

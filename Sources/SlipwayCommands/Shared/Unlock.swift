@@ -5,24 +5,24 @@ import StateStore
 
 struct Unlock: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Remove what is left of a lock.",
+        abstract: "Remove a stale lock.",
         usage: "slipway unlock <name> <id> [options]",
         discussion: """
-            The id is the one that the refused command printed, exactly.
+            Give the id exactly as the refused command printed it.
 
-            The lock of a store in a folder is the kernel's and ends with its process, however that ends: nothing has to be unlocked for the \
-            next command to work. What can be left is the note of who held it; this removes it. While the holder lives, unlock refuses: end \
-            that process instead; the next run goes on from where it was.
+            A store in a folder uses a kernel lock, which is released however its process ends, so the next command works without an \
+            unlock. Only the note of who held the lock can remain; this command removes it. While the holder is alive, unlock refuses: \
+            stop that process instead, and the next run resumes its work.
 
-            The lock of a store on S3 ends by itself some time after its holder's last sign of life, and at once when a process of this \
-            machine is seen to have died. Unlock removes it before. The risk: whether a holder on another machine still lives cannot be \
-            known, and until it finds out, within that time, two commands may change one cluster at once; they cannot overwrite what the \
-            other recorded, but they can make a machine twice. So unlock only what you know to be dead.
+            A lock on S3 expires some time after its holder last renewed it, or at once if the holder ran on this machine and has died. \
+            Unlock removes it sooner. The risk: Slipway cannot tell whether a holder on another machine is alive. Until that holder \
+            notices, two commands may change the cluster at once. They cannot overwrite each other's records, but they can create a \
+            machine twice. Unlock only if you know that the holder is dead.
             """)
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @Argument(help: "The lock's id, exactly as it was printed.") var id: String
-    @OptionGroup var store: StoreOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
         let console = Console.current

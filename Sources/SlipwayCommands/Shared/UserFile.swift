@@ -17,13 +17,13 @@ enum UserFile {
         /// For a file that was to be read.
         var whenReading: String {
             if isMissing { return "there is no such file" }
-            return number == EFBIG ? "it has more than \(maximumBytes >> 20) MiB" : "it cannot be read: \(description)"
+            return number == EFBIG ? "the file has more than \(maximumBytes >> 20) MiB" : "the file cannot be read: \(description)"
         }
 
         /// For a file that was to be written.
         var whenWriting: String {
             if isMissing { return "the folder that it is to be in is not there" }
-            return number == EISDIR ? "a folder has that name" : "it cannot be written: \(description)"
+            return number == EISDIR ? "a folder has that name" : "the file cannot be written: \(description)"
         }
     }
 

@@ -5,7 +5,7 @@ import StateStore
 
 struct StateMove: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "move", abstract: "Move what is remembered of a cluster to another store.",
+        commandName: "move", abstract: "Move a cluster's state to another store.",
         usage: "slipway state move <name> --to <url> [options]",
         discussion: """
             State, secrets, backups and loaded images go there, encrypted with the same key; logs of runs stay. Whatever interrupts it, \
@@ -15,9 +15,9 @@ struct StateMove: AsyncParsableCommand {
             """)
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
-    @Option(help: ArgumentHelp("The other store, as --state takes it.", valueName: "url")) var to: String
+    @Option(help: ArgumentHelp("The destination store, in the same form as --state.", valueName: "url")) var to: String
     @OptionGroup var lock: LockOptions
-    @OptionGroup var store: StoreOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
         let console = Console.current

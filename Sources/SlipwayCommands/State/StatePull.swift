@@ -14,7 +14,7 @@ struct StatePull: AsyncParsableCommand {
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @Option(help: ArgumentHelp("An earlier state, of those that get state history lists.", valueName: "n")) var serial: Int?
     @Option(name: .shortAndLong, help: "json or yaml.") var output: OutputFormat = .json
-    @OptionGroup var store: StoreOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
         let console = Console.current

@@ -5,18 +5,19 @@ import StateStore
 
 struct StateRotateKey: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "rotate-key", abstract: "Encrypt secrets anew, under another key.",
+        commandName: "rotate-key", abstract: "Re-encrypt secrets with a new key.",
         usage: "slipway state rotate-key [<name> ...] [--new-key-file <file>] [options]",
         discussion: """
-            Without a name the secrets of every cluster of the store. Without another file a new key is put before the old one in the key \
-            file: the first encrypts, all of them open, as other stores may still need the old one; remove its line when none does. \
-            Whatever cuts it short, secrets open with the old key or with the new one, and the same command goes on.
+            Without a name, re-encrypts the secrets of every cluster in the store. Unless you name another file, a new key is added \
+            before the old one in the key file. The first key encrypts and all of them decrypt, because other stores may still need the \
+            old one; remove its line when none does. If interrupted, secrets open with either the old key or the new one: run the same \
+            command again to resume.
 
-            This changes what opens the store. Who had the old key and a copy of the store has its secrets all the same.
+            This only changes the key to the store. Anyone who has the old key and a copy of the store can still read its secrets.
             """)
 
     @Argument(help: "Clusters' names.", completion: LiveNames.clusters) var names: [String] = []
-    @Option(help: ArgumentHelp("Encrypt with the key in this file; made if there is none.", valueName: "file"), completion: .file())
+    @Option(help: ArgumentHelp("Encrypt with the key in this file; created if there is none.", valueName: "file"), completion: .file())
     var newKeyFile: String?
     @Option(
         help: ArgumentHelp("Encrypt with the passphrase in this file, or - to be asked for it.", valueName: "file"), completion: .file())
@@ -26,7 +27,7 @@ struct StateRotateKey: AsyncParsableCommand {
             "Encrypt with a new data key of this key of AWS KMS; it may be the one that is in use.", valueName: "key"))
     var newKmsKey: String?
     @OptionGroup var lock: LockOptions
-    @OptionGroup var store: StoreOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     mutating func validate() throws {
         guard [newKeyFile, newPassphraseFile, newKmsKey].compactMap({ $0 }).count <= 1 else {

@@ -5,18 +5,18 @@ import Operations
 
 struct Apply: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Carry out a plan that was made earlier.",
+        abstract: "Apply a saved plan.",
         usage: "slipway apply <file> [--yes] [options]",
         discussion: """
-            The file is one of slipway plan cluster NAME --out FILE. Everything is looked at again: when the same would be planned now, that \
-            is carried out with --yes; when anything differs, nothing is done, and the difference is shown (exit code 77). The same command \
-            goes on with a plan that was cut short.
+            The file comes from slipway plan cluster NAME --out FILE. Slipway inspects the cluster again. If the plan would be the same \
+            now, --yes applies it. If anything differs, Slipway shows the difference and changes nothing (exit code 77). Run the same \
+            command again to resume an interrupted plan.
             """)
 
     @Argument(help: "The plan.", completion: .file()) var file: String
     @Flag(help: "Let the plan's spec open the API or SSH to everyone.") var openToWorld = false
     @OptionGroup var run: RunOptions
-    @OptionGroup var store: StoreOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
         let data: [UInt8]
@@ -25,7 +25,7 @@ struct Apply: AsyncParsableCommand {
         } catch {
             throw SlipwayError(
                 .notFound, doing: "reading the plan \(file)", cause: error.whenReading,
-                hint: "make one with: slipway plan cluster NAME --out FILE")
+                hint: "create one with: slipway plan cluster NAME --out FILE")
         }
         let planned = try PlanFile.decode(Data(data), from: file)
         let preview = Preview(console: Console.current, options: run)

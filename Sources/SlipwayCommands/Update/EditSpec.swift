@@ -12,7 +12,7 @@ struct Edit: AsyncParsableCommand {
 struct EditClusterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
-        abstract: "Open a cluster's stored spec in your editor and store what you make of it.",
+        abstract: "Open a cluster's stored spec in your editor and store the result.",
         usage: "slipway edit cluster <name> [options]",
         discussion: """
             The editor is $VISUAL, else $EDITOR, else vi. A file with errors is opened again when you say so, and kept otherwise: nothing \
@@ -20,7 +20,7 @@ struct EditClusterCommand: AsyncParsableCommand {
             """)
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
-    @OptionGroup var store: StoreOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
         let console = Console.current
@@ -74,7 +74,7 @@ private struct EditedFile {
     init(_ text: String, name: String) throws {
         var template = Array((FileManager.default.temporaryDirectory.appendingPathComponent("slipway-edit.XXXXXX").path).utf8CString)
         guard mkdtemp(&template) != nil else {
-            throw SlipwayError(.failed, doing: "making a file to edit", cause: String(cString: strerror(errno)))
+            throw SlipwayError(.failed, doing: "creating a file to edit", cause: String(cString: strerror(errno)))
         }
         let folder = template.withUnsafeBufferPointer { buffer in
             String(decoding: buffer.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)

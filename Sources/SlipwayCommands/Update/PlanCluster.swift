@@ -18,11 +18,11 @@ struct PlanClusterCommand: AsyncParsableCommand {
         commandName: "cluster", abstract: "Show what an update would do, and change nothing.",
         usage: "slipway plan cluster <name> [-f <file>] [--out <file>] [options]",
         discussion: """
-            The same as update without --yes. With --detailed-exit-code it exits with 2 when there is something to do. With --out the plan is \
-            also written to a file, which slipway apply carries out if the cluster is still as it was.
+            The same as update without --yes. With --detailed-exit-code it exits with 2 when there is something to do. With --out the \
+            plan is also saved to a file, which slipway apply accepts as long as the cluster has not changed.
 
-            --target terraform writes the network of a cluster on AWS to the folder --out, for Terraform to make. What Terraform then has as \
-            its output is the spec of the cluster in that network.
+            --target terraform writes the network of a cluster on AWS to the folder --out, for Terraform to create. Terraform's output is \
+            then the spec of the cluster in that network.
 
             Examples:
               slipway plan cluster demo --graph | dot -Tsvg > demo.svg
@@ -39,7 +39,7 @@ struct PlanClusterCommand: AsyncParsableCommand {
     @Flag(name: .shortAndLong, help: "Show every step of the plan.") var verbose = false
     @Flag(name: .long, help: "Exit with 2 when there is something to do.") var detailedExitCode = false
     @OptionGroup var drain: DrainLimits
-    @OptionGroup var store: StoreOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     mutating func validate() throws {
         if graph, output != .table { throw ValidationError("--graph has a form of its own: leave -o out") }

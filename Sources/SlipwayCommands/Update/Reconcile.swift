@@ -14,8 +14,8 @@ struct ReconcileClusterCommand: AsyncParsableCommand {
         abstract: "Replace lost machines, then update, then roll what still differs.",
         usage: "slipway reconcile cluster <name> [--yes] [options]",
         discussion: """
-            Three plans, each made on a fresh look: repair, update, rolling update. Without --yes it shows the first of them that has \
-            something to do, as the later ones depend on it.
+            Runs three plans and inspects the cluster before each: repair, update, rolling update. Without --yes it shows the first one \
+            that has something to do, because the later ones depend on it.
             """)
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
@@ -23,7 +23,7 @@ struct ReconcileClusterCommand: AsyncParsableCommand {
     var onFailure: OnFailure = .keep
     @OptionGroup var drain: DrainArguments
     @OptionGroup var run: RunOptions
-    @OptionGroup var store: StoreOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
         let console = Console.current
@@ -32,7 +32,7 @@ struct ReconcileClusterCommand: AsyncParsableCommand {
         try await CommandContext.with(store, run: run, interactive: drain.interactive) { context in
             let results = try await ReconcileCluster(context)(name, options: options, yes: run.yes) { preview.show($0) }
             for result in results { try preview.finish(result) }
-            if results.isEmpty { console.say("no changes: cluster \(name) is as its spec says") }
+            if results.isEmpty { console.say("no changes: cluster \(name) matches its spec") }
         }
     }
 }

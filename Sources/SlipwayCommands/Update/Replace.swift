@@ -5,14 +5,14 @@ import SpecFormat
 
 struct Replace: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Store another spec for a cluster.",
+        abstract: "Replace a cluster's stored spec.",
         usage: "slipway replace -f <file> [options]",
         discussion: "Touches no machine: slipway update cluster NAME shows what follows from it.")
 
     @Option(name: .shortAndLong, help: ArgumentHelp("The spec, a YAML file; - for standard input.", valueName: "file"), completion: .file())
     var file: String
     @Flag(help: "Let the file open the API or SSH to everyone.") var openToWorld = false
-    @OptionGroup var store: StoreOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
         let console = Console.current

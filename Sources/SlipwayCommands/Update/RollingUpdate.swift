@@ -22,16 +22,17 @@ struct RollingUpdateCluster: AsyncParsableCommand {
             machine joins, an old one is cordoned, drained through evictions and removed, as many at a time as the pool's \
             update.maxSurge and update.maxUnavailable allow; the first new one alone until it is healthy.
 
-            The control plane comes first, one node after the other and never below etcd's majority. Where update.strategy is inPlace, \
+            The control plane comes first, one node after the other and never below etcd's quorum. Where update.strategy is inPlace, \
             and for the only control plane node, machines are drained, stopped, changed and started again instead.
 
             A drain that a PodDisruptionBudget blocks beyond its time ends the roll with 77: what was cordoned takes pods again. \
-            Interrupted or killed, the same command goes on from the facts.
+            If interrupted or killed, run the same command again to resume.
 
             Examples:
               slipway rolling-update cluster demo
               slipway rolling-update cluster demo --yes
-              slipway rolling-update cluster demo --machine demo-nodes-a-1 --yes   # this one, whether it differs or not
+              # replace this machine, whether it differs or not
+              slipway rolling-update cluster demo --machine demo-nodes-a-1 --yes
             """)
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
@@ -44,7 +45,7 @@ struct RollingUpdateCluster: AsyncParsableCommand {
     var onFailure: OnFailure = .keep
     @OptionGroup var drain: DrainArguments
     @OptionGroup var run: RunOptions
-    @OptionGroup var store: StoreOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     mutating func validate() throws {
         guard [pool != nil, machine != nil, all].count(where: { $0 }) <= 1 else {

@@ -5,21 +5,22 @@ import PKI
 
 struct Rotate: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Exchange a cluster's authorities and keys for new ones.", subcommands: [RotateClusterCommand.self])
+        abstract: "Rotate a cluster's certificate authorities and keys.", subcommands: [RotateClusterCommand.self])
 }
 
 struct RotateClusterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
-        abstract: "Exchange a cluster's authorities and keys for new ones, without downtime.",
+        abstract: "Rotate a cluster's certificate authorities and keys, without downtime.",
         usage: "slipway rotate cluster <name> [--all] [--yes] [options]",
         discussion: """
-            All machines learn the new ones, then use them, and forget the old ones last. For new authorities and for a new key of service \
-            accounts every machine is replaced in between, as rolling-update --all does it: pods trust what they were started with.
+            All machines first trust the new keys, then use them, and finally drop the old ones. For new certificate authorities or a new \
+            service account key, every machine is replaced in between, as with rolling-update --all, because pods trust only what they \
+            started with.
 
-            Without --yes you see the first plan. Interrupted or killed, slipway rotate cluster <name> --yes goes on. Afterwards no \
-            kubeconfig from before serves: export each anew. After another login key no older copy of the store opens the machines: copy it \
-            again.
+            Without --yes you see the first plan. If interrupted or killed, resume with slipway rotate cluster <name> --yes. Afterwards, \
+            older kubeconfigs stop working: export each one again. After a new login key, older copies of the store cannot log in to the \
+            machines: copy the store again.
             """)
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
@@ -30,7 +31,7 @@ struct RotateClusterCommand: AsyncParsableCommand {
     @Flag(help: "All of them.") var all = false
     @OptionGroup var drain: DrainArguments
     @OptionGroup var run: RunOptions
-    @OptionGroup var store: StoreOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     private var kinds: Set<KeyRotation.Kind> {
         let given: [(KeyRotation.Kind, Bool)] = [

@@ -19,14 +19,16 @@ struct SetClusterCommand: AsyncParsableCommand {
 
             Examples:
               slipway set cluster demo spec.pools[nodes].count=3
-              slipway set cluster demo pools.nodes.labels[example.com/tier]=web deletionProtection=true
+              slipway set cluster demo pools.nodes.labels[example.com/tier]=web \\
+                deletionProtection=true
               slipway set cluster demo 'access.api=[10.0.0.0/8, 192.168.0.0/16]'
-              slipway set cluster demo 'manifests=[{name: contour}, {name: shop, files: [shop.yaml]}]'
+              slipway set cluster demo \\
+                'manifests=[{name: contour}, {name: shop, files: [shop.yaml]}]'
             """)
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
-    @Argument(help: ArgumentHelp("What to set, as spec.pools[nodes].count=3.", valueName: "path=value")) var assignments: [String]
-    @OptionGroup var store: StoreOptions
+    @Argument(help: ArgumentHelp("What to set, for example spec.pools[nodes].count=3.", valueName: "path=value")) var assignments: [String]
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
         let console = Console.current

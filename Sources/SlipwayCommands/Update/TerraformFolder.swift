@@ -32,7 +32,7 @@ struct TerraformFolder {
         let terraform = "terraform -chdir=\(path.shellWord)"
         console.say(
             """
-            wrote the network to \(file); what makes it, and the cluster in it:
+            wrote the network to \(file); to create it, and the cluster in it:
               \(terraform) init
               \(terraform) apply
               \(terraform) output -json cluster | slipway create cluster \(cluster) -f - --yes

@@ -4,13 +4,13 @@ import Operations
 
 struct Update: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Make a cluster what its spec says.", subcommands: [UpdateClusterCommand.self])
+        abstract: "Bring a cluster in line with its spec.", subcommands: [UpdateClusterCommand.self])
 }
 
 struct UpdateClusterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
-        abstract: "Make a cluster what its spec says; start its stopped machines.",
+        abstract: "Bring a cluster in line with its spec; start its stopped machines.",
         usage: "slipway update cluster <name> [-f <file>] [--yes] [options]",
         discussion: """
             Compares the spec with everything that can be seen of the cluster and changes what differs, but replaces no running machine. \
@@ -29,7 +29,7 @@ struct UpdateClusterCommand: AsyncParsableCommand {
     @Flag(help: "Let the file open the API or SSH to everyone.") var openToWorld = false
     @OptionGroup var drain: DrainArguments
     @OptionGroup var run: RunOptions
-    @OptionGroup var store: StoreOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
         let console = Console.current

@@ -15,20 +15,20 @@ struct UpgradeClusterCommand: AsyncParsableCommand {
         abstract: "Bring a cluster to a later release of Kubernetes, without downtime.",
         usage: "slipway upgrade cluster <name> [--to <version>] [--yes] [options]",
         discussion: """
-            The newest patch of the next minor release, unless --to names another one; minor releases on the way are gone through one by \
-            one. With --yes: a backup is made, then new machines take the places of the old ones, the control plane first, as \
-            rolling-update does it. Nothing is touched while clients use interfaces that the release no longer has.
+            Upgrades to the newest patch of the next minor release, unless --to names another; minor releases in between are installed \
+            one at a time. With --yes, Slipway takes a backup and then replaces the machines as rolling-update does, control plane first. \
+            Nothing is changed while clients use APIs that the release has removed.
 
-            Interrupted or killed, the same command goes on. There is no way back but the backup.
+            If interrupted or killed, run the same command again to resume. The only way to roll back is to restore the backup.
             """)
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
-    @Option(help: ArgumentHelp("The release, as \(SupportedVersions.example).", valueName: "version")) var to: KubernetesVersion?
-    @Option(help: ArgumentHelp("Where its programs come from, if not from the spec's source.", valueName: "source")) var assets: String?
-    @Flag(help: "Go on although clients use what the release no longer has.") var breakClients = false
+    @Option(help: ArgumentHelp("The release, for example \(SupportedVersions.example).", valueName: "version")) var to: KubernetesVersion?
+    @Option(help: ArgumentHelp("Where its binaries come from, if not from the spec's source.", valueName: "source")) var assets: String?
+    @Flag(help: "Continue even if clients use APIs that the release has removed.") var breakClients = false
     @OptionGroup var drain: DrainArguments
     @OptionGroup var run: RunOptions
-    @OptionGroup var store: StoreOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
         let console = Console.current
@@ -44,7 +44,9 @@ struct UpgradeClusterCommand: AsyncParsableCommand {
             if let version = try await Inspect(context).spec(name).spec.kubernetesVersion,
                 !SupportedVersions.leads(from: version, to: SupportedVersions.example)
             {
-                console.say("no upgrade leads from \(version) to \(SupportedVersions.example): for that make a new cluster and move")
+                console.say(
+                    "there is no upgrade path from \(version) to \(SupportedVersions.example): create a new cluster and move your workloads"
+                )
             }
         }
     }

@@ -16,10 +16,10 @@ struct ValidateClusterCommand: AsyncParsableCommand {
         discussion: "Exits with 0 when it is and with 2 when it is not, also when its API or machines do not answer.")
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
-    @Option(help: ArgumentHelp("Wait this long for it to become healthy, as 10m.", valueName: "duration")) var wait: Seconds?
+    @Option(help: ArgumentHelp("Wait this long for it to become healthy, for example 10m.", valueName: "duration")) var wait: Seconds?
     @Option(name: .shortAndLong, help: ArgumentHelp("Compare with this spec.", valueName: "file"), completion: .file()) var file: String?
     @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table
-    @OptionGroup var store: StoreOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
         let console = Console.current

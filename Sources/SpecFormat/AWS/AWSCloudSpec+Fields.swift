@@ -3,20 +3,21 @@ import ClusterModel
 /// `spec.cloud.aws`. A new setting has its line here, its property in `AWSCloudSpec`, and its rules.
 extension AWSCloudSpec {
     static let fields: [SpecField<AWSCloudSpec>] = [
-        SpecField("region", \.region, .text, "As us-east-1. Default: that of the control plane's first zone."),
+        SpecField("region", \.region, .text, "For example us-east-1. Default: that of the control plane's first zone."),
         SpecField(
             "vpcID", \.vpcID,
             .text(like: "^vpc-[0-9a-f]{8,17}$", accepted: { AWSID.isVPC($0) }) {
-                SpecTextProblem("\(TerminalText.quoted($0)) is no id of a VPC", "as vpc-0123456789abcdef0")
-            }, "A VPC that is there, and stays. Absent: one is made."),
+                SpecTextProblem("\(TerminalText.quoted($0)) is not a valid VPC id", "for example vpc-0123456789abcdef0")
+            }, "An existing VPC, which is never deleted. Absent: one is created."),
         SpecField(
             "vpcCIDR", \.vpcCIDR, .range,
             "The range of the cluster's VPC, or its part of the one that is there. Default: \(SpecDefaults.vpcCIDR)."),
         SpecField(
             "subnets", \.subnets, .subnetsByZone,
-            "Subnets of vpcID that are there, and stay, by zone: machines are in these. Absent: some are made."),
+            "Existing subnets of vpcID for the machines, by zone; they are never deleted. Absent: subnets are created."),
         SpecField(
-            "publicSubnets", \.publicSubnets, .subnetsByZone, "The same for the bastion and for balancers, before machines in private ones."
+            "publicSubnets", \.publicSubnets, .subnetsByZone,
+            "The same for the bastion and for load balancers, in front of machines in private subnets."
         ),
         SpecField(
             "topology", \.topology, .choice("topology"),
@@ -25,20 +26,21 @@ extension AWSCloudSpec {
             "natGateways", \.natGateways, .choice("number of NAT gateways"), "How many NAT gateways private subnets have. Default: perZone."
         ),
         SpecField(
-            "bastionType", \.bastionType, .text, "Instance type of the bastion that logins to private machines lead through. Absent: none."),
+            "bastionType", \.bastionType, .text, "Instance type of the bastion used to log in to private machines. Absent: none."),
         SpecField(
             "image", \.image,
             .value(like: "^(ami-.+|ssm:.+|[^/]+/.+)$", isPlain: false, parse: { AWSImage($0) }) {
                 SpecTextProblem(
-                    "\(TerminalText.quoted($0)) names no image", "ami-ID, ssm:PARAMETER, or OWNER/NAME as 136693071363/debian-12-amd64-*")
-            }, without: "Debian 12, the newest when a machine is made", "ami-ID, ssm:PARAMETER, or OWNER/NAME. Absent: Debian 12."),
+                    "\(TerminalText.quoted($0)) names no image",
+                    "ami-ID, ssm:PARAMETER, or OWNER/NAME such as 136693071363/debian-12-amd64-*")
+            }, without: "Debian 12, the newest when a machine is created", "ami-ID, ssm:PARAMETER, or OWNER/NAME. Absent: Debian 12."),
         SpecField(
             "volumeSize", \.volumeSize, .integer(from: 8), "Of each machine's root volume, in GiB. Default: \(SpecDefaults.volumeSize)."),
         SpecField(
             "apiExposure", \.apiExposure, .choice("exposure of the API"),
             "From where the API can be reached. Default: \(SpecDefaults.apiExposure.rawValue)."),
         SpecField(
-            "dnsName", \.dnsName, .text, "A name for the API, made as a record of Route 53. Absent: none but the load balancer's own."),
+            "dnsName", \.dnsName, .text, "A name for the API, created as a record of Route 53. Absent: none but the load balancer's own."),
         SpecField(
             "hostedZone", \.hostedZone, .text(like: "^Z[A-Z0-9]+$"),
             "The id of the zone that dnsName is in. Absent: the one with the longest name."),

@@ -7,7 +7,7 @@ enum AWSRules {
 
     static func zoneProblem(_ zone: String, region: String) -> SpecTextProblem? {
         guard let own = AWSZone.region(of: zone) else {
-            return SpecTextProblem("\(TerminalText.quoted(zone)) is no availability zone's name", "as us-east-1a")
+            return SpecTextProblem("\(TerminalText.quoted(zone)) is not a valid availability zone name", "for example us-east-1a")
         }
         guard AWSZone.isRegion(region), own != region else { return nil }
         return SpecTextProblem("the zone \(TerminalText.quoted(zone)) is not in the region \(region)", "zones of one region")
@@ -18,7 +18,7 @@ enum AWSRules {
         let isName =
             parts.count == 2
             && parts.allSatisfy { !$0.isEmpty && $0.allSatisfy { $0.isASCII && ($0.isLowercase || $0.isNumber || $0 == "-") } }
-        return isName ? nil : SpecTextProblem("\(TerminalText.quoted(type)) is no instance type's name", "as t3.medium")
+        return isName ? nil : SpecTextProblem("\(TerminalText.quoted(type)) is not a valid instance type name", "for example t3.medium")
     }
 }
 
@@ -28,7 +28,9 @@ extension SpecRules {
         // Without a region of its own it follows from the zones; what is wrong with these is reported where they are written.
         let followsFromZones = spec.controlPlane.zones.first.flatMap { AWSZone.region(of: $0) } != nil
         if isWritten(.awsRegion) || followsFromZones, !AWSZone.isRegion(aws.region) {
-            error(.awsRegion, "\(TerminalText.quoted(aws.region)) is no region's name", "as us-east-1", related: [.controlPlaneZones])
+            error(
+                .awsRegion, "\(TerminalText.quoted(aws.region)) is not a valid region name", "for example us-east-1",
+                related: [.controlPlaneZones])
         }
         if !AWSRules.volumeSizes.contains(aws.volumeSize) {
             error(
@@ -36,7 +38,7 @@ extension SpecRules {
                 "\(AWSRules.volumeSizes.lowerBound) to \(AWSRules.volumeSizes.upperBound)")
         }
         if spec.network.egress == false {
-            error(.egress, "machines on AWS always have a way out: the network is made with one", "true, or no egress")
+            error(.egress, "machines on AWS always have internet access: the network is created with it", "true, or no egress")
         }
         checkTopology(aws)
         checkRecord(aws)
@@ -51,7 +53,7 @@ extension SpecRules {
         where ranges.isEmpty {
             error(
                 isWritten(path) ? path : .access, "nobody may reach \(what): on AWS 'access' has to say who",
-                "the range you come from, as 203.0.113.7/32; --access on the command line", related: [.access])
+                "the range you come from, for example 203.0.113.7/32; --access on the command line", related: [.access])
         }
         let count = spec.access.api.count + spec.access.ssh.count + 2
         if count > 50 {

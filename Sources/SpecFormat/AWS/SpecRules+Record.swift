@@ -6,14 +6,16 @@ extension SpecRules {
         if let name = aws.dnsName {
             error(.dnsName, Self.recordNameProblem(name))
         } else if aws.hostedZone != nil {
-            error(.hostedZone, "there is no record to put into this zone", "dnsName: a name in it, as api.demo.example.com")
+            error(.hostedZone, "there is no record to put into this zone", "dnsName: a name in it, for example api.demo.example.com")
         }
         guard let zone = aws.hostedZone else { return }
         let isID =
             zone.utf8.count > 1 && zone.utf8.count <= 32 && zone.hasPrefix("Z")
             && zone.allSatisfy { $0.isASCII && ($0.isUppercase || $0.isNumber) }
         if !isID {
-            error(.hostedZone, "\(TerminalText.quoted(zone)) is no hosted zone's id", "as Z0123456789ABCDEFGHIJ, or leave it out")
+            error(
+                .hostedZone, "\(TerminalText.quoted(zone)) is not a valid hosted zone id",
+                "for example Z0123456789ABCDEFGHIJ, or leave it out")
         }
     }
 
@@ -22,7 +24,7 @@ extension SpecRules {
         let fits = name.utf8.count + AWSNetworkDesign.ownerLabel.utf8.count + 1 <= 253
         let plain = name.lowercased().split(separator: ".").joined(separator: ".")
         guard fits, plain.contains("."), HostName.isDNSName(plain) else {
-            return SpecTextProblem("\(TerminalText.quoted(name)) is no DNS name in a zone", "as api.demo.example.com")
+            return SpecTextProblem("\(TerminalText.quoted(name)) is not a valid DNS name in a zone", "for example api.demo.example.com")
         }
         return plain == name
             ? nil : SpecTextProblem("\(TerminalText.quoted(name)) is not how Slipway writes a DNS name", "did you mean '\(plain)'?")

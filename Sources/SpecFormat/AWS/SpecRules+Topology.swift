@@ -32,12 +32,13 @@ extension SpecRules {
     private mutating func checkSubnets(_ aws: AWSCloudSpec) {
         for (path, subnets) in [(FieldPath.subnets, aws.subnets), (.publicSubnets, aws.publicSubnets)] {
             for (zone, id) in (subnets ?? [:]).sorted(by: { $0.key < $1.key }) where !AWSID.isSubnet(id) {
-                error(path.key(zone), "\(TerminalText.quoted(id)) is no id of a subnet", "as subnet-0123456789abcdef0")
+                error(path.key(zone), "\(TerminalText.quoted(id)) is not a valid subnet id", "for example subnet-0123456789abcdef0")
             }
         }
         guard let subnets = aws.subnets else {
             if aws.isPrivate, aws.publicSubnets != nil {
-                error(.publicSubnets, "the cluster makes its subnets itself, both kinds", "subnets: those of its machines, or leave it out")
+                error(
+                    .publicSubnets, "the cluster creates its subnets itself, both kinds", "subnets: those of its machines, or leave it out")
             }
             return
         }
@@ -45,18 +46,18 @@ extension SpecRules {
             error(.subnets, "subnets that are there are in a VPC that is there", "vpcID: the one that they are in", related: [.vpcID])
         }
         if aws.natGateways != nil {
-            error(.natGateways, "subnets that are there have ways out of their own", "leave it out", related: [.subnets])
+            error(.natGateways, "existing subnets have their own egress", "leave it out", related: [.subnets])
         }
         let zones = Set(spec.controlPlane.zones + spec.pools.flatMap(\.zones)).sorted()
         for zone in zones where subnets[zone] == nil {
             error(
-                .subnets, "it names no subnet for the zone \(TerminalText.quoted(zone))", "\(zone): subnet-ID",
+                .subnets, "no subnet is given for the zone \(TerminalText.quoted(zone))", "\(zone): subnet-ID",
                 related: [.controlPlaneZones])
         }
         guard aws.isPrivate, aws.apiExposure == .internetFacing || aws.bastionType != nil else { return }
         let missing = spec.controlPlane.zones.filter { aws.publicSubnets?[$0] == nil }
         guard let zone = missing.first else { return }
-        let what = aws.bastionType == nil ? "the balancer that faces the internet" : "the bastion, and what faces the internet,"
+        let what = aws.bastionType == nil ? "the load balancer that faces the internet" : "the bastion, and what faces the internet,"
         error(
             aws.publicSubnets == nil ? .subnets : .publicSubnets, "\(what) has no public subnet in \(TerminalText.quoted(zone))",
             "publicSubnets: {\(zone): subnet-ID}, or apiExposure: internal and no bastion", related: [.topology, .apiExposure])

@@ -12,7 +12,7 @@ public enum TerraformNetwork {
             throw refusal(cluster, "Terraform has a part of clusters on AWS only", hint: "leave out --target")
         }
         guard aws.subnets == nil else {
-            throw refusal(cluster, "its spec names subnets that exist: Slipway makes no network for it", hint: "leave out aws.subnets")
+            throw refusal(cluster, "its spec names subnets that exist: Slipway creates no network for it", hint: "leave out aws.subnets")
         }
         let design = try AWSNetworkDesign(cluster.spec)
         let text = [
@@ -30,7 +30,7 @@ public enum TerraformNetwork {
     private static func head(_ name: String, region: String) -> String {
         """
         \(title(name))
-        # The next plan writes this file anew. What you add is safe in other files of this folder.
+        # The next plan overwrites this file. What you add is safe in other files of this folder.
 
         terraform {
           required_providers {

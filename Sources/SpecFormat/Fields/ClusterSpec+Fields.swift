@@ -6,7 +6,7 @@ extension ClusterSpec {
     static let fields: [SpecField<ClusterSpec>] = [
         SpecField(
             "kubernetesVersion", \.kubernetesVersion, .version, without: "the newest of the asset source, resolved at create", isKept: true,
-            "As \(SupportedVersions.example). Absent: the newest of the asset source, resolved once at create."),
+            "For example \(SupportedVersions.example). Absent: the newest of the asset source, resolved once at create."),
         SpecField("cloud", \.cloud, CloudSpec.fields, required: "cloud: {provider: local}", example: "{provider: local}"),
         SpecField("access", \.access, AccessSpec.fields, example: "{api: [10.0.0.0/8]}"),
         SpecField("controlPlane", \.controlPlane, ControlPlaneSpec.fields, example: "{count: 1}"),
@@ -119,8 +119,8 @@ extension PoolSpec {
 
 extension Taint {
     fileprivate static let fields: [SpecField<Taint>] = [
-        SpecField("key", \.key, .text, required: "key: dedicated", "As dedicated."),
-        SpecField("value", \.value, .wordOrNothing, "As gpu."),
+        SpecField("key", \.key, .text, required: "key: dedicated", "For example dedicated."),
+        SpecField("value", \.value, .wordOrNothing, "For example gpu."),
         SpecField(
             "effect", \.effect, .choice("taint effect"),
             required: "effect: \(Suggestion.choice(Taint.Effect.allCases.map(\.rawValue)))",
@@ -133,9 +133,9 @@ extension UpdateSpec {
         SpecField(
             "strategy", \.strategy, .choice("update strategy"),
             "How machines that differ are changed. Default: \(SpecDefaults.update.strategy.rawValue)."),
-        SpecField("maxSurge", \.maxSurge, .countOrPercent, "Machines made beyond the count while rolling."),
+        SpecField("maxSurge", \.maxSurge, .countOrPercent, "Machines created beyond the count while rolling."),
         SpecField("maxUnavailable", \.maxUnavailable, .countOrPercent, "Machines that may be missing while rolling."),
-        SpecField("drainTimeout", \.drainTimeout, .duration, "How long a drain may take, as 15m."),
+        SpecField("drainTimeout", \.drainTimeout, .duration, "How long a drain may take, for example 15m."),
     ]
 }
 
@@ -180,14 +180,14 @@ extension PersonSpec {
 extension OIDCSpec {
     fileprivate static let fields: [SpecField<OIDCSpec>] = [
         SpecField(
-            "issuer", \.issuer, .text, required: "issuer: https://login.example.com", "The URL where people log in, as its tokens name it."),
+            "issuer", \.issuer, .text, required: "issuer: https://login.example.com", "The URL where users log in, as its tokens name it."),
         SpecField("clientID", \.clientID, .text, required: "clientID: kubernetes", "The client that its tokens are for."),
         SpecField("usernameClaim", \.usernameClaim, .text, "The claim that is a person's name. Default: email."),
         SpecField("groupsClaim", \.groupsClaim, .text, "The claim that names a person's groups. Default: groups."),
         SpecField("scopes", \.scopes, .lines, "What kubectl asks the issuer for, besides openid. Default: [email]."),
         SpecField(
             "certificateAuthority", \.certificateAuthority, .wordOrNothing,
-            "Who vouches for the issuer, in PEM. Absent: the authorities that machines trust."),
+            "Who vouches for the issuer, in PEM. Absent: the certificate authorities that machines trust."),
     ]
 }
 
@@ -230,7 +230,7 @@ extension RegistrySpec {
         SpecField("mirrors", \.mirrors, .lines, "URLs that are asked first, in this order."),
         SpecField(
             "certificateAuthority", \.certificateAuthority, .wordOrNothing,
-            "Who vouches for the registry and its mirrors, in PEM. Absent: the authorities that machines trust."),
+            "Who vouches for the registry and its mirrors, in PEM. Absent: the certificate authorities that machines trust."),
         SpecField(
             "login", \.login, .wordOrNothing,
             "The user and password that slipway login registry has put among the cluster's secrets. Absent: as before. "
@@ -249,9 +249,11 @@ extension ImageSpec {
 extension BackupSpec {
     fileprivate static let fields: [SpecField<BackupSpec>] = [
         SpecField(
-            "every", \.every, .duration, "How long after one copy of etcd's data the next one is made. Default: \(BackupSpec().every)."),
-        SpecField("keep", \.keep, .integer(from: 1), "Copies that each control plane machine keeps. Default: \(BackupSpec().keep)."),
-        SpecField("store", \.store, .text, "A folder of a bucket that the control plane sends its copies to, as s3://BUCKET/PREFIX."),
+            "every", \.every, .duration, "The interval between etcd snapshots. Default: \(BackupSpec().every)."),
+        SpecField(
+            "keep", \.keep, .integer(from: 1), "How many etcd snapshots each control plane machine keeps. Default: \(BackupSpec().keep)."),
+        SpecField(
+            "store", \.store, .text, "A folder of a bucket that the control plane sends its snapshots to, for example s3://BUCKET/PREFIX."),
     ]
 }
 

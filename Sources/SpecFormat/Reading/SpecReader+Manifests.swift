@@ -36,7 +36,7 @@ extension SpecReader {
                     let error = error as? SlipwayError
                     report(
                         given == nil ? path.field("name") : path.field("files").index(position),
-                        "\(TerminalText.quoted(file)): \(error?.cause ?? "it cannot be read")", suggestion: error?.hint)
+                        "\(TerminalText.quoted(file)): \(error?.cause ?? "the file cannot be read")", suggestion: error?.hint)
                 }
             }
             spec.manifests?[index].files = nil

@@ -63,7 +63,7 @@ enum YAMLSyntaxProblem {
     private static func fenceDiagnostics(_ source: SpecText, file: String) -> [Diagnostic] {
         source.lines.enumerated().filter { $0.element.hasPrefix("```") }.map { index, line in
             Diagnostic(
-                .error, path: "", message: "the line is no part of the spec, but frames it where it was copied", suggestion: "remove it",
+                .error, path: "", message: "the line is not part of the spec, but frames it where it was copied", suggestion: "remove it",
                 file: file, line: index + 1, column: 1, sourceLine: line)
         }
     }

@@ -17,20 +17,20 @@ enum AssetSourceText {
             return SpecTextProblem("\(TerminalText.quoted(source)) holds control characters", choices)
         }
         if mayHoldSecret(source) {
-            return SpecTextProblem("the URL carries a user or a password, and a spec is no place for secrets", "the URL without them")
+            return SpecTextProblem("the URL contains a user or a password, and secrets do not belong in a spec", "the URL without them")
         }
         for scheme in ["https://", "http://"] where source.lowercased().hasPrefix(scheme) {
             let rest = source.dropFirst(scheme.count)
             let host = rest.prefix { $0 != "/" }
             if host.isEmpty || source.contains(" ") {
-                return SpecTextProblem("\(TerminalText.quoted(source)) is not a URL", "as https://mirror.example.com/kubernetes")
+                return SpecTextProblem("\(TerminalText.quoted(source)) is not a URL", "for example https://mirror.example.com/kubernetes")
             }
             return nil
         }
         if source.hasPrefix("/") { return nil }
         if source.hasPrefix("file://") {
             return SpecTextProblem(
-                "\(TerminalText.quoted(source)) is no URL of a server", "the directory: \(TerminalText.clean(source.dropFirst(7)))")
+                "\(TerminalText.quoted(source)) is not a valid server URL", "the directory: \(TerminalText.clean(source.dropFirst(7)))")
         }
         if let near = Suggestion.nearest(to: source, among: [AssetsSpec.official]) {
             return SpecTextProblem("\(TerminalText.quoted(source)) is not a source of assets", "did you mean '\(near)'?")

@@ -4,7 +4,7 @@ import ClusterModel
 enum RegistryText {
     static func problem(name: String) -> SpecTextProblem? {
         if name == RegistrySpec.others { return nil }
-        let example = "as docker.io or registry.example.com:5000"
+        let example = "for example docker.io or registry.example.com:5000"
         if name.contains("/") {
             let host = name.split(separator: "/", omittingEmptySubsequences: true).first { !$0.hasSuffix(":") }
             return SpecTextProblem(
@@ -15,23 +15,23 @@ enum RegistryText {
             parts[0].contains { $0 != "." } && !parts[0].hasPrefix(".") && !parts[0].hasPrefix("-")
             && parts[0].allSatisfy { $0.isASCII && ($0.isLowercase || $0.isNumber || $0 == "." || $0 == "-") }
         let isPort = parts.count == 1 || parts.count == 2 && UInt16(parts[1]) != nil
-        return isHost && isPort ? nil : SpecTextProblem("\(TerminalText.quoted(name)) is no registry's name", example)
+        return isHost && isPort ? nil : SpecTextProblem("\(TerminalText.quoted(name)) is not a valid registry name", example)
     }
 
     static func problem(mirror: String) -> SpecTextProblem? {
-        let example = "as https://mirror.example.com:5000"
+        let example = "for example https://mirror.example.com:5000"
         if AssetSourceText.mayHoldSecret(mirror) {
             return SpecTextProblem(
-                "the URL carries a user or a password, and a spec is no place for secrets",
+                "the URL contains a user or a password, and secrets do not belong in a spec",
                 "the URL without them; pods bring imagePullSecrets")
         }
         guard let scheme = ["https://", "http://"].first(where: mirror.hasPrefix) else {
-            return SpecTextProblem("\(TerminalText.quoted(mirror)) is no URL of a registry", example)
+            return SpecTextProblem("\(TerminalText.quoted(mirror)) is not a valid registry URL", example)
         }
         let rest = mirror.dropFirst(scheme.count)
         let isPlain = rest.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || ".-:/_".contains($0)) }
         guard isPlain, let first = rest.first, first.isLetter || first.isNumber else {
-            return SpecTextProblem("\(TerminalText.quoted(mirror)) is no URL of a registry", example)
+            return SpecTextProblem("\(TerminalText.quoted(mirror)) is not a valid registry URL", example)
         }
         return nil
     }

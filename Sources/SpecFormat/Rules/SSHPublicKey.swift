@@ -16,7 +16,7 @@ enum SSHPublicKey {
 
     /// What is wrong with a line; nil when nothing is.
     static func problem(_ text: String) -> SpecTextProblem? {
-        let example = "as 'ssh-ed25519 AAAA... me@example.com'"
+        let example = "for example 'ssh-ed25519 AAAA... me@example.com'"
         if mayHoldSecret(text) {
             return SpecTextProblem("this is a private key: it does not belong into a spec", "the content of the .pub file beside it")
         }
@@ -45,7 +45,7 @@ enum SSHPublicKey {
         }
         guard fields.count >= 2, let blob = Data(base64Encoded: String(fields[1])), isKey([UInt8](blob), type: type) else {
             return SpecTextProblem(
-                "the key after \(TerminalText.quoted(type)) is damaged or cut short", "copy the whole line of the .pub file")
+                "the key after \(TerminalText.quoted(type)) is damaged or truncated", "copy the whole line of the .pub file")
         }
         return nil
     }

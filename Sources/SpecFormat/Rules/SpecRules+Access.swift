@@ -8,7 +8,8 @@ extension SpecRules {
             let path = FieldPath.people.index(index).field("name")
             if !Self.isPerson(person.name) {
                 error(
-                    path, "\(TerminalText.quoted(person.name)) is no name for a person", "printable characters without a colon, 128 at most"
+                    path, "\(TerminalText.quoted(person.name)) is not a valid user name",
+                    "printable characters without a colon, 128 at most"
                 )
             } else if !seen.insert(person.name).inserted {
                 error(path, "\(TerminalText.quoted(person.name)) is named twice", "name each person once")
@@ -31,29 +32,31 @@ extension SpecRules {
             let path = FieldPath.groups.index(index).field("name")
             if !Self.isPlain(group.name, besides: " ") {
                 error(
-                    path, "\(TerminalText.quoted(group.name)) is no name for a group", "printable characters without quotes and backslashes"
+                    path, "\(TerminalText.quoted(group.name)) is not a valid group name",
+                    "printable characters without quotes and backslashes"
                 )
             } else if !seen.insert(group.name).inserted {
                 error(path, "\(TerminalText.quoted(group.name)) is named twice", "name each group once")
             }
         }
         guard let oidc = spec.access.oidc else {
-            if !seen.isEmpty { error(.groups, "only an issuer knows who is in a group", "name it in access.oidc, or name people") }
+            if !seen.isEmpty { error(.groups, "only an issuer knows who is in a group", "name it in access.oidc, or list users") }
             return
         }
         if !Self.isIssuer(oidc.issuer) {
             error(
-                FieldPath.oidc.field("issuer"), "\(TerminalText.quoted(oidc.issuer)) is no URL of an issuer",
-                "as https://login.example.com",
+                FieldPath.oidc.field("issuer"), "\(TerminalText.quoted(oidc.issuer)) is not a valid issuer URL",
+                "for example https://login.example.com",
                 hidesSource: oidc.issuer.contains("@"))
         }
         for (key, value) in [("clientID", oidc.clientID), ("usernameClaim", oidc.usernameClaim), ("groupsClaim", oidc.groupsClaim)]
         where !Self.isPlain(value) {
-            error(FieldPath.oidc.field(key), "\(TerminalText.quoted(value)) is no \(key)", "one word, as the issuer has it")
+            error(FieldPath.oidc.field(key), "\(TerminalText.quoted(value)) is not a valid \(key)", "one word, as the issuer has it")
         }
         for (index, scope) in oidc.scopes.enumerated() where !Self.isPlain(scope) {
             error(
-                FieldPath.oidc.field("scopes").index(index), "\(TerminalText.quoted(scope)) is no scope", "one word, as the issuer has it")
+                FieldPath.oidc.field("scopes").index(index), "\(TerminalText.quoted(scope)) is not a valid scope",
+                "one word, as the issuer has it")
         }
         checkCertificate(oidc.certificateAuthority, at: FieldPath.oidc.field("certificateAuthority"))
     }

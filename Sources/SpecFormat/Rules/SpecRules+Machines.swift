@@ -18,7 +18,7 @@ extension SpecRules {
             error(countPath, "a cluster has at least one control plane node, not \(count)", "1", related: [.controlPlaneZones])
         } else if count > Self.maximumControlPlaneNodes {
             error(
-                countPath, "\(count) control plane nodes are too many: every write waits for a majority of them",
+                countPath, "\(count) control plane nodes are too many: every write waits for a quorum of them",
                 "at most \(Self.maximumControlPlaneNodes)", related: [.controlPlaneZones])
         } else if count.isMultiple(of: 2) {
             error(
@@ -54,7 +54,7 @@ extension SpecRules {
             let namePath = path.field("name")
             if [MachineRole.controlPlanePool, MachineRole.bastionPool].contains(pool.name) {
                 let whose = pool.name == MachineRole.bastionPool ? "bastions" : "the control plane's machines"
-                error(namePath, "no pool may be called '\(pool.name)': that is what \(whose) are counted under", "as 'nodes'")
+                error(namePath, "no pool may be called '\(pool.name)': that is what \(whose) are counted under", "for example 'nodes'")
             } else {
                 error(namePath, SpecName.problem(pool.name, what: "a pool's name"))
                 checkMachineNames(pool: pool.name, zones: pool.zones, at: namePath)
@@ -75,7 +75,7 @@ extension SpecRules {
         }
         let machines = spec.pools.reduce(min(spec.controlPlane.count, Self.maximumMachines)) { $0 + Self.bounded($1.count) }
         if machines > Self.maximumMachines {
-            error(.pools, "the cluster has more machines than Kubernetes is made for", "at most \(Self.maximumMachines) in all")
+            error(.pools, "the cluster has more machines than Kubernetes is designed for", "at most \(Self.maximumMachines) in all")
         }
     }
 
@@ -87,7 +87,7 @@ extension SpecRules {
         if pool.count < 0 {
             error(countPath, "a pool cannot have \(pool.count) machines", "0 or more")
         } else if pool.count > Self.maximumMachines {
-            error(countPath, "\(pool.count) machines are more than Kubernetes is made for", "at most \(Self.maximumMachines)")
+            error(countPath, "\(pool.count) machines are more than Kubernetes is designed for", "at most \(Self.maximumMachines)")
         } else if pool.count > 0, pool.count < pool.zones.count {
             let place = isWritten(zonesPath) ? zonesPath : countPath
             warning(

@@ -55,7 +55,7 @@ extension SpecRules {
     /// Zones of the control plane or of a pool.
     mutating func checkZones(_ zones: [String], at path: FieldPath) {
         if zones.isEmpty {
-            error(path, "no zone is named", "at least one, as [\(cloud.zoneExample)]")
+            error(path, "no zone is named", "at least one, for example [\(cloud.zoneExample)]")
         }
         var seen: Set<String> = []
         for (index, zone) in zones.enumerated() {

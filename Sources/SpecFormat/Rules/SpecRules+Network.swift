@@ -79,7 +79,8 @@ extension SpecRules {
         error(
             blamed,
             "each machine needs a /\(share) for its pods: \(range) holds \(capacity), up to \(needed) are needed while rolling",
-            "a podCIDR of at least a /\(prefix)" + (wider.map { ", as \($0)" } ?? ""), related: [.podCIDR, .controlPlaneCount] + counts)
+            "a podCIDR of at least a /\(prefix)" + (wider.map { ", for example \($0)" } ?? ""),
+            related: [.podCIDR, .controlPlaneCount] + counts)
     }
 
     private static let special: [(text: String, what: String)] = [
@@ -94,11 +95,11 @@ extension SpecRules {
 
     private mutating func checkPlace(of range: IPv4CIDR, at path: FieldPath) {
         if let clash = Self.special.first(where: { IPv4CIDR($0.text)?.overlaps(range) == true }) {
-            error(path, "\(range) overlaps \(clash.what), \(clash.text)", "a private range, as 10.0.0.0/8 holds them")
+            error(path, "\(range) overlaps \(clash.what), \(clash.text)", "a private range, for example within 10.0.0.0/8")
         } else if !Self.ownAddresses.contains(where: { IPv4CIDR($0)?.contains(range) == true }) {
             warning(
                 path, "\(range) holds public addresses: their owners cannot be reached from the cluster",
-                "a private range, as 10.0.0.0/8 holds them")
+                "a private range, for example within 10.0.0.0/8")
         }
     }
 }

@@ -9,7 +9,8 @@ extension SpecRules {
             error(place, KubernetesName.valueProblem(value, what: "a label's value"))
             if KubernetesName.isReservedLabel(key) {
                 let problem = SpecTextProblem(
-                    "the label \(TerminalText.quoted(key)) is set by Kubernetes or Slipway", "a prefix of your own, as example.com/")
+                    "the label \(TerminalText.quoted(key)) is set by Kubernetes or Slipway",
+                    "a prefix of your own, for example example.com/")
                 error(place, problem, isAboutKey: true)
             }
         }
@@ -25,7 +26,7 @@ extension SpecRules {
             if KubernetesName.isReservedTaint(taint.key) {
                 error(
                     keyPath, "the taint \(TerminalText.quoted(taint.key)) is set by Kubernetes or Slipway",
-                    "a prefix of your own, as example.com/")
+                    "a prefix of your own, for example example.com/")
             }
             if !seen.insert("\(taint.key):\(taint.effect.rawValue)").inserted {
                 error(
@@ -45,10 +46,15 @@ enum KubernetesName {
     static func keyProblem(_ key: String, what: String) -> SpecTextProblem? {
         let quoted = TerminalText.quoted(key)
         let parts = key.split(separator: "/", omittingEmptySubsequences: false)
-        guard let name = parts.last, !key.isEmpty else { return SpecTextProblem("\(what) is empty", "as 'tier' or 'example.com/tier'") }
-        if parts.count > 2 { return SpecTextProblem("\(quoted) is not \(what): it has more than one '/'", "as 'example.com/tier'") }
+        guard let name = parts.last, !key.isEmpty else {
+            return SpecTextProblem("\(what) is empty", "for example 'tier' or 'example.com/tier'")
+        }
+        if parts.count > 2 {
+            return SpecTextProblem("\(quoted) is not \(what): it has more than one '/'", "for example 'example.com/tier'")
+        }
         if parts.count == 2, !isSubdomain(parts[0]) {
-            return SpecTextProblem("\(quoted) is not \(what): before the '/' stands a domain in lower case", "as 'example.com/tier'")
+            return SpecTextProblem(
+                "\(quoted) is not \(what): before the '/' stands a domain in lower case", "for example 'example.com/tier'")
         }
         if name.utf8.count > maximumLength {
             return SpecTextProblem("\(quoted) has \(name.utf8.count) characters after its prefix", "at most \(maximumLength)")
@@ -56,7 +62,7 @@ enum KubernetesName {
         if !isName(name) {
             return SpecTextProblem(
                 "\(quoted) is not \(what): letters, digits, '-', '_' and '.', with a letter or digit at both ends",
-                "as 'tier' or 'example.com/tier'")
+                "for example 'tier' or 'example.com/tier'")
         }
         return nil
     }

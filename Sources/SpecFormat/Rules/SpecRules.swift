@@ -98,7 +98,7 @@ struct SpecRules {
             checkCertificate(registry.certificateAuthority, at: path.field("certificateAuthority"))
             if let login = registry.login, !RegistrySpec.isLogin(login) {
                 error(
-                    path.field("login"), "this names no login, and a spec is no place for a password",
+                    path.field("login"), "this does not name a login, and a password does not belong in a spec",
                     "take it out, and run slipway login registry \(cluster.name) \(registry.name)", hidesSource: true)
             }
             let isBesideMachines = registry.portOnHost != nil && spec.cloud.provider.traits.sharesHost
@@ -120,7 +120,8 @@ struct SpecRules {
                 warning(place, "the mirror \(TerminalText.quoted(text)) is named twice", "name each once")
             } else if RegistryMirror(text)?.isOnAsker == true, !cloud.sharesHost {
                 warning(
-                    place, "\(TerminalText.quoted(text)) leads each machine to itself", "an address at which all machines reach the mirror")
+                    place, "\(TerminalText.quoted(text)) points each machine to itself", "an address at which all machines reach the mirror"
+                )
             }
         }
     }
@@ -128,7 +129,7 @@ struct SpecRules {
     mutating func checkCertificate(_ text: String?, at path: FieldPath) {
         guard let text, !text.contains("-----BEGIN CERTIFICATE-----") else { return }
         error(
-            path, "this is no certificate in PEM", "the text of the .crt or .pem file, after a |",
+            path, "this is not a PEM certificate", "the text of the .crt or .pem file, after a |",
             hidesSource: text.contains("PRIVATE KEY"))
     }
 
@@ -137,12 +138,14 @@ struct SpecRules {
         for (index, image) in (spec.images ?? []).enumerated() {
             let path = FieldPath.images.index(index)
             if ContainerImage(image.name).map({ "\($0)" }) != image.name {
-                error(path.field("name"), "\(TerminalText.quoted(image.name)) is no image's whole name", "as docker.io/library/web:1")
+                error(
+                    path.field("name"), "\(TerminalText.quoted(image.name)) is not a fully qualified image name",
+                    "for example docker.io/library/web:1")
             } else if !seen.insert(image.name).inserted {
                 error(path.field("name"), "the image \(TerminalText.quoted(image.name)) is named twice", "name each once")
             }
             if image.sha256.count != 64 || !image.sha256.allSatisfy({ $0.isASCII && $0.isHexDigit && !$0.isUppercase }) {
-                error(path.field("sha256"), "this is no digest of an archive", "what slipway load image wrote; load the image again")
+                error(path.field("sha256"), "this is not a valid archive digest", "what slipway load image wrote; load the image again")
             }
         }
     }
@@ -150,10 +153,10 @@ struct SpecRules {
     private mutating func checkBackups() {
         guard let backups = spec.backups else { return }
         if backups.every < Seconds(60) {
-            error(.backups.field("every"), "copies every \(backups.every) would keep etcd busy", "1m or more; 1h is usual")
+            error(.backups.field("every"), "snapshots every \(backups.every) would keep etcd busy", "1m or more; 1h is usual")
         }
         if !(1...1000).contains(backups.keep) {
-            error(.backups.field("keep"), "a machine cannot keep \(backups.keep) copies", "1 to 1000; 24 is usual")
+            error(.backups.field("keep"), "a machine cannot keep \(backups.keep) snapshots", "1 to 1000; 24 is usual")
         }
         guard let store = backups.store else { return }
         do throws(S3Folder.Problem) {

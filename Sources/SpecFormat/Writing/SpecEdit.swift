@@ -7,7 +7,7 @@ public enum SpecEdit {
     /// - Throws: `.usage` for an assignment that is none, or whose path leads nowhere.
     public static func apply(_ assignments: [String], to cluster: Cluster) throws -> String {
         guard var root = try Yams.compose(yaml: SpecEncoder.yaml(cluster), .basic) else {
-            throw SlipwayError(.bug, doing: "reading the stored spec", cause: "it is empty")
+            throw SlipwayError(.bug, doing: "reading the stored spec", cause: "the spec is empty")
         }
         for assignment in assignments {
             let (path, value) = try split(assignment)
@@ -32,7 +32,7 @@ public enum SpecEdit {
                 return assignment[index] == "=" && depth == 0
             }), place != assignment.startIndex
         else {
-            throw refuse("'\(assignment)' is no assignment", "write PATH=VALUE, as spec.pools[nodes].count=3")
+            throw refuse("'\(assignment)' is not a valid assignment", "write PATH=VALUE, for example spec.pools[nodes].count=3")
         }
         let text = String(assignment[assignment.index(after: place)...])
         do {
@@ -63,7 +63,8 @@ public enum SpecEdit {
             }
         }
         guard !components.isEmpty, !components.contains("") else {
-            throw refuse("'\(path)' is no path of a spec", "as spec.pools[nodes].count; slipway get spec NAME shows every field")
+            throw refuse(
+                "'\(path)' is not a valid spec path", "for example spec.pools[nodes].count; slipway get spec NAME shows every field")
         }
         return components
     }
@@ -88,8 +89,8 @@ public enum SpecEdit {
                 throw refuse(
                     "\(place) has no '\(step)'",
                     known.isEmpty
-                        ? "set the whole list, as \(place)=[a, b]"
-                        : "it has \(Suggestion.choice(known)); slipway edit cluster NAME adds and removes")
+                        ? "set the whole list, for example \(place)=[a, b]"
+                        : "the list has \(Suggestion.choice(known)); slipway edit cluster NAME adds and removes")
             }
             sequence[index] = try setting(sequence[index], rest, to: value, place: "\(place)[\(step)]")
             return .sequence(sequence)

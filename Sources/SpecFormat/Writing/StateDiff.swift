@@ -13,15 +13,15 @@ public enum StateDiff {
         lines += SpecDiff.differences(old: old.desired, new: new.desired).map(\.description)
         if old.network != new.network { lines.append("network: \(old.network?.id ?? "none") -> \(new.network?.id ?? "none")") }
         if old.etcd != new.etcd { lines.append("etcd: \(word(old.etcd)) -> \(word(new.etcd))") }
-        if old.account != new.account { lines.append("made in: \(new.account ?? "not known")") }
+        if old.account != new.account { lines.append("created in: \(new.account ?? "not known")") }
         if !old.deleting, new.deleting { lines.append("a delete began") }
-        if old.movingTo != new.movingTo { lines.append(new.movingTo.map { "a move to \($0) began" } ?? "a move was taken back") }
+        if old.movingTo != new.movingTo { lines.append(new.movingTo.map { "a move to \($0) began" } ?? "a move was undone") }
         return lines
     }
 
     private static func difference(_ name: String, _ before: MachineEntry, _ entry: MachineEntry) -> String {
         if before.instanceType != entry.instanceType { return "machine \(name): \(before.instanceType) -> \(entry.instanceType)" }
-        guard before.providerID == entry.providerID, before.address == entry.address else { return "machine \(name) was made" }
+        guard before.providerID == entry.providerID, before.address == entry.address else { return "machine \(name) was created" }
         if before.hostKeyFingerprint != entry.hostKeyFingerprint { return "machine \(name) has a host key of its own" }
         if before.hostKey != entry.hostKey { return "machine \(name) is about to get a host key of its own" }
         func text(_ address: IPv4Address?) -> String { address.map { "\($0)" } ?? "none" }

@@ -38,14 +38,14 @@ public enum StateJSONSchema {
         SchemaPiece.object(
             [
                 "formatVersion": version,
-                "lineage": SchemaPiece.text("Made with the first state. States of different lineages are of different clusters."),
+                "lineage": SchemaPiece.text("Created with the first state. States of different lineages are of different clusters."),
                 "serial": SchemaPiece.number("Counts changes."), "uid": SchemaPiece.text("Names of links and cgroups derive from it."),
                 "desired": SpecJSONSchema.stored, "etcd": etcd, "network": network,
-                "machines": SchemaPiece.map(of: machine, "By name. A machine enters before it is made and leaves when it is gone."),
+                "machines": SchemaPiece.map(of: machine, "By name. A machine enters before it is created and leaves when it is gone."),
                 "highWater": SchemaPiece.map(
                     of: .object(["type": .string("integer")]), "The highest ordinal ever given out, by pool. Never shrinks."),
                 "deleting": SchemaPiece.flag("A delete began."), "movingTo": SchemaPiece.text("The store that it is being moved to."),
-                "account": SchemaPiece.text("The account or the host that its machines were made in."),
+                "account": SchemaPiece.text("The account or the host that its machines were created in."),
                 "rolling": ordinals, "restoring": restore, "begunPlan": SchemaPiece.text("Digest of the plan file that was begun last."),
             ], optional: ["network", "movingTo", "account", "rolling", "restoring", "begunPlan"])
     }
@@ -85,12 +85,12 @@ public enum StateJSONSchema {
                 "role": SchemaPiece.choice(MachineRole.allCases.map(\.rawValue), "What it is for."),
                 "ordinal": SchemaPiece.number("Its number in its pool."), "instanceType": name, "make": make, "podCIDR": range,
                 "version": SchemaPiece.text("The Kubernetes release; absent: the spec's."),
-                "replaces": SchemaPiece.text("The machine whose place it was made to take."),
+                "replaces": SchemaPiece.text("The machine that it was created to replace."),
                 "market": SchemaPiece.choice(MachineMarket.allCases.map(\.rawValue), "Absent: at the cloud's usual price."),
-                "token": SchemaPiece.text("What was made for this entry carries it."),
+                "token": SchemaPiece.text("Resources created for this entry are tagged with it."),
                 "hostKeyFingerprint": SchemaPiece.text("Of the host key that it is known by."),
                 "hostKey": SchemaPiece.text("The public half of a host key of its own."),
-                "providerID": SchemaPiece.text("Absent until it was made."), "address": address, "accessAddress": address,
+                "providerID": SchemaPiece.text("Absent until it was created."), "address": address, "accessAddress": address,
                 "isNew": SchemaPiece.flag("True until its node is opened to pods for the first time."),
             ],
             optional: [
@@ -102,7 +102,7 @@ public enum StateJSONSchema {
     private static var make: JSONValue {
         SchemaPiece.object(
             ["image": SchemaPiece.text("As the spec had it; absent: the default."), "volumeSize": SchemaPiece.number("In GiB.")],
-            optional: ["image"], "What it was made from, besides zone and type.")
+            optional: ["image"], "What it was created from, besides zone and type.")
     }
 
     private static var record: JSONValue {

@@ -102,7 +102,7 @@ enum FileName {
         guard allowed, !name.isEmpty, !name.hasPrefix("."), name.utf8.count <= 200 else {
             throw SlipwayError(
                 .usage, doing: "looking into the state store", cause: "'\(name)' cannot be the name of a \(what)",
-                hint: "letters, digits and '-' are what a name is made of")
+                hint: "a name consists of letters, digits and '-'")
         }
     }
 }

@@ -32,7 +32,7 @@ final class FileLock: Sendable {
             try lock.noteOwner(folder, files)
             return lock
         }
-        throw SlipwayError(.failed, doing: "locking \(folder.lock)", cause: "it keeps being removed", retry: .transient)
+        throw SlipwayError(.failed, doing: "locking \(folder.lock)", cause: "the lock file keeps being removed", retry: .transient)
     }
 
     /// A lock that was taken is good without it, on a full disk. Only an earlier owner's must not stay: it would count as whose the lock is.

@@ -14,7 +14,7 @@ public final class FileRunLog: RunLog {
 
     init(path: String, _ files: FileSystem) throws {
         guard let file = try files.open(path, O_WRONLY | O_CREAT | O_APPEND) else {
-            throw SlipwayError(.failed, doing: "making the run's log \(path)", cause: "its folder was removed")
+            throw SlipwayError(.failed, doing: "creating the run's log \(path)", cause: "its folder was removed")
         }
         self.path = path
         self.file = file

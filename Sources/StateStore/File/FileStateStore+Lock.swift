@@ -53,7 +53,7 @@ extension FileStateStore {
         let holder = text.flatMap { $0.isOfDeadProcess ? nil : $0 }
         return SlipwayError(
             .tryAgain, at: Address(.state, cluster), doing: "taking the lock",
-            cause: "it is held by " + (holder.map { "\($0)" } ?? "a process that does not say who it is"),
+            cause: "the lock is held by " + (holder.map { "\($0)" } ?? "a process that does not say who it is"),
             hint: "wait until it is done, or run again with --lock-timeout 10m; the lock ends with its process", retry: .transient)
     }
 
@@ -71,7 +71,7 @@ extension FileStateStore {
             guard holder.id == id else { throw refusal("its id is not \(id); it is held by \(holder)", "name exactly that id") }
             guard let lock = try FileLock.attempt(folder, as: holder, files) else {
                 throw refusal(
-                    "it is held by \(holder), which is alive",
+                    "the lock is held by \(holder), which is alive",
                     "stop process \(holder.pid) on \(holder.host): its lock ends with it, and the next run continues its work")
             }
             try files.remove(folder.owner)
@@ -87,7 +87,7 @@ extension FileStateStore {
         guard let first = foreign.first else { return }
         throw SlipwayError(
             .refused, at: Address(.state, cluster), doing: "opening \(folder.path)",
-            cause: "it is no cluster's folder, and has other files: \(first.path)"
+            cause: "this is not a cluster's folder, and it has other files: \(first.path)"
                 + (foreign.count > 1 ? " and \(foreign.count - 1) more" : ""),
             hint: "keep clusters in a folder of their own, with --state FOLDER")
     }

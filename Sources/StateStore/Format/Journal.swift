@@ -36,7 +36,7 @@ struct Journal: Equatable {
 
     private func record(_ content: ArraySlice<UInt8>, _ upgrades: FormatUpgrades) throws -> JournalRecord {
         let record = try decode(content, upgrades)
-        guard (record.change == nil) != (record.mark == nil) else { throw damage("it says nothing") }
+        guard (record.change == nil) != (record.mark == nil) else { throw damage("the record is empty") }
         if let last = records.last, record.sequence != last.sequence + 1 {
             throw damage("its number is \(record.sequence) instead of \(last.sequence + 1)")
         }
@@ -54,7 +54,9 @@ struct Journal: Equatable {
             let version = Self.version(of: content)
             throw version > upgrades.current
                 ? newer("its format version is \(version), this version of Slipway reads up to \(upgrades.current)")
-                : newer(error is StateCoding.SaysMore ? "it says more than this version knows" : "this version does not know what it says")
+                : newer(
+                    error is StateCoding.SaysMore
+                        ? "the record says more than this version knows" : "this version does not know what it says")
         }
     }
 

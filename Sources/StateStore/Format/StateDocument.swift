@@ -58,11 +58,11 @@ struct StateDocument: Sendable, Equatable {
         } catch let damage as StateDamage {
             throw damage
         } catch is StateCoding.SaysMore {
-            throw StateDamage.newer(cause: "it is whole, but says more than this version knows")
+            throw StateDamage.newer(cause: "the file is whole, but says more than this version knows")
         } catch let missing as FormatUpgrades.Missing {
             throw StateDamage.newer(cause: "its format version is \(version), and nothing here reads version \(missing.version) any more")
         } catch {
-            throw StateDamage.newer(cause: "it is whole, but this version does not know what it says")
+            throw StateDamage.newer(cause: "the file is whole, but this version does not know what it says")
         }
     }
 
@@ -79,7 +79,7 @@ struct StateDocument: Sendable, Equatable {
         rest = rest.dropFirst(sumDigits)
         guard checksum.count == sumDigits, rest.starts(with: middle), rest.count >= middle.count + end.count,
             rest.suffix(end.count).elementsEqual(end)
-        else { throw version > upgrades.current ? newer(version, upgrades) : .document(cause: "it is not whole") }
+        else { throw version > upgrades.current ? newer(version, upgrades) : .document(cause: "the file is incomplete") }
         let content = rest.dropFirst(middle.count).dropLast(end.count)
         guard StateCoding.checksum(content).utf8.elementsEqual(checksum) else {
             throw version > upgrades.current ? newer(version, upgrades) : .document(cause: "its checksum does not match")
@@ -90,7 +90,7 @@ struct StateDocument: Sendable, Equatable {
     }
 
     private static func contradiction(_ head: Int, _ inside: Int) -> StateDamage {
-        .document(cause: "it begins as format version \(head), and goes on as \(inside)")
+        .document(cause: "the file begins as format version \(head), and continues as \(inside)")
     }
 
     private static func versionInside(_ content: ArraySlice<UInt8>) -> Int? {
@@ -104,7 +104,7 @@ struct StateDocument: Sendable, Equatable {
     private static func foreign(_ bytes: [UInt8], _ upgrades: FormatUpgrades) -> StateDamage {
         struct Version: Decodable { var formatVersion: Int }
         guard let version = try? StateCoding.decode(Version.self, bytes), version.formatVersion > upgrades.current else {
-            return .document(cause: "it does not begin as a state document does")
+            return .document(cause: "the file does not begin as a state document does")
         }
         return newer(version.formatVersion, upgrades)
     }
@@ -117,7 +117,7 @@ struct StateDocument: Sendable, Equatable {
     mutating func replay(_ record: JournalRecord) throws {
         guard record.sequence > body.sequence else { return }
         func damage(_ cause: String) -> StateDamage { .journal(line: 0, sequence: record.sequence, cause: cause) }
-        guard record.lineage == state.lineage else { throw damage("it is of another cluster") }
+        guard record.lineage == state.lineage else { throw damage("the state belongs to another cluster") }
         guard record.sequence == body.sequence + 1 else { throw damage("the records from \(body.sequence + 1) on are missing") }
         guard record.serial == state.serial + (record.change == nil ? 0 : 1) else {
             throw damage("its serial \(record.serial) does not follow \(state.serial)")

@@ -73,7 +73,7 @@ final class Lease: Sendable {
             try await renew()
         } catch {
             if let loss = status.withLock({ $0.loss }) { throw loss }
-            throw lose("it could not be renewed, and ends: \(SlipwayError(wrapping: error, doing: "renewing").cause)")
+            throw lose("the lock could not be renewed and will expire: \(SlipwayError(wrapping: error, doing: "renewing").cause)")
         }
         guard try left() >= needed else { throw lose("its renewal took too long") }
     }
@@ -128,8 +128,8 @@ final class Lease: Sendable {
         let document = try LockDocument(found.bytes, cluster: cluster, key: key)
         guard document.holder.id == owner.id, document.status == .held else {
             throw lose(
-                document.removedBy.map { "it was removed by \($0)" }
-                    ?? "it ended while this process stood still, and went to \(document.holder)")
+                document.removedBy.map { "the lock was removed by \($0)" }
+                    ?? "the lock expired while this process was suspended, and went to \(document.holder)")
         }
         status.withLock { status in
             status.document = document
@@ -143,7 +143,7 @@ final class Lease: Sendable {
                 status.loss
                 ?? SlipwayError(
                     .tryAgain, at: Address(.state, cluster), doing: "holding the lock \(owner.id)", cause: cause,
-                    hint: "nothing more was begun; run the same command again: it goes on from what is recorded")
+                    hint: "nothing more was started; run the same command again to resume")
             status.loss = loss
             return loss
         }

@@ -229,6 +229,6 @@ public actor S3StateSession: StateSession {
     func overtaken(_ doing: String) -> SlipwayError {
         SlipwayError(
             .tryAgain, at: Address(.state, cluster), doing: doing, cause: "another process wrote in between; nothing of this was stored",
-            hint: "run the same command again: it goes on from what is recorded")
+            hint: "run the same command again to resume")
     }
 }

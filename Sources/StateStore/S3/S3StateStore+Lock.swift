@@ -88,7 +88,7 @@ extension S3StateStore {
         _ = try await objects.put(keys.lock, free.bytes(), if: .absent)
         guard case .stored = try await objects.put(keys.lock, free.renewed(context).bytes(), if: .absent) else { return }
         throw SlipwayError(
-            .refused, at: Address(.state, cluster), doing: "making the lock",
+            .refused, at: Address(.state, cluster), doing: "creating the lock",
             cause: "this service writes an object even when the condition on the write is false, so it cannot keep two runs apart",
             hint: "keep the state in a bucket of a service with conditional writes, or in a folder")
     }
@@ -106,7 +106,7 @@ extension S3StateStore {
     private func held(_ document: LockDocument, endsIn: Duration?, cluster: String) -> SlipwayError {
         let end = endsIn.map { "; if it is dead, its lock ends in \(max(1, Int(($0 / .seconds(1)).rounded(.up)))) s" } ?? ""
         return SlipwayError(
-            .tryAgain, at: Address(.state, cluster), doing: "taking the lock", cause: "it is held by \(document.holder)",
+            .tryAgain, at: Address(.state, cluster), doing: "taking the lock", cause: "the lock is held by \(document.holder)",
             hint: "wait until it is done, or run again with --lock-timeout 10m\(end)", retry: .transient)
     }
 

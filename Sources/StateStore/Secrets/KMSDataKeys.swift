@@ -36,7 +36,7 @@ final class KMSDataKeys: DataKeys {
     }
 
     func make(under key: String, context: [String: String]) async throws -> DataKey {
-        let doing = "making a data key under the KMS key \(key)"
+        let doing = "creating a data key under the KMS key \(key)"
         let answer = try await send(
             KMS.GenerateDataKeyRequest(encryptionContext: context, keyId: key, keySpec: "AES_256"), key: key, doing: doing)
         guard let encrypted = answer.ciphertextBlob, !encrypted.isEmpty else { throw Self.silence(doing) }

@@ -35,7 +35,7 @@ public final class KMSKey: Sendable {
         let alias = /alias\/[A-Za-z0-9\/_-]+/
         guard name.wholeMatch(of: id) != nil || name.wholeMatch(of: arn) != nil || name.wholeMatch(of: alias) != nil else {
             throw SlipwayError(
-                .usage, doing: "reading the name of the KMS key", cause: "'\(name)' is none",
+                .usage, doing: "reading the name of the KMS key", cause: "'\(name)' is not a valid KMS key name",
                 hint: "give its ARN, its id, or an alias as alias/slipway")
         }
         self.name = name.hasPrefix("key/") ? String(name.dropFirst("key/".count)) : name

@@ -40,7 +40,7 @@ public struct KeyFile: Sendable, Equatable {
         }
         guard !keys.isEmpty, keys.count == lines.count, Set(lines).count == lines.count else {
             throw refusal(
-                "it is no key file: a line of base64 for \(StoreKey.byteCount) bytes is expected for each key, and each key once",
+                "this is not a key file: a line of base64 for \(StoreKey.byteCount) bytes is expected for each key, and each key once",
                 hint: "restore it from a copy")
         }
         return keys
@@ -72,7 +72,7 @@ public struct KeyFile: Sendable, Equatable {
     private func rotateAlone(_ files: FileSystem) throws -> (new: String, old: String) {
         try removeLeftovers(files)
         let old = try lines(files)
-        guard let last = old.first else { throw refusal("it vanished while its keys were read", hint: nil) }
+        guard let last = old.first else { throw refusal("the file vanished while its keys were read", hint: nil) }
         let new = Self.randomBytes()
         let text =
             Self.header + "# It was rotated: the first key encrypts, the others open what they encrypted.\n"
@@ -104,7 +104,7 @@ public struct KeyFile: Sendable, Equatable {
         let text = Self.header + Data(Self.randomBytes()).base64EncodedString() + "\n"
         // Another process may do the same just now: the first one's key is everybody's.
         let created = try files.createOnce(path, Array(text.utf8))
-        guard let key = try load(files) else { throw refusal("it vanished after it was made", hint: nil) }
+        guard let key = try load(files) else { throw refusal("the file vanished after it was created", hint: nil) }
         return (key, created)
     }
 

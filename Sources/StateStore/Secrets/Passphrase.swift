@@ -54,7 +54,8 @@ public final class Passphrase: Sendable {
             known.passphrase = passphrase
             if isNew, passphrase.revealText().count < Self.leastLength {
                 throw SlipwayError(
-                    .usage, doing: "taking the passphrase from \(origin)", cause: "it has fewer than \(Self.leastLength) characters",
+                    .usage, doing: "taking the passphrase from \(origin)",
+                    cause: "the passphrase has fewer than \(Self.leastLength) characters",
                     hint: "who has the store can try as many as they like: take several words that nobody would put together")
             }
             guard let key = derivation.key(from: passphrase) else {

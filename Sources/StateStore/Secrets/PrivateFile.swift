@@ -13,7 +13,7 @@ public enum PrivateFile {
         let bytes = try line(at: path, what: "passphrase")
         guard isNew, isSeveralLines(bytes) || TextFile.body(bytes) != bytes else { return Secret(bytes) }
         throw problem(
-            .refused, "passphrase", path, "it has more than one line, or a byte order mark, which nobody could type",
+            .refused, "passphrase", path, "the file has more than one line, or a byte order mark, which nobody could type",
             "save it as plain UTF-8, with the passphrase alone")
     }
 
@@ -23,7 +23,7 @@ public enum PrivateFile {
         let isDocument = bytes.first == UInt8(ascii: "{") && bytes.last == UInt8(ascii: "}")
         guard isDocument || !isSeveralLines(bytes) else {
             throw problem(
-                .refused, "password", path, "it has more than one line", "leave the password alone in it, for example by head -n 1")
+                .refused, "password", path, "the file has more than one line", "leave the password alone in it, for example by head -n 1")
         }
         return Secret(bytes)
     }
@@ -37,7 +37,7 @@ public enum PrivateFile {
         guard var bytes = found else { throw problem(.notFound, what, path, "there is no such file", "name it with --\(what)-file") }
         while let last = bytes.last, [UInt8(ascii: "\n"), UInt8(ascii: "\r")].contains(last) { bytes.removeLast() }
         guard !TextFile.body(bytes).isEmpty else {
-            throw problem(.refused, what, path, "it is empty", "put the \(what) into it, on one line")
+            throw problem(.refused, what, path, "the file is empty", "put the \(what) into it, on one line")
         }
         return bytes
     }
@@ -75,7 +75,7 @@ public enum PrivateFile {
         }
         guard let file = try files.open(path, O_RDONLY) else { return nil }
         let status = try files.status(of: file)
-        if status.isFolder { try refuse("it is a folder", "name a file") }
+        if status.isFolder { try refuse("the path is a folder", "name a file") }
         guard status.kind != .file else {
             if !isReadOnly(file) { try check(status, path, refuse: refuse) }
             return try files.readAll(file)
@@ -103,7 +103,7 @@ public enum PrivateFile {
     private static func check(_ status: FileStatus, _ path: String, refuse: (_ cause: String, _ hint: String) throws -> Void) throws {
         if let (cause, hint) = exposure(mode: status.mode, of: path) { try refuse(cause, hint) }
         if status.owner != geteuid(), status.owner != 0 {
-            try refuse("it belongs to user \(status.owner)", "if you trust its content: chown it to yourself")
+            try refuse("the file belongs to user \(status.owner)", "if you trust its content: chown it to yourself")
         }
     }
 }

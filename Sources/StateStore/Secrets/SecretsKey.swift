@@ -66,7 +66,7 @@ public struct SecretsKey: Sendable {
             let (key, place) = try opener(of: own, cluster: cluster, files)
             if case .sameKeyFile = successor, !own.isOfKeyFile {
                 throw SlipwayError(
-                    .usage, at: Address(.secrets, cluster), doing: "encrypting the secrets anew",
+                    .usage, at: Address(.secrets, cluster), doing: "re-encrypting the secrets",
                     cause: own.envelope == nil ? "a passphrase encrypts them" : "a KMS key encrypts them",
                     hint: "say what comes next with --new-passphrase-file, --new-kms-key or --new-key-file")
             }
@@ -138,7 +138,7 @@ public struct SecretsKey: Sendable {
         }
         throw SlipwayError(
             .refused, at: Address(.secrets, cluster), doing: "opening the secrets", cause: "\(given.origin) does not open them",
-            hint: "it is another passphrase than the one that encrypted them")
+            hint: "this is not the passphrase that encrypted them")
     }
 
     private func opener(of envelope: Envelope, cluster: String) throws -> (key: StoreKey, place: String) {

@@ -4,7 +4,7 @@ extension SlipwayError {
     /// The document and its journal were never seen as they belong together.
     static func stateKeptChanging(_ cluster: String) -> SlipwayError {
         SlipwayError(
-            .tryAgain, at: Address(.state, cluster), doing: "reading the state", cause: "it changed faster than it could be read",
+            .tryAgain, at: Address(.state, cluster), doing: "reading the state", cause: "the state changed faster than it could be read",
             hint: "run the same again", retry: .transient)
     }
 

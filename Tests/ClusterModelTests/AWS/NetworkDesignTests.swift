@@ -59,7 +59,7 @@ struct NetworkDesignTests {
         #expect(!without.parts.keys.contains(where: AWSNetworkPart.isRecord) && !without.summary.contains("record"))
         spec.cloud.aws?.dnsName = "api.demo.example.com"
         let with = try AWSNetworkDesign(spec)
-        #expect(with.parts["record api.demo.example.com"] == "leads to the API")
+        #expect(with.parts["record api.demo.example.com"] == "points to the API")
         #expect(with.summary == without.summary + ", record api.demo.example.com")
         #expect(NetworkDifference.reasons(desired: without.parts, observed: with.parts).map(\.field) == ["record api.demo.example.com"])
     }

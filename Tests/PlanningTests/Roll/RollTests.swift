@@ -307,7 +307,8 @@ import Testing
         #expect(notes.contains("demo-nodes-a-1: 1 pods move: shop/web-1"))
         let warnings = plan.warnings.joined(separator: "\n")
         #expect(warnings.contains("PodDisruptionBudget shop/web allows no eviction right now: web-1 on demo-nodes-a-1"))
-        #expect(warnings.contains("pod shop/bare on demo-nodes-a-1: nothing makes it anew; the drain needs --delete-unmanaged-pods"))
+        #expect(
+            warnings.contains("pod shop/bare on demo-nodes-a-1: no controller will re-create it; the drain needs --delete-unmanaged-pods"))
         #expect(warnings.contains("shop/cache") && !warnings.contains("shop/log"))
         #expect(Planner.refusedPods(plan, workload: world.observation.cluster.workload).map(\.pod.name) == ["bare", "cache"])
     }

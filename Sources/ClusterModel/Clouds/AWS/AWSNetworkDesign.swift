@@ -241,11 +241,11 @@ public enum AWSNetworkPart {
     public static func shared(_ vpc: String) -> String { "\(vpc), shared" }
     public static func isRule(_ part: String) -> Bool { part.hasPrefix("rule ") }
     /// Of a rule that Slipway has not made.
-    public static let othersRule = "made by others"
+    public static let othersRule = "created by others"
     public static func record(_ dnsName: String) -> String { "record \(dnsName)" }
     public static func isRecord(_ part: String) -> Bool { part.hasPrefix("record ") }
     /// Of a record that is as it should be.
-    public static let leadsToAPI = "leads to the API"
+    public static let leadsToAPI = "points to the API"
     public static func subnet(_ zone: String, _ use: AWSSubnetUse = .machines) -> String {
         use == .edge ? "public subnet \(zone)" : "subnet \(zone)"
     }

@@ -19,7 +19,7 @@ public struct S3Folder: Sendable, Hashable {
         let isName =
             bucket.allSatisfy { Self.isLetterOrDigit($0) && !$0.isUppercase || "-.".contains($0) }
             && (3...63).contains(bucket.count) && !bucket.contains("..")
-        guard isName else { throw Problem(cause: "'\(bucket)' is no name of a bucket") }
+        guard isName else { throw Problem(cause: "'\(bucket)' is not a valid bucket name") }
         var folders = parts.dropFirst()
         if folders.last == "" { folders = folders.dropLast() }
         if let folder = folders.first(where: { !Self.isFolder($0) }) {

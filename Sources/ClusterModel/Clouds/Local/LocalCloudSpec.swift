@@ -16,7 +16,7 @@ extension LocalCloudSpec: CloudSettings {
     public func networkParts(_ spec: ClusterSpec) throws -> [String: String]? { spec.network.egress.map { Self.parts(egress: $0) } }
 
     /// The parts of a network on a host.
-    public static func parts(egress: Bool) -> [String: String] { ["way out": egress ? "open" : "closed"] }
+    public static func parts(egress: Bool) -> [String: String] { ["egress": egress ? "open" : "closed"] }
 }
 
 extension LocalCloudSpec {
