@@ -30,6 +30,32 @@ import Testing
         }
     }
 
+    /// Examples are the indented lines before the usage. A very wide page shows them unwrapped.
+    @Test(arguments: commands) func examplesCanBeCopied(_ path: [String]) async throws {
+        try await Shell.with { shell in
+            var wide = shell
+            wide.width = 1000
+            let unwrapped: [String] = await wide.run(path + ["--help"]).output.components(separatedBy: "\n")
+            let narrow: [String] = await shell.run(path + ["--help"]).output.components(separatedBy: "\n")
+            for line in unwrapped.prefix(while: { !$0.hasPrefix("USAGE:") }) where line.hasPrefix("  ") {
+                #expect(line.count < 80, "\(line)")
+                #expect(narrow.contains(line), "\(line)")
+            }
+        }
+    }
+
+    @Test(arguments: commands) func commonOptionsComeLast(_ path: [String]) async throws {
+        try await Shell.with { shell in
+            let help = await shell.run(path + ["--help"]).output
+            guard help.contains("\n  --state <") else { return }
+            let last: String = help.components(separatedBy: "\n\n").last ?? ""
+            #expect(last.hasPrefix("COMMON OPTIONS:\n"))
+            for option in ["state", "key-file", "passphrase-file", "kms-key", "timeout", "log-level", "recover", "ssh-key"] {
+                #expect(last.contains("\n  --\(option) "), "\(option)")
+            }
+        }
+    }
+
     @Test func everyVerbOfTheRootIsThere() {
         let verbs = Set(HelpTests.commands.filter { $0.count == 1 }.map { $0[0] })
         #expect(
