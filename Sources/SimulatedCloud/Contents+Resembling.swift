@@ -13,6 +13,7 @@ extension SimulatedWorld.Contents {
             network.endpointMachines = observation.cloud.endpointMachines
             network.parts = seen.parts
             network.nodes = observation.cluster.nodes
+            network.hasUnseenObjects = true
             networks[cluster.uid] = network
         }
         for record in observation.cloud.machines {

@@ -23,10 +23,12 @@ extension SimulatedWorld {
         var podTimes: [String: Date]?
         /// How many pods were ever made.
         public var podsMade = 0
-        /// By kind and name.
+        /// By `KIND/NAMESPACE/NAME`, or `KIND/NAME` where the kind has no namespaces.
         public var objects: [String: JSONValue] = [:]
         /// The same as they were when Slipway last applied them.
         var appliedObjects: [String: JSONValue]?
+        /// It stands for a real cluster whose objects nobody has read: any namespace may be there.
+        var hasUnseenObjects: Bool?
         public var boundVolumes: [BoundVolume]?
         public var etcd = SimulatedEtcd()
         /// What its API servers count.

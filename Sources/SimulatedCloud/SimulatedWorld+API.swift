@@ -139,25 +139,25 @@ private struct SimulatedAPI: ClusterAccess {
         try await changing("delete node \(name)") { network in network.nodes.removeAll { $0.name == name } }
     }
 
-    private static func key(_ object: JSONValue) -> String {
+    /// Names a call in the history.
+    private static func title(_ object: JSONValue) -> String {
         "\(object["kind"]?.text ?? "")/\(object["metadata"]?["name"]?.text ?? "")"
     }
 
     func apply(_ object: JSONValue) async throws {
-        let key = Self.key(object)
-        try await changing("apply \(key)") { network in
-            if let fixed = network.objects[key].flatMap({ Self.fixedField($0, object) }) {
-                throw SlipwayError(.failed, doing: "applying \(key)", cause: fixed)
+        let title = Self.title(object)
+        try await changing("apply \(title)") { network in
+            if let fixed = network.objects[network.key(of: object)].flatMap({ Self.fixedField($0, object) }) {
+                throw SlipwayError(.failed, doing: "applying \(title)", cause: fixed)
             }
-            network.objects[key] = object
-            network.appliedObjects = (network.appliedObjects ?? [:]).merging([key: object]) { $1 }
+            try network.store(object)
         }
     }
 
     func delete(_ object: JSONValue) async throws {
-        let key = Self.key(object)
-        try await changing("delete \(key)") { network in
-            network.objects[key] = nil
+        let title = Self.title(object)
+        try await changing("delete \(title)") { network in
+            network.remove(object)
             guard object["kind"] == "Pod", let pod = network.pods.first(where: { $0.uid == object["metadata"]?["uid"]?.text }) else {
                 return
             }
@@ -167,8 +167,9 @@ private struct SimulatedAPI: ClusterAccess {
 
     /// Whatever is not as it was applied, somebody has changed.
     func forecast(applying object: JSONValue) async throws -> ApplyForecast {
-        let key = Self.key(object)
-        return try await reading("forecast of \(key)") { network in
+        let title = Self.title(object)
+        return try await reading("forecast of \(title)") { network in
+            let (key, object) = (network.key(of: object), network.scoped(object))
             guard let there = network.objects[key], there != object else { return ApplyForecast() }
             let applied = network.appliedObjects?[key]?.members ?? [:]
             let changed = there.members.filter { $0.value != applied[$0.key] && $0.value != object[$0.key] }.keys.sorted()
@@ -201,8 +202,8 @@ private struct SimulatedAPI: ClusterAccess {
 
     /// The pods of a Deployment are ready as soon as it is there, and those of a Job have ended.
     func get(_ object: JSONValue) async throws -> JSONValue? {
-        let key = Self.key(object)
-        let found = try await reading(key) { $0.objects[key] }
+        let title = Self.title(object)
+        let found = try await reading(title) { $0.objects[$0.key(of: object)] }
         guard var members = found?.members, members["status"] == nil else { return found }
         if members["kind"] == "Job" {
             members["status"] = ["conditions": [["type": "Complete", "status": "True"]]]
@@ -221,7 +222,7 @@ private struct SimulatedAPI: ClusterAccess {
         // Kubelet makes it right after its node.
         if path.hasPrefix("/apis/storage.k8s.io/v1/csinodes/") { return .object([:]) }
         if path.contains("/daemonsets/") {
-            return try await reading("daemon sets") { $0.objects["DaemonSet/\(path.split(separator: "/").last ?? "")"] }
+            return try await reading("daemon sets") { $0.object("DaemonSet", at: path) }
         }
         if path.contains("/replicasets/"), let name = path.split(separator: "/").last {
             return try await reading("replica set \(name)") { $0.replicaSet(String(name)) }
@@ -252,16 +253,13 @@ private struct SimulatedAPI: ClusterAccess {
         if path == AddonNote.listPath {
             return try await reading("add-ons") { network in
                 let notes = network.objects.filter {
-                    $0.key.hasPrefix("ConfigMap/") && $0.value["metadata"]?["labels"]?[Addon.label] != nil
+                    $0.key.hasPrefix("ConfigMap/\(AddonNote.namespace)/") && $0.value["metadata"]?["labels"]?[Addon.label] != nil
                 }
                 return ["items": .array(notes.sorted { $0.key < $1.key }.map(\.value))]
             }
         }
-        if path.hasPrefix("/api/v1/namespaces/\(AddonNote.namespace)/configmaps/"), path != ClusterManifests.notePath {
-            return try await reading("note") { $0.objects["ConfigMap/\(path.split(separator: "/").last ?? "")"] }
-        }
-        guard path == ClusterManifests.notePath else { throw SimulatedWorld.unknown("the path \(path)") }
-        return try await reading("note") { $0.objects["ConfigMap/slipway"] }
+        guard path.contains("/configmaps/") else { throw SimulatedWorld.unknown("the path \(path)") }
+        return try await reading("note") { $0.object("ConfigMap", at: path) }
     }
 }
 

@@ -229,7 +229,7 @@ enum MachineScript {
         }
         if script.contains(":53,connect-timeout") {
             guard let server = words(script, after: "TCP4:").first.flatMap({ IPv4Address($0.prefix { $0 != ":" }) }),
-                contents.networks[machine.cluster.uid]?.objects["Deployment/coredns"] != nil
+                contents.networks[machine.cluster.uid]?.objects["Deployment/kube-system/coredns"] != nil
             else { return status(false) }
             return said(NameQuestion.answer(IPv4Address(rawValue: server.rawValue - 9)))
         }

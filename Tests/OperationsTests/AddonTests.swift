@@ -21,13 +21,21 @@ import Testing
         return try #require(bench.world.with { $0.networks[uid]?.objects })
     }
 
+    /// A cluster in which somebody has created the namespace `shop`.
+    private func withShop(_ body: (Bench) async throws -> Void) async throws {
+        try await Bench.withCluster { bench in
+            bench.world.network(try await bench.uid) { $0.objects["Namespace/shop"] = ["kind": "Namespace", "metadata": ["name": "shop"]] }
+            try await body(bench)
+        }
+    }
+
     private func status(_ bench: Bench) async throws -> [String: String] {
         Dictionary(try await Inspect(bench.context).addons("demo").map { ($0.name, $0.status) }, uniquingKeysWith: { first, _ in first })
     }
 
     private func note(_ bench: Bench) async throws -> AddonNote? {
         let identity = try await bench.state().identity
-        return try await objects(bench)["ConfigMap/slipway-addon-dns"].flatMap { AddonNote($0, cluster: identity) }
+        return try await objects(bench)["ConfigMap/kube-system/slipway-addon-dns"].flatMap { AddonNote($0, cluster: identity) }
     }
 
     @Test func aClusterIsMadeWithThem() async throws {
@@ -35,7 +43,7 @@ import Testing
             let created = try await bench.create(Self.named)
             let step = try #require(created.plan.steps.first { $0.action.name == .applyAddon })
             #expect(step.after.contains { $0.hasSuffix("#admit-node") }, "its pods need nodes")
-            #expect(try await objects(bench)["Deployment/coredns"] != nil)
+            #expect(try await objects(bench)["Deployment/kube-system/coredns"] != nil)
             #expect(try await bench.validate() == [:])
             bench.world.changes.clear()
             #expect(try await bench.update().plan.isEmpty && bench.world.changes.all.isEmpty)
@@ -102,14 +110,14 @@ import Testing
             let theirs: JSONValue = [
                 "apiVersion": "v1", "kind": "Service", "metadata": ["name": "kube-dns", "namespace": "kube-system"],
             ]
-            bench.world.network(uid) { $0.objects["Service/kube-dns"] = theirs }
+            bench.world.network(uid) { $0.objects["Service/kube-system/kube-dns"] = theirs }
             let preview = try await bench.update(Self.named, yes: false).plan
             #expect(preview.warnings.contains { $0.hasPrefix("dns: it will be refused: the cluster has a Service kube-system/kube-dns") })
             let run = await #expect(throws: RunFailure.self) { try await bench.update(Self.named) }
             let failure = try #require(run?.report.errors.first)
             #expect(failure.code == .refused && failure.cause.contains("Service kube-system/kube-dns"), "\(failure)")
-            #expect(try await objects(bench)["Service/kube-dns"] == theirs)
-            #expect(try await objects(bench)["Deployment/coredns"] == nil, "nothing of it was begun")
+            #expect(try await objects(bench)["Service/kube-system/kube-dns"] == theirs)
+            #expect(try await objects(bench)["Deployment/kube-system/coredns"] == nil, "nothing of it was begun")
         }
     }
 
@@ -133,7 +141,7 @@ import Testing
             cluster.spec.manifests = [ManifestSpec(name: "shop", content: shop)]
             let before = try await objects(bench)
             #expect(try await bench.update(cluster).plan.steps.map(\.action.name).contains(.applyAddon))
-            #expect(try await objects(bench)["Cart/first"] != nil)
+            #expect(try await objects(bench)["Cart/shop/first"] != nil)
             #expect(try await bench.validate() == [:])
             #expect(try await status(bench)["shop"] == "installed")
             #expect(try await bench.update(cluster).plan.isEmpty)
@@ -144,8 +152,8 @@ import Testing
             #expect(
                 removed.warnings.contains { $0.hasPrefix("shop: these stay") && $0.hasSuffix("--delete-custom-objects: Cart shop/first") })
             let left = try await Set(objects(bench).keys).subtracting(before.keys)
-            let kept: Set = ["CustomResourceDefinition/carts.shop.example", "Namespace/shop", "PersistentVolumeClaim/data"]
-            #expect(left == kept.union(["Cart/first"]))
+            let kept: Set = ["CustomResourceDefinition/carts.shop.example", "Namespace/shop", "PersistentVolumeClaim/shop/data"]
+            #expect(left == kept.union(["Cart/shop/first"]))
             #expect(try await bench.validate() == [:])
             // Data goes by a flag, and is named before.
             cluster.spec.manifests = [ManifestSpec(name: "shop", content: shop.replacing("spec: {}", with: "spec: \(Self.forgetful)"))]
@@ -164,16 +172,16 @@ import Testing
     private static let forgetful = "{persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete}}"
 
     @Test func podsThatDoNotServeAreAFault() async throws {
-        try await Bench.withCluster { bench in
+        try await withShop { bench in
             var cluster = try await bench.state().desired
             let web = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: web, namespace: shop}, spec: {replicas: 2}}\n"
             cluster.spec.manifests = [ManifestSpec(name: "shop", content: web)]
             try await bench.update(cluster)
             #expect(try await bench.validate() == [:])
             bench.world.network(try await bench.uid) { network in
-                var members = network.objects["Deployment/web"]?.members ?? [:]
+                var members = network.objects["Deployment/shop/web"]?.members ?? [:]
                 members["status"] = ["updatedReplicas": 2, "availableReplicas": 1]
-                network.objects["Deployment/web"] = .object(members)
+                network.objects["Deployment/shop/web"] = .object(members)
                 for (name, waiting) in [("other-1", "CrashLoopBackOff: back-off 10s"), ("web-1", "ErrImagePull: not found")] {
                     network.pods.append(
                         PodObservation(
@@ -190,7 +198,7 @@ import Testing
     }
 
     @Test(arguments: [nil, "ErrImagePull: not found"]) func imagesMayComeOverASlowLine(complaint: String?) async throws {
-        try await Bench.withCluster { bench in
+        try await withShop { bench in
             let uid = try await bench.uid
             bench.world.network(uid) { network in
                 network.pods.append(
@@ -201,7 +209,7 @@ import Testing
             bench.events.watch { [world = bench.world] event in
                 guard event.message.contains("still being pulled") else { return }
                 world.network(uid) { network in
-                    network.objects["Deployment/web"] = network.objects["Deployment/web"].map {
+                    network.objects["Deployment/shop/web"] = network.objects["Deployment/shop/web"].map {
                         .object($0.members.filter { $0.key != "status" })
                     }
                 }
@@ -220,7 +228,7 @@ import Testing
     }
 
     @Test func listsComeInTheOrderInWhichTheyNeedOneAnother() async throws {
-        try await Bench.withCluster { bench in
+        try await withShop { bench in
             var cluster = try await bench.state().desired
             let definition = """
                 {apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: carts.shop.example},
@@ -248,13 +256,13 @@ import Testing
         func scaler(_ version: String) -> String {
             "{apiVersion: autoscaling/\(version), kind: HorizontalPodAutoscaler, metadata: {name: web, namespace: shop}}\n"
         }
-        try await Bench.withCluster { bench in
+        try await withShop { bench in
             var cluster = try await bench.state().desired
             for (name, version) in [("shop", "v1"), ("shop", "v2"), ("store", "v2")] {
                 cluster.spec.manifests = [ManifestSpec(name: name, content: scaler(version))]
                 bench.world.changes.clear()
                 try await bench.update(cluster)
-                let there = try #require(try await objects(bench)["HorizontalPodAutoscaler/web"], "\(name) \(version)")
+                let there = try #require(try await objects(bench)["HorizontalPodAutoscaler/shop/web"], "\(name) \(version)")
                 #expect(there["apiVersion"]?.text == "autoscaling/\(version)" && there["metadata"]?["labels"]?[Addon.label]?.text == name)
                 #expect(!bench.world.changes.all.contains("api delete HorizontalPodAutoscaler/web"))
             }
@@ -262,13 +270,13 @@ import Testing
             #expect(try await bench.validate() == [:])
             // What was handed over by its label is somebody else's.
             bench.world.network(try await bench.uid) { network in
-                network.objects["HorizontalPodAutoscaler/web"] = [
+                network.objects["HorizontalPodAutoscaler/shop/web"] = [
                     "kind": "HorizontalPodAutoscaler", "metadata": ["name": "web", "namespace": "shop"],
                 ]
             }
             cluster.spec.manifests = nil
             try await bench.update(cluster)
-            #expect(try await objects(bench)["HorizontalPodAutoscaler/web"] != nil)
+            #expect(try await objects(bench)["HorizontalPodAutoscaler/shop/web"] != nil)
         }
     }
 
@@ -320,12 +328,12 @@ import Testing
             earlier.digest = "earlier"
             earlier.objects.append(AddonNote.Reference(old))
             bench.world.network(identity.uid) { network in
-                network.objects["ConfigMap/coredns-old"] = old
-                network.objects["ConfigMap/slipway-addon-dns"] = earlier.object(cluster: identity)
+                network.objects["ConfigMap/kube-system/coredns-old"] = old
+                network.objects["ConfigMap/kube-system/slipway-addon-dns"] = earlier.object(cluster: identity)
             }
             #expect(try await bench.validate()["addons"] == ["addon/dns: the add-on does not match the spec"])
             try await bench.update()
-            #expect(try await objects(bench)["ConfigMap/coredns-old"] == nil)
+            #expect(try await objects(bench)["ConfigMap/kube-system/coredns-old"] == nil)
             #expect(try await bench.validate() == [:])
         }
     }
@@ -334,7 +342,7 @@ import Testing
         try await Bench.with { bench in
             try await bench.create(Self.named)
             let uid = try await bench.uid
-            bench.world.network(uid) { $0.objects["Deployment/coredns"] = nil }
+            bench.world.network(uid) { $0.objects["Deployment/kube-system/coredns"] = nil }
             #expect(
                 try await bench.validate()["addons"] == [
                     "addon/dns: somebody has deleted its Deployment kube-system/coredns",
@@ -359,15 +367,15 @@ import Testing
 
                     """)
         }
-        try await Bench.withCluster { bench in
+        try await withShop { bench in
             var cluster = try await bench.state().desired
             cluster.spec.manifests = [shop(1)]
             try await bench.update(cluster)
             let theirs: JSONValue = ["release": "theirs"]
             bench.world.network(try await bench.uid) { network in
-                var members = network.objects["ConfigMap/web"]?.members ?? [:]
+                var members = network.objects["ConfigMap/shop/web"]?.members ?? [:]
                 members["data"] = theirs
-                network.objects["ConfigMap/web"] = .object(members)
+                network.objects["ConfigMap/shop/web"] = .object(members)
             }
             #expect(try await bench.update(cluster).plan.isEmpty)
             cluster.spec.manifests = [shop(2)]
@@ -377,11 +385,11 @@ import Testing
                     "shop: what others have changed in ConfigMap shop/web is overwritten: .data (kubectl-edit)",
                     "shop: Job shop/migrate cannot be changed: it is deleted and re-created",
                 ])
-            #expect(try await objects(bench)["ConfigMap/web"]?["data"] == theirs, "a preview changes nothing")
+            #expect(try await objects(bench)["ConfigMap/shop/web"]?["data"] == theirs, "a preview changes nothing")
             bench.world.changes.clear()
             try await bench.update(cluster)
-            #expect(try await objects(bench)["ConfigMap/web"]?["data"]?["release"] == 2)
-            #expect(try await objects(bench)["Job/migrate"]?["spec"]?["template"] == 2)
+            #expect(try await objects(bench)["ConfigMap/shop/web"]?["data"]?["release"] == 2)
+            #expect(try await objects(bench)["Job/shop/migrate"]?["spec"]?["template"] == 2)
             #expect(bench.world.changes.all.contains("api delete Job/migrate"))
         }
     }
@@ -449,6 +457,20 @@ import Testing
             #expect(spec.addons?.map(\.name) == ["dns", "metrics", "storage"] && spec.network.egress == true)
             #expect(try await bench.update(Fixtures.cluster()).plan.isEmpty)
             #expect(try await bench.state().desired.spec == spec)
+        }
+    }
+
+    @Test func anObjectLeavesOneNamespaceAndItsNamesakeStays() async throws {
+        try await withShop { bench in
+            var cluster = try await bench.state().desired
+            for (named, left) in [(["shop", ""], ["default", "shop"]), (["default"], ["default"]), (["shop"], ["shop"])] {
+                let content = named.map { "{apiVersion: v1, kind: ConfigMap, metadata: {name: web\($0.isEmpty ? "" : ", namespace: \($0)")}}\n" }
+                cluster.spec.manifests = [ManifestSpec(name: "shop", content: content.joined(separator: "---\n"))]
+                try await bench.update(cluster)
+                let there = try await objects(bench).keys.filter { $0.hasSuffix("/web") }.sorted()
+                #expect(there == left.map { "ConfigMap/\($0)/web" })
+                #expect(try await bench.update().plan.isEmpty)
+            }
         }
     }
 }

@@ -204,7 +204,7 @@ import Testing
             cluster.spec.kubernetesVersion = version
             _ = try await bench.create(cluster)
             let login: JSONValue = ["kind": "Secret", "metadata": ["name": "login", "namespace": "default"]]
-            bench.world.network(try await bench.uid) { $0.objects["Secret/login"] = login }
+            bench.world.network(try await bench.uid) { $0.objects["Secret/default/login"] = login }
             _ = try await BackupCluster(bench.context)("demo")
             bench.world.changes.clear()
             _ = try await RestoreCluster(bench.context)("copy", from: "demo", yes: true) { _ in }

@@ -63,9 +63,9 @@ import Testing
                 guard change == "api apply Deployment/coredns" else { return }
                 world.with { contents in
                     for uid in contents.networks.keys {
-                        guard var object = contents.networks[uid]?.objects["Deployment/coredns"]?.members else { continue }
+                        guard var object = contents.networks[uid]?.objects["Deployment/kube-system/coredns"]?.members else { continue }
                         object["status"] = ["updatedReplicas": 2, "availableReplicas": 0]
-                        contents.networks[uid]?.objects["Deployment/coredns"] = .object(object)
+                        contents.networks[uid]?.objects["Deployment/kube-system/coredns"] = .object(object)
                     }
                 }
             }),

@@ -86,17 +86,17 @@ import Testing
             await #expect(throws: (any Error).self) { try await restore(bench, copy.id) }
             #expect(try await bench.state().restoring?.isInPlace == true)
             let uid = try await bench.uid
-            bench.world.network(uid) { $0.objects["ConfigMap/written-since"] = ["kind": "ConfigMap"] }
+            bench.world.network(uid) { $0.objects["ConfigMap/default/written-since"] = ["kind": "ConfigMap"] }
             let preview = try await restore(bench, copy.id, yes: false)
             #expect(taken(preview) == nil && preview.count == 1)
             _ = try await bench.update()
             #expect(try await bench.state().restoring == nil)
-            #expect(bench.world.with { $0.networks[uid]?.objects["ConfigMap/written-since"] } != nil)
+            #expect(bench.world.with { $0.networks[uid]?.objects["ConfigMap/default/written-since"] } != nil)
 
             // Now it is another restore.
             let before = try await revision(bench)
             #expect(taken(try await restore(bench, copy.id)) == copy.id)
-            #expect(bench.world.with { $0.networks[uid]?.objects["ConfigMap/written-since"] } == nil)
+            #expect(bench.world.with { $0.networks[uid]?.objects["ConfigMap/default/written-since"] } == nil)
             #expect(putAside(bench)[Self.controlPlane[0]] == 2)
             #expect(try await revision(bench) > before)
         }

@@ -46,7 +46,7 @@ import Testing
         try await Self.made.copy { bench in
             let before = try await secrets(bench)
             // API servers only ever add to it.
-            let published = "ConfigMap/extension-apiserver-authentication"
+            let published = "ConfigMap/kube-system/extension-apiserver-authentication"
             bench.world.network(try await bench.uid) { $0.objects[published] = ["data": ["client-ca-file": "old"]] }
             let copy = try await BackupCluster(bench.context)("demo")
             let machines = bench.world.with { Set($0.machines.keys) }
@@ -62,7 +62,8 @@ import Testing
             #expect(logins(bench).values.allSatisfy { $0 == [after.sshKey.authorizedKey(comment: "")] } && after.sshKey != before.sshKey)
             let changes = bench.world.changes.all
             let (told, deleted) = (
-                changes.lastIndex { $0.hasSuffix(": deliver") }, changes.lastIndex { $0.hasSuffix("delete \(published)") }
+                changes.lastIndex { $0.hasSuffix(": deliver") },
+                changes.lastIndex { $0.hasSuffix("delete ConfigMap/extension-apiserver-authentication") }
             )
             #expect(try #require(told) < (try #require(deleted)), "only what comes after the last restart is of the new ones alone")
             #expect(bench.world.with { Set($0.machines.keys) } != machines, "pods trust for their life what they were started with")

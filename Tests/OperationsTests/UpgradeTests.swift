@@ -111,7 +111,7 @@ import Testing
     /// The image that the cluster's name service runs.
     private func nameServer(_ bench: Bench) async throws -> String? {
         let uid = try await bench.uid
-        let deployment = bench.world.with { $0.networks[uid]?.objects["Deployment/coredns"] }
+        let deployment = bench.world.with { $0.networks[uid]?.objects["Deployment/kube-system/coredns"] }
         return deployment?["spec"]?["template"]?["spec"]?["containers"]?.elements.first?["image"]?.text
     }
 

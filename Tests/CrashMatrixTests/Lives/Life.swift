@@ -162,7 +162,7 @@ struct Life {
         guard await api.health().status == .ready else { return }
         written += 1
         try await api.apply(["kind": "ConfigMap", "metadata": ["name": .string("note-\(written)"), "namespace": "default"]])
-        notes.insert("ConfigMap/note-\(written)")
+        notes.insert("ConfigMap/default/note-\(written)")
     }
 
     static func text(_ error: (any Error)?) -> String {

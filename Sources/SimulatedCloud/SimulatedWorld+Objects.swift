@@ -1,0 +1,57 @@
+import ClusterModel
+
+/// Where the API keeps an object, and what namespaces mean for it.
+extension SimulatedWorld.Network {
+    private static let builtInNamespaces: Set = ["default", "kube-system", "kube-public", "kube-node-lease"]
+    private static let clusterScopedKinds: Set = [
+        "APIService", "CertificateSigningRequest", "ClusterRole", "ClusterRoleBinding", "CSIDriver", "CSINode", "CustomResourceDefinition",
+        "DeviceClass", "FlowSchema", "IngressClass", "MutatingAdmissionPolicy", "MutatingAdmissionPolicyBinding",
+        "MutatingWebhookConfiguration", "Namespace", "Node", "PersistentVolume", "PodSecurityPolicy", "PriorityClass",
+        "PriorityLevelConfiguration", "RuntimeClass", "ServiceCIDR", "StorageClass", "ValidatingAdmissionPolicy",
+        "ValidatingAdmissionPolicyBinding", "ValidatingWebhookConfiguration", "VolumeAttachment", "VolumeAttributesClass",
+    ]
+
+    /// Its key in `objects`.
+    func key(of object: JSONValue) -> String {
+        [object["kind"]?.text, namespace(of: object), object["metadata"]?["name"]?.text].compactMap(\.self).joined(separator: "/")
+    }
+
+    /// The object as the API stores it: in `default` where it names no namespace, and in none where its kind has none.
+    func scoped(_ object: JSONValue) -> JSONValue {
+        var (members, metadata) = (object.members, object["metadata"]?.members ?? [:])
+        metadata["namespace"] = namespace(of: object).map { .string($0) }
+        members["metadata"] = .object(metadata)
+        return .object(members)
+    }
+
+    /// - Throws: `.failed` where its namespace does not exist.
+    mutating func store(_ object: JSONValue) throws {
+        let (key, stored) = (key(of: object), scoped(object))
+        if hasUnseenObjects != true, let name = namespace(of: object), !Self.builtInNamespaces.contains(name), objects["Namespace/\(name)"] == nil {
+            throw SlipwayError(.failed, doing: "applying \(key)", cause: "namespaces \"\(name)\" not found (404)")
+        }
+        objects[key] = stored
+        appliedObjects = (appliedObjects ?? [:]).merging([key: stored]) { $1 }
+    }
+
+    /// A namespace takes its objects with it.
+    mutating func remove(_ object: JSONValue) {
+        objects[key(of: object)] = nil
+        guard object["kind"] == "Namespace", let name = object["metadata"]?["name"] else { return }
+        objects = objects.filter { $0.value["metadata"]?["namespace"] != name }
+    }
+
+    /// The object at an API path that ends with `NAMESPACE/RESOURCES/NAME`.
+    func object(_ kind: String, at path: String) -> JSONValue? {
+        let parts = path.split(separator: "/").suffix(3)
+        return objects["\(kind)/\(parts.first ?? "")/\(parts.last ?? "")"]
+    }
+
+    private func namespace(of object: JSONValue) -> String? {
+        let kind = object["kind"]?.text ?? ""
+        guard !Self.clusterScopedKinds.contains(kind) else { return nil }
+        let definition = objects.values.first { $0["spec"]?["names"]?["kind"]?.text == kind }
+        guard definition?["spec"]?["scope"]?.text != "Cluster" else { return nil }
+        return object["metadata"]?["namespace"]?.text.flatMap { $0.isEmpty ? nil : $0 } ?? "default"
+    }
+}
