@@ -80,7 +80,7 @@ public struct AdminAccess: Sendable {
         // Where it is reached from outside may have changed since it was noted.
         let bastion = state.machines[machine].flatMap { state.bastion(to: $0) }
         let isApart = [state.machines[machine], bastion].contains { $0?.accessAddress != nil }
-        let located = isApart ? state.located(by: try await infrastructure.cloud.observe(state.identity)) : state
+        let located = isApart ? state.refreshed(by: try await infrastructure.cloud.observe(state.identity)) : state
         let clients = ClusterClients(infrastructure, secrets: secrets.encoded(), run: context.run)
         var way: [KnownHost] = []
         for hop in [bastion?.name, machine].compactMap({ $0 }) {

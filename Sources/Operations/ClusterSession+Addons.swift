@@ -12,7 +12,7 @@ extension ClusterSession {
         var state = state
         state.keepVersions(before: desired)
         state.desired = desired
-        let access = try await clusterAccess(state.located(by: seen.cloud))
+        let access = try await clusterAccess(state.refreshed(by: seen.cloud))
         let notes = AddonNote.all(in: try await access.get(path: AddonNote.listPath), cluster: state.identity)
         for index in steps {
             let version: KubernetesVersion? =

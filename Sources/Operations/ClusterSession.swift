@@ -17,10 +17,10 @@ struct ClusterSession: Sendable {
     private var digests: NodeDigests { context.digests }
     private let lastSeen = LastSeen()
 
-    /// What the cloud said last, for what has to be noted of it before anything is done.
+    /// What the last plan was made from.
     private actor LastSeen {
-        var cloud: CloudObservation?
-        func note(_ cloud: CloudObservation) { self.cloud = cloud }
+        var observation: Observation?
+        func note(_ observation: Observation) { self.observation = observation }
     }
 
     var cloud: any Cloud { infrastructure.cloud }
@@ -53,9 +53,12 @@ struct ClusterSession: Sendable {
         try await Whereabouts.check(state, seen: observation.cloud, by: cloud, doing: "looking at the cluster")
         // Read again: steps that run beside this look make machines.
         try StepsBack.check(try await session.known(), secrets: try await secretsCache.existing()?.mark, seen: observation)
-        await lastSeen.note(observation.cloud)
+        await lastSeen.note(observation)
         return observation
     }
+
+    /// The observation that the last plan was made from, or a first one.
+    func lastObservation() async throws -> Observation { try await seen(await lastSeen.observation) }
 
     /// Observes and plans towards `desired`.
     func plan(
@@ -130,8 +133,8 @@ struct ClusterSession: Sendable {
         try await checkAssets(for: plan)
         context.announce(plan)
         // From here on the state says where machines are reached: a start in this run may change it again.
-        if let seen = await lastSeen.cloud {
-            for change in await journal.state().moved(in: seen) { try await journal.record(change) }
+        if let seen = await lastSeen.observation?.cloud {
+            for change in await journal.state().drift(in: seen) { try await journal.record(change) }
             // Machines that are not seen may have been made elsewhere. A cloud that cannot say what it is makes others all the same.
             let state = await journal.state()
             if state.account == nil, !state.hasUnseenMachines(in: seen), let account = try? await cloud.account() {

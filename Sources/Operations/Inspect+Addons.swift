@@ -19,7 +19,7 @@ extension Inspect {
         let infrastructure = try context.infrastructure(state.desired.spec.cloud.place)
         let clients = ClusterClients(infrastructure, secrets: try await context.store.readSecrets(name), run: context.run)
         let (notes, lost) = try await clients.closing {
-            let located = state.located(by: try await infrastructure.cloud.observe(state.identity))
+            let located = state.refreshed(by: try await infrastructure.cloud.observe(state.identity))
             let access = try await clients.api.access(located)
             let notes = AddonNote.all(in: try await access.get(path: AddonNote.listPath), cluster: state.identity)
             return (notes, try await AddonNote.lostObjects(of: notes, in: access))

@@ -28,7 +28,7 @@ struct Observer: Sendable {
         let inCloud = try await cloud.observe(state.identity)
         guard hasSecrets else { return Observation(cloud: inCloud) }
         // Who was stopped and started behind our back is elsewhere now.
-        let located = state.located(by: inCloud)
+        let located = state.refreshed(by: inCloud)
         async let hosts = allHosts(inCloud, state: located)
         async let cluster = cluster(inCloud, state: located)
         return Observation(cloud: inCloud, hosts: await hosts, cluster: await cluster).withEndpoint

@@ -98,7 +98,13 @@ extension ClusterSession {
         let state = try await session.known()
         if run.rollsAll, !plan.isEmpty, state.rolling == nil { try await session.record(.rolling(state.highWater)) }
         if !run.rollsAll || plan.isEmpty, state.rolling != nil { try await session.record(.rolling(nil)) }
-        guard !plan.isEmpty else { return OperationResult(plan: plan, report: nil) }
+        guard !plan.isEmpty else {
+            // Whoever logs in asks the cloud for addresses anyway. Sizes are shown from the state.
+            for change in state.drift(in: try await lastObservation().cloud) {
+                if case .machineResized = change { try await session.record(change) }
+            }
+            return OperationResult(plan: plan, report: nil)
+        }
         let name = run.planners.count > 1 ? "\(run.operation)-\(plan.intent.rawValue)" : run.operation
         let report = try await runReleasing(plan, operation: name, removes: run.removesOnFailure)
         if run.rollsAll, plan.isFirstPart != true { try await session.record(.rolling(nil)) }

@@ -131,7 +131,7 @@ public struct UpgradeCluster: Sendable {
         let infrastructure = try context.infrastructure(state.desired.spec.cloud.place)
         let clients = ClusterClients(infrastructure, secrets: secrets, run: context.run)
         let found = try await clients.closing {
-            let located = state.located(by: try await infrastructure.cloud.observe(state.identity))
+            let located = state.refreshed(by: try await infrastructure.cloud.observe(state.identity))
             let controlPlane = located.machines.values.filter { $0.role == .controlPlane && $0.address != nil }
             var found: Set<RemovedAPI> = []
             // Each server knows of its own clients only. One that cannot be asked from here is no reason to stop.

@@ -22,7 +22,7 @@ public struct PlanningInput: Sendable {
         drain: DrainOverrides = DrainOverrides()
     ) {
         self.desired = desired
-        var state = state
+        var state = state.refreshed(by: observation.cloud)
         state.keepVersions(before: desired)
         self.state = state
         let facts = PlanningInput.facts(of: observation, state: state, content: content)

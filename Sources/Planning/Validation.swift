@@ -12,11 +12,9 @@ public enum Validation {
     public static func report(
         desired: Cluster, state: ClusterState, observation: Observation, content: ContentDesign, now: Date
     ) -> ValidationReport {
-        var state = state
-        state.keepVersions(before: desired)
         let input = PlanningInput(desired: desired, state: state, observation: observation, hasSecrets: true, content: content, now: now)
         let isLost = (try? ControlPlaneRules.check(input, mark: ControlPlaneRules.mark(input))) == nil
-        let view = View(desired: desired, state: state, observation: observation, content: content, now: now, isLost: isLost)
+        let view = View(desired: desired, state: input.state, observation: observation, content: content, now: now, isLost: isLost)
         var conditions = [
             view.network(), view.machines(), view.logins(), view.services(), view.etcd(), view.files(), view.certificates(), view.api(),
             view.nodes(), view.systemPods(), view.routes(),

@@ -81,6 +81,25 @@ import Testing
         }
     }
 
+    /// No machine is new, so nothing shows that the copy is older: the cloud's word on sizes counts.
+    @Test(arguments: [false, true]) func aMachineThatWasResizedSinceKeepsItsSize(isStopped: Bool) async throws {
+        try await Bench.withCluster { bench in
+            let copy = try FolderCopy(of: bench.store.root)
+            var larger = Fixtures.cluster()
+            larger.spec.pools[0].instanceType = "local.medium"
+            larger.spec.pools[0].update.strategy = .inPlace
+            _ = try await RollCluster(bench.context)("demo", spec: larger, yes: true) { _ in }
+            try putBack(copy, in: bench)
+            if isStopped { bench.world.reboot() }
+            let plan = try await bench.update().plan
+            #expect(plan.warnings.contains { $0.contains("rolling-update") }, "\(plan.warnings)")
+            #expect(try await bench.state().machines[Bench.worker]?.instanceType == "local.medium")
+            #expect(try await bench.update().plan.isEmpty)
+            try await bench.update(larger)
+            #expect(try await RollCluster(bench.context)("demo", yes: false) { _ in }.plan.isEmpty)
+        }
+    }
+
     /// Nothing would be taken in any more.
     @Test func aDeleteThatWasCutShortIsToBeEndedFromAnOlderCopyToo() async throws {
         try await Bench.withCluster { bench in

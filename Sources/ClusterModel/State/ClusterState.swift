@@ -214,21 +214,26 @@ extension StateChange {
 }
 
 extension ClusterState {
-    /// What the cloud says now of where machines are reached from outside, which may not be noted yet: a machine that was stopped
-    /// and started by others has another address. Empty where all is as noted.
-    public func moved(in cloud: CloudObservation) -> [StateChange] {
-        cloud.machines.compactMap { record in
-            guard record.status == .running, let entry = machines[record.name], entry.providerID == record.providerID,
-                entry.address == record.address, entry.accessAddress != record.accessAddress
-            else { return nil }
-            return .machineMade(record)
+    /// What the cloud says of machines and the state has not noted. One that others stopped and started has another address. One that was
+    /// resized by hand, or after this copy of the store was taken, has another size.
+    public func drift(in cloud: CloudObservation) -> [StateChange] {
+        cloud.machines.flatMap { record -> [StateChange] in
+            guard let entry = machines[record.name], entry.providerID == record.providerID else { return [] }
+            var changes: [StateChange] = []
+            if record.status == .running, entry.address == record.address, entry.accessAddress != record.accessAddress {
+                changes.append(.machineMade(record))
+            }
+            if record.status == .running || record.status == .stopped, entry.instanceType != record.instanceType {
+                changes.append(.machineResized(name: record.name, instanceType: record.instanceType))
+            }
+            return changes
         }
     }
 
-    /// The same with every machine where the cloud says that it is reached.
-    public func located(by cloud: CloudObservation) -> ClusterState {
+    /// The same with every machine's address and size as the cloud has them.
+    public func refreshed(by cloud: CloudObservation) -> ClusterState {
         var state = self
-        for change in moved(in: cloud) { state.apply(change) }
+        for change in drift(in: cloud) { state.apply(change) }
         state.serial = serial
         return state
     }

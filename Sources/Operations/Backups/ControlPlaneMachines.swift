@@ -16,7 +16,7 @@ struct ControlPlaneMachines: Sendable {
         let infrastructure = try context.infrastructure(state.desired.spec.cloud.place)
         clients = ClusterClients(infrastructure, secrets: secrets, run: context.run)
         let seen = try await infrastructure.cloud.observe(state.identity)
-        self.state = state.located(by: seen)
+        self.state = state.refreshed(by: seen)
         stopped = seen.machines.filter {
             $0.role == .controlPlane && $0.status == .stopped && state.machines[$0.name]?.providerID != nil
         }.map(\.name)

@@ -153,7 +153,8 @@ import Testing
     @Test func unhealthyMachinesThatStayUseUpTheBudget() throws {
         var world = try Self.outdated(3, UpdateSpec(maxSurge: .count(0), maxUnavailable: .count(1)))
         world.desired.spec.pools[0].zones = ["local-a"]
-        world.state.machines["demo-nodes-a-2"]?.instanceType = "local.medium"
+        let resized = try #require(world.observation.cloud.machines.firstIndex { $0.name == "demo-nodes-a-2" })
+        world.observation.cloud.machines[resized].instanceType = "local.medium"
         world.node("demo-nodes-a-2") { $0.conditions = [.init(type: "Ready", status: "False")] }
         let error = #expect(throws: SlipwayError.self) { try Planner.roll(world.input, .differing) }
         #expect(error?.code == .refused)
