@@ -24,12 +24,14 @@ extension ClusterDriver {
     func cordon(_ step: Step, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws -> StepOutcome {
         let name = step.address.name
         try await cordons.run {
+            var listed: [NodeObservation]?
             for case .poolAvailable(let pool, let least) in step.guards {
-                try await checkAvailability(of: pool, least: least, without: name, state: state, cluster: cluster, context: context)
+                listed = try await checkAvailability(of: pool, least: least, without: name, state: state, cluster: cluster, context: context)
             }
             try await TargetWait(cloud).untilOthersServe(besides: name, state: state, context: context)
             // As long as there is no other one, they lead to its pods until these have moved.
-            let hasOthers = try await cluster.nodes().contains {
+            let nodes = if let listed { listed } else { try await cluster.nodes() }
+            let hasOthers = nodes.contains {
                 $0.name != name && $0.isReady && $0.labels[NodeDesign.unbalancedLabel] == nil
             }
             try await update(name, cluster: cluster, context: context) { [runID] in
@@ -40,23 +42,24 @@ extension ClusterDriver {
     }
 
     /// A node that serves is taken out only when enough others do.
+    /// - Returns: all nodes, as they were when enough did.
     private func checkAvailability(
         of pool: String, least: Int, without name: String, state: ClusterState, cluster: any ClusterAccess, context: StepContext
-    ) async throws {
+    ) async throws -> [NodeObservation] {
         let lines = ProgressOnChange(context.progress)
         let members = Set(state.machines.values.filter { $0.pool == pool }.map(\.name))
         let enough = try await context.run.poll(
             every: .seconds(1), for: Self.availabilityPatience, ridingOut: { lines.say($0.cause) }
-        ) { () -> Bool? in
+        ) { () -> [NodeObservation]? in
             let nodes = try await cluster.nodes()
             // One that takes no pods anyway, as somebody has cordoned it, takes nothing away.
-            guard nodes.first(where: { $0.name == name })?.takesPods == true else { return true }
+            guard nodes.first(where: { $0.name == name })?.takesPods == true else { return nodes }
             let ready = nodes.filter { members.contains($0.name) && $0.name != name && $0.takesPods }.count
-            if ready >= least { return true }
+            if ready >= least { return nodes }
             lines.say("waiting: \(ready) other nodes of pool \(pool) are ready, and \(least) should be")
             return nil
         }
-        guard enough == nil else { return }
+        if let enough { return enough }
         throw SlipwayError(
             .refused, doing: "taking the node out of service",
             cause: "fewer than \(least) other nodes of pool '\(pool)' are ready to take pods",
@@ -88,7 +91,7 @@ extension ClusterDriver {
 
     /// One may have been made since the plan was.
     private func refuseVolumes(on name: String, state: ClusterState, cluster: any ClusterAccess) async throws {
-        let volumes = try await cluster.boundVolumes(among: try await cluster.nodes()).filter { $0.isOfMachine && $0.nodes == [name] }
+        let volumes = try await cluster.volumes(onlyFor: name) { $0.isOfMachine }
         guard !volumes.isEmpty else { return }
         throw SlipwayError(
             .refused, doing: "draining the node",
@@ -226,4 +229,14 @@ extension ClusterDriver {
 extension NodeObservation {
     /// New pods may come here.
     fileprivate var takesPods: Bool { isReady && !unschedulable && !taints.contains(NodeDesign.startupTaint) }
+}
+
+extension ClusterAccess {
+    /// Volumes that no other node can have. It lists the other nodes only when this one can have such a volume at all.
+    func volumes(onlyFor name: String, where matters: (BoundVolume) -> Bool = { _ in true }) async throws -> [BoundVolume] {
+        guard let node = try await node(name),
+            try await boundVolumes(among: [node]).contains(where: { matters($0) && $0.nodes.contains(name) })
+        else { return [] }
+        return try await boundVolumes(among: try await nodes()).filter { matters($0) && $0.nodes == [name] }
+    }
 }

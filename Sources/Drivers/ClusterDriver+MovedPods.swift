@@ -55,8 +55,7 @@ extension ClusterDriver {
 
     /// Whose volumes no other node can have.
     private func claimsBound(to node: String, cluster: any ClusterAccess) async throws -> Set<String> {
-        let volumes = try await cluster.boundVolumes(among: try await cluster.nodes())
-        return Set(volumes.filter { $0.nodes == [node] }.map { "\($0.namespace)/\($0.claim)" })
+        Set(try await cluster.volumes(onlyFor: node).map { "\($0.namespace)/\($0.claim)" })
     }
 
     /// Returns when as many are ready as before, or as are wanted by now.

@@ -25,8 +25,9 @@ struct ClusterClients: Sendable {
         self.init(infrastructure, secretsCache: SecretsCache(load: { secrets }, save: { _ in }), run: run)
     }
 
-    func observe(_ state: ClusterState, _ workload: Observer.Reading = .nothing) async throws -> Observation {
-        let observer = Observer(cloud: infrastructure.cloud, hosts: infrastructure.hosts, login: login, api: api, workload: workload)
+    /// - Parameter machines: as `Observer.machines`.
+    func observe(_ state: ClusterState, _ workload: Observer.Reading = .nothing, only machines: Set<String>? = nil) async throws -> Observation {
+        let observer = Observer(cloud: infrastructure.cloud, hosts: infrastructure.hosts, login: login, api: api, workload: workload, machines: machines)
         let secrets = try await secretsCache.existing()
         let seen = try await RunContext.waiting { try await observer.observe(state, hasSecrets: secrets != nil) }
         return secrets.map { seen.withoutLastCertificates(authoritiesUntil: $0.authoritiesUntil, now: run.now()) } ?? seen

@@ -7,7 +7,7 @@ extension ClusterSession {
     /// - Throws: `.refused` when the plan would lose pods or volumes that nobody has given up, before anything is touched.
     func refuseLosses(_ plan: Plan, accepting: String?) async throws {
         guard plan.steps.contains(where: { [.drainNode, .deleteMachine].contains($0.action.name) }) else { return }
-        let seen = try await observe()
+        let seen = try await lastObservation()
         let volumes = Planner.refusedVolumes(plan, seen: seen)
         if let first = volumes.first {
             throw SlipwayError(

@@ -51,8 +51,7 @@ struct ClusterSession: Sendable {
         let state = try await session.known()
         let observation = try await clients.observe(state, .everything)
         try await Whereabouts.check(state, seen: observation.cloud, by: cloud, doing: "looking at the cluster")
-        // Read again: steps that run beside this look make machines.
-        try StepsBack.check(try await session.known(), secrets: try await secretsCache.existing()?.mark, seen: observation)
+        try StepsBack.check(state, secrets: try await secretsCache.existing()?.mark, seen: observation)
         await lastSeen.note(observation)
         return observation
     }
@@ -105,18 +104,18 @@ struct ClusterSession: Sendable {
         let state = try await session.known()
         let content = try ContentDesign(
             desired: state.desired, state: state, secretsVersion: try await secretsCache.existing()?.versionID, digests: digests)
-        let report = Validation.report(
-            desired: state.desired, state: state, observation: try await observe().ofServing, content: content,
-            now: context.run.now())
         let concerned = Set(state.machines.values.filter { $0.role == .controlPlane }.map(\.name) + [machine])
+        let report = Validation.report(
+            desired: state.desired, state: state, observation: try await clients.observe(state, only: concerned).ofServing,
+            content: content, now: context.run.now())
         return report.conditions.filter { !Self.conditionsForLater.contains($0.name) }.flatMap(\.problems).filter { problem in
             let parts = problem.address.split(separator: "/").map(String.init)
             return parts.count > 1 && (parts[1] == state.name || concerned.contains(parts[1]))
         }.map { "\($0.address): \($0.cause)" }
     }
 
-    /// The number of machines is not what it should be while some are replaced; certificates and add-ons have time.
-    private static let conditionsForLater: Set<String> = ["machines", "certificates", "addons"]
+    /// The number of machines is not what it should be while some are replaced; certificates, add-ons and their pods have time.
+    private static let conditionsForLater: Set<String> = ["machines", "certificates", "addons", "system-pods"]
 
     /// Should the state be lost, the network's tag says whether the cluster may be deleted.
     private func protectTags(_ state: ClusterState, seen: CloudObservation) async throws {

@@ -14,6 +14,8 @@ struct Observer: Sendable {
     /// How long one machine may take to answer.
     var timeout: Duration = .seconds(15)
     var workload = Reading.nothing
+    /// Where it is set, only these machines and their nodes are read, and nothing that runs on them.
+    var machines: Set<String>?
 
     /// What is read of pods.
     enum Reading {
@@ -38,6 +40,7 @@ struct Observer: Sendable {
         await withTaskGroup(of: (String, HostObservation).self) { group in
             // A machine of which the state knows nothing yet is not asked: its creation was never answered.
             for machine in cloud.machines where machine.status == .running && state.machines[machine.name]?.address != nil {
+                guard machines?.contains(machine.name) ?? true else { continue }
                 group.addTask { (machine.name, await host(machine.name, state: state)) }
             }
             var all: [String: HostObservation] = [:]
@@ -65,6 +68,10 @@ struct Observer: Sendable {
             let health = await access.health()
             let controlPlane = await each
             guard health.status != .unreachable else { return ClusterObservation(api: health, controlPlane: controlPlane) }
+            if let machines {
+                let named = try await machines.sorted().concurrentMap { try await access.node($0) }
+                return ClusterObservation(api: health, controlPlane: controlPlane, nodes: named.compactMap(\.self))
+            }
             async let nodes = access.nodes()
             async let marker = access.get(path: ClusterManifests.notePath)
             async let addons = addons(access, of: state.identity)

@@ -89,6 +89,9 @@ private struct SimulatedAPI: ClusterAccess {
     }
 
     func nodes() async throws -> [NodeObservation] { try await reading("nodes") { $0.nodes } }
+    func node(_ name: String) async throws -> NodeObservation? {
+        try await reading("node \(name)") { network in network.nodes.first { $0.name == name } }
+    }
     func pods(namespace: String?) async throws -> [PodObservation] {
         try await reading("pods") { network in network.pods.filter { namespace == nil || $0.namespace == namespace } }
     }

@@ -11,6 +11,8 @@ import Synchronization
 public final class SimulatedWorld: Sendable {
     /// Every call that changes something, in order.
     public let changes = CallHistory()
+    /// Every call that only looks, in order.
+    public let reads = CallHistory()
     /// Every script that was run and every file that was sent, without the bytes of the latter.
     public let scripts = CallHistory()
     public let assets: SimulatedAssets
@@ -126,6 +128,7 @@ public final class SimulatedWorld: Sendable {
     {
         try failpoints?.checkAlive()
         if let fault = try await travel(work, subject) { throw fault.error(subject) }
+        reads.add(String(subject.prefix(80)))
         return try transaction(look)
     }
 

@@ -1,0 +1,32 @@
+import Bootstrap
+import ClusterModel
+import SimulatedCloud
+import TestSupport
+import Testing
+
+@testable import Operations
+
+/// What a roll asks of machines and of the API grows with the machines that it changes, not with their square.
+@Suite struct RollCallsTests {
+    private static let ten = MadeCluster(Fixtures.cluster(workers: 10))
+
+    /// Replacements validate the first machine, changes in place each one.
+    @Test(arguments: [(UpdateStrategy.replace, 1, 227, 256), (.inPlace, 10, 133, 258)])
+    func aRollOfTenMachinesObservesOnce(_ strategy: UpdateStrategy, validated: Int, mostScripts: Int, mostCalls: Int) async throws {
+        try await Self.ten.copy { bench in
+            var spec = Fixtures.cluster(workers: 10)
+            spec.spec.pools[0].instanceType = "local.medium"
+            spec.spec.pools[0].update.strategy = strategy
+            _ = try await RollCluster(bench.context)("demo", spec: spec, yes: true) { _ in }
+            let (scripts, reads) = (bench.world.scripts.all, bench.world.reads.all("api "))
+            #expect(reads.count { $0 == "api pods" } == 1)
+            #expect(reads.count { $0 == "api nodes" } == 1 + 10, "for the plan, and for the pool's capacity before each cordon")
+            // A validation passes twice, and asks the control plane node and its own machine. A new one is asked before its files come.
+            let new = bench.world.changes.all("createMachine").count
+            let (asked, needed) = (scripts.count { $0 == ObservationScript.text }, 11 + validated * 4 + new)
+            #expect(asked == needed)
+            let calls = reads.count + bench.world.changes.all("api ").count
+            #expect(scripts.count <= mostScripts && calls <= mostCalls)
+        }
+    }
+}
