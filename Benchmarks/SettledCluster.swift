@@ -64,9 +64,7 @@ struct SettledCluster {
         state.apply(
             .machineIntended(
                 MachineEntry(
-                    name: design.name, pool: design.pool, zone: design.zone, role: design.role, ordinal: design.ordinal,
-                    instanceType: design.instanceType, podCIDR: design.podCIDR, token: "\(state.uid)-\(design.name)",
-                    hostKeyFingerprint: hostKey)))
+design, token: "\(state.uid)-\(design.name)", hostKeyFingerprint: hostKey)))
         state.apply(.machineMade(name: design.name, providerID: id, address: address))
         observation.cloud.machines.append(
             MachineRecord(

@@ -132,14 +132,10 @@ public struct CloudDriver: Driver {
         let programs = try await RunContext.waiting { try await self.programs(for: design, spec) }
         let record = try await cloud.createMachine(
             MachineRequest(
-                cluster: cluster, name: design.name, zone: design.zone, role: design.role, instanceType: design.instanceType,
-                market: design.market, token: token, tags: tags, hostKey: hostKey.privateKeyFile,
-                authorizedKeys: secrets.authorizedKeys(comment: "slipway-\(cluster.name)") + spec.access.sshPublicKeys,
-                programsCheck: design.role.isOfNodes
+cluster: cluster, design: design, token: token, tags: tags, hostKey: hostKey.privateKeyFile, authorizedKeys: secrets.authorizedKeys(comment: "slipway-\(cluster.name)") + spec.access.sshPublicKeys, programsCheck: design.role.isOfNodes
                     ? RequiredPrograms.check(
                         for: design.role, version: design.version ?? spec.kubernetesVersion, sharesAPIAddress: cloud.sharesAPIAddress)
-                    : nil,
-                wantedFiles: programs, cloud: spec.cloud.making(make)))
+                    : nil, wantedFiles: programs, cloud: spec.cloud.making(make)))
         try await context.record(.machineMade(record))
         return .changed
     }
@@ -163,12 +159,7 @@ public struct CloudDriver: Driver {
 
     private func entry(_ design: MachineDesign, _ make: MachineMake?, cluster: ClusterIdentity, hostKey: String) -> MachineEntry {
         var entry = MachineEntry(
-            name: design.name, pool: design.pool, zone: design.zone, role: design.role, ordinal: design.ordinal,
-            instanceType: design.instanceType, market: design.market, make: make, podCIDR: design.podCIDR,
-            token: "\(cluster.uid)-\(design.name)",
-            hostKeyFingerprint: hostKey)
-        entry.version = design.version
-        entry.replaces = design.replaces
+design, make: make, token: "\(cluster.uid)-\(design.name)", hostKeyFingerprint: hostKey)
         if design.role.isOfNodes { entry.isNew = true }
         return entry
     }

@@ -14,7 +14,7 @@ enum NodeContents {
         }
         let late = LateValues(address: address, providerID: providerID, network: network)
         return try NodeContentInput(
-            cluster: state.identity, spec: state.desired.spec, machine: MachineDesign(of: entry), secretsVersion: secretsVersion, late: late
+            cluster: state.identity, spec: state.desired.spec, machine: entry.design, secretsVersion: secretsVersion, late: late
         )
     }
 

@@ -24,7 +24,7 @@ struct BastionRoster: Equatable {
         let entries = input.state.machines.values.filter { $0.role == .bastion }.sorted { $0.ordinal < $1.ordinal }
         // None goes, whatever the spec says by now.
         defer { if scope == .start { (leaving, replaced) = ([], nil) } }
-        var situations = entries.map { MachineSituation(MachineDesign(of: $0), input: input) }
+        var situations = entries.map { MachineSituation($0.design, input: input) }
         for lost in situations.filter(\.isLost).compactMap(\.entry) {
             leaving.append((lost, Reason("bastion", old: "lost: its cloud no longer has it")))
         }
@@ -56,7 +56,7 @@ struct BastionRoster: Equatable {
         let runs = input.observation.cloud.machines.contains {
             $0.status == .running && input.state.machines[$0.name]?.isNode == true && input.state.machines[$0.name]?.providerID != nil
         }
-        let bastion = entries.first { $0.loginAddress != nil }.map { MachineSituation(MachineDesign(of: $0), input: input) }
+        let bastion = entries.first { $0.loginAddress != nil }.map { MachineSituation($0.design, input: input) }
         comesFirst = runs && bastion?.isServing != true
     }
 

@@ -32,5 +32,5 @@ struct MachineSituation {
 extension MachineEntry {
     /// It was made once, and its cloud no longer has it.
     /// - Parameter record: what the cloud has under its name; nil for nothing.
-    func isLost(seen record: MachineRecord?) -> Bool { providerID != nil && (record == nil || record?.status == .terminated) }
+    func isLost(seen record: MachineRecord?) -> Bool { self.providerID != nil && (record == nil || record?.status == .terminated) }
 }

@@ -22,7 +22,7 @@ extension PlanningInput {
         facts.cluster.addonNeeds = needs.isEmpty ? nil : needs
         for index in (facts.cluster.workload?.pods ?? []).indices { facts.cluster.workload?.pods[index].waiting = nil }
         facts.cluster.nodes = observation.cluster.nodes.map { node in
-            node.considered(wanted: state.machines[node.name].map { content.node(MachineDesign(of: $0)) })
+            node.considered(wanted: state.machines[node.name].map { content.node($0.design) })
         }.sorted { $0.name < $1.name }
         return facts
     }

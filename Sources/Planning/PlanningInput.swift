@@ -53,7 +53,7 @@ extension PlanningInput {
     /// Nil when there are none.
     func marksByHand(on name: String) -> NodeMarks? {
         guard let node = seen.nodes[name], let entry = state.machines[name] else { return nil }
-        let marks = node.marksByHand(besides: content.node(MachineDesign(of: entry)))
+        let marks = node.marksByHand(besides: content.node(entry.design))
         return marks.isEmpty ? nil : marks
     }
 }

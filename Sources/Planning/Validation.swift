@@ -279,7 +279,7 @@ public enum Validation {
                 if !facts.damagedFiles.isEmpty {
                     problems.append(problem(address, "changed since they were delivered: \(facts.damagedFiles.joined(separator: ", "))"))
                 }
-                if let digest = try? content.specDigest(MachineDesign(of: entry)), facts.specDigest != digest {
+                if let digest = try? content.specDigest(entry.design), facts.specDigest != digest {
                     problems.append(
                         problem(
                             address,
@@ -392,7 +392,7 @@ public enum Validation {
             for condition in node.conditions where faults.contains(condition.type) && condition.status == "True" {
                 problems.append(problem(address, "\(condition.type): \(condition.message)", "free what it lacks"))
             }
-            if let difference = NodeDifference.first(content.node(MachineDesign(of: entry)), node, providerID: entry.providerID),
+            if let difference = NodeDifference.first(content.node(entry.design), node, providerID: entry.providerID),
                 node.isReady
             {
                 problems.append(problem(address, "\(difference)"))

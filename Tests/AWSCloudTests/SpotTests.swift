@@ -12,7 +12,7 @@ struct SpotLifeTests {
         let cloud = try account.cloud()
         _ = try await cloud.ensureNetwork(Sample.network())
         var request = Sample.machine(Sample.worker, .worker, zone: "us-east-1b")
-        request.market = .spot
+        request.design.market = .spot
         let made = try await cloud.createMachine(request)
         #expect(made.market == .spot && made.status == .running)
         #expect(try await account.cloud().createMachine(request).providerID == made.providerID)

@@ -65,7 +65,7 @@ import Testing
         let controlPlaneNode = try #require(state.machines[Bench.controlPlaneNode])
         let content = try NodeContent.render(
             NodeContentInput(
-                cluster: state.identity, spec: state.desired.spec, machine: MachineDesign(of: controlPlaneNode),
+                cluster: state.identity, spec: state.desired.spec, machine: controlPlaneNode.design,
                 secretsVersion: secrets.versionID))
         func text(_ name: String) throws -> String {
             guard case .text(let text) = try #require(content.files.first { $0.path.hasSuffix(name) }).content else { return "" }

@@ -102,8 +102,7 @@ import Testing
                 world.state.apply(
                     .machineIntended(
                         MachineEntry(
-                            name: design.name, pool: design.pool, zone: design.zone, role: design.role, ordinal: design.ordinal,
-                            instanceType: design.instanceType, podCIDR: design.podCIDR, token: "token")))
+design, token: "token")))
                 break
             }
             world.perform(step)

@@ -155,12 +155,8 @@ struct World {
 
     private mutating func create(_ design: MachineDesign) {
         let address = Fixtures.cidr("100.96.8.0/24").address(at: 11 + observation.cloud.machines.count) ?? Fixtures.address("100.96.8.250")
-        var entry = MachineEntry(
-            name: design.name, pool: design.pool, zone: design.zone, role: design.role, ordinal: design.ordinal,
-            instanceType: design.instanceType, market: design.market, make: desired.spec.cloud.settings.make, podCIDR: design.podCIDR,
-            token: "token")
-        entry.version = design.version
-        entry.replaces = design.replaces
+        let entry = MachineEntry(
+design, make: desired.spec.cloud.settings.make, token: "token")
         state.apply(.machineIntended(entry))
         state.apply(.machineMade(name: design.name, providerID: "local:///\(design.name)", address: address))
         observation.cloud.machines.append(

@@ -17,8 +17,7 @@ import Testing
     private func machine(_ world: SimulatedWorld, _ name: String = "demo-nodes-a-1") async throws -> MachineRecord {
         try await world.createMachine(
             MachineRequest(
-                cluster: cluster, name: name, zone: "a", role: .worker, instanceType: "local.small", token: "token",
-                tags: [Tag.hostKey: "SHA256:pinned"], hostKey: Secret([]), authorizedKeys: ["ssh-ed25519 \(Self.key)"], programsCheck: ""))
+cluster: cluster, design: Fixtures.design(name: name, zone: "a", role: .worker, instanceType: "local.small"), token: "token", tags: [Tag.hostKey: "SHA256:pinned"], hostKey: Secret([]), authorizedKeys: ["ssh-ed25519 \(Self.key)"], programsCheck: ""))
     }
 
     private static let key = Data("a public key".utf8).base64EncodedString()

@@ -19,8 +19,7 @@ import Testing
         for name in Self.names {
             let record = try await world.createMachine(
                 MachineRequest(
-                    cluster: Self.cluster, name: name, zone: "a", role: .controlPlane, instanceType: "local.small", token: name,
-                    tags: [Tag.hostKey: "SHA256:pinned"], hostKey: Secret([]), authorizedKeys: [], programsCheck: ""))
+cluster: Self.cluster, design: Fixtures.design(name: name, zone: "a", role: .controlPlane, instanceType: "local.small"), token: name, tags: [Tag.hostKey: "SHA256:pinned"], hostKey: Secret([]), authorizedKeys: [], programsCheck: ""))
             let url = "https://\(record.address):2380"
             world.with { contents in
                 contents.machines[name]?.files[NodePaths.authorizedKeys] = nil

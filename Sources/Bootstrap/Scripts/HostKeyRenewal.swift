@@ -53,7 +53,7 @@ public enum HostKeyRenewal {
 extension MachineEntry {
     /// The host keys that it may serve: one, or two while it changes from the one that it was given to one of its own.
     public var acceptedFingerprints: [String] {
-        [hostKeyFingerprint, hostKey.flatMap(HostKeyRenewal.fingerprint)].compactMap { $0 }.reduce(into: []) { all, fingerprint in
+        [self.hostKeyFingerprint, self.hostKey.flatMap(HostKeyRenewal.fingerprint)].compactMap { $0 }.reduce(into: []) { all, fingerprint in
             if !all.contains(fingerprint) { all.append(fingerprint) }
         }
     }

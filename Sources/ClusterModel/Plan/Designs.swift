@@ -6,11 +6,13 @@ public struct MachineDesign: Codable, Sendable, Equatable {
     public var role: MachineRole
     public var ordinal: Int
     public var instanceType: String
+    /// Nil: at the cloud's usual price.
     public var market: MachineMarket?
+    /// The part of the pod range that is this machine's.
     public var podCIDR: IPv4CIDR
     /// The machine whose place it takes.
     public var replaces: String?
-    /// The Kubernetes release; nil for the spec's.
+    /// The Kubernetes release; nil for the spec's. Set while a cluster goes from one release to another.
     public var version: KubernetesVersion?
 
     public init(

@@ -202,14 +202,11 @@ public struct NetworkRecord: Codable, Sendable, Equatable {
     public var accessURL: String { "https://\(accessAddress ?? apiAddress):\(NodePorts.api)" }
 }
 
+/// The fields of its design read as its own.
+@dynamicMemberLookup
 public struct MachineRequest: Sendable {
     public var cluster: ClusterIdentity
-    public var name: String
-    public var zone: String
-    public var role: MachineRole
-    public var instanceType: String
-    /// Nil: at the cloud's usual price.
-    public var market: MachineMarket?
+    public var design: MachineDesign
     /// Found again under this token when an earlier request was not answered.
     public var token: String
     public var tags: [String: String]
@@ -230,16 +227,11 @@ public struct MachineRequest: Sendable {
     public var cloud: CloudSpec?
 
     public init(
-        cluster: ClusterIdentity, name: String, zone: String, role: MachineRole, instanceType: String, market: MachineMarket? = nil,
-        token: String, tags: [String: String], hostKey: Secret, authorizedKeys: [String], programsCheck: String?,
+        cluster: ClusterIdentity, design: MachineDesign, token: String, tags: [String: String], hostKey: Secret, authorizedKeys: [String], programsCheck: String?,
         wantedFiles: [String: AssetFile] = [:], cloud: CloudSpec? = nil
     ) {
         self.cluster = cluster
-        self.name = name
-        self.zone = zone
-        self.role = role
-        self.instanceType = instanceType
-        self.market = market
+        self.design = design
         self.token = token
         self.tags = tags
         self.hostKey = hostKey
@@ -248,6 +240,8 @@ public struct MachineRequest: Sendable {
         self.wantedFiles = wantedFiles
         self.cloud = cloud
     }
+
+    public subscript<Value>(dynamicMember field: KeyPath<MachineDesign, Value>) -> Value { design[keyPath: field] }
 }
 
 /// A machine as its cloud knows it.

@@ -20,7 +20,7 @@ extension Converge {
         }
         // One that was made and never recorded is there, too: what is planned for it takes it over.
         var members = input.state.machines.values.filter { $0.role == .controlPlane }.sorted { $0.name < $1.name }
-            .map { MachineSituation(MachineDesign(of: $0), input: input) }.filter { $0.record.map { $0.status != .terminated } ?? false }
+            .map { MachineSituation($0.design, input: input) }.filter { $0.record.map { $0.status != .terminated } ?? false }
         if let silent = members.first(where: { $0.isOpaque && !$0.needsStart && !$0.needsCreation }) {
             throw SlipwayError(
                 .unreachable, at: Address(.machine, silent.design.name), doing: "planning the restore",

@@ -34,11 +34,7 @@ public struct StateRebuild: Sendable {
                 hint: "nothing is guessed: if it does not belong to the cluster, take the cluster's tags off it")
         }
         return MachineEntry(
-            name: record.name, pool: pool, zone: record.zone, role: record.role, ordinal: ordinal, instanceType: record.instanceType,
-            market: record.market, make: MachineMake(tags: record.tags), podCIDR: podCIDR,
-            token: record.tags[Tag.token] ?? "\(cluster.uid)-\(record.name)",
-            hostKeyFingerprint: record.tags[Tag.hostKey], providerID: record.providerID, address: record.address,
-            accessAddress: record.accessAddress)
+MachineDesign(name: record.name, pool: pool, zone: record.zone, role: record.role, ordinal: ordinal, instanceType: record.instanceType, market: record.market, podCIDR: podCIDR), make: MachineMake(tags: record.tags), token: record.tags[Tag.token] ?? "\(cluster.uid)-\(record.name)", hostKeyFingerprint: record.tags[Tag.hostKey], providerID: record.providerID, address: record.address, accessAddress: record.accessAddress)
     }
 
     static func ordinal(_ name: String) -> Int? { name.split(separator: "-").last.flatMap { Int($0) } }
@@ -64,10 +60,7 @@ public struct StateRebuild: Sendable {
             }
             enter(
                 MachineEntry(
-                    name: node.name, pool: pool, zone: zone, role: pool == MachineRole.controlPlanePool ? .controlPlane : .worker,
-                    ordinal: ordinal, instanceType: node.labels[NodeDesigns.instanceTypeLabel] ?? "", podCIDR: podCIDR,
-                    token: "\(state.uid)-\(node.name)", providerID: providerID,
-                    address: node.addresses.lazy.compactMap { IPv4Address($0) }.first))
+MachineDesign(name: node.name, pool: pool, zone: zone, role: pool == MachineRole.controlPlanePool ? .controlPlane : .worker, ordinal: ordinal, instanceType: node.labels[NodeDesigns.instanceTypeLabel] ?? "", podCIDR: podCIDR), token: "\(state.uid)-\(node.name)", providerID: providerID, address: node.addresses.lazy.compactMap { IPv4Address($0) }.first))
             lost.append(node.name)
         }
     }
@@ -93,9 +86,7 @@ public struct StateRebuild: Sendable {
             let zone = zones.first { member.name.hasPrefix("\(prefix)\($0.split(separator: "-").last ?? "")-") } ?? zones.first ?? ""
             enter(
                 MachineEntry(
-                    name: member.name, pool: pool, zone: zone, role: .controlPlane, ordinal: ordinal,
-                    instanceType: state.desired.spec.controlPlane.instanceType, podCIDR: podCIDR,
-                    token: "\(state.uid)-\(member.name)", providerID: "lost:\(member.name)"))
+MachineDesign(name: member.name, pool: pool, zone: zone, role: .controlPlane, ordinal: ordinal, instanceType: state.desired.spec.controlPlane.instanceType, podCIDR: podCIDR), token: "\(state.uid)-\(member.name)", providerID: "lost:\(member.name)"))
             lost.append(member.name)
         }
     }

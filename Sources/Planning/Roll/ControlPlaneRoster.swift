@@ -29,11 +29,11 @@ struct ControlPlaneRoster: Equatable {
         let spec = input.desired.spec.controlPlane
         let made = input.state.machines.values.filter { $0.role == .controlPlane }.sorted { $0.ordinal < $1.ordinal }
         guard scope != .start else {
-            kept = made.filter { $0.providerID != nil && !ControlPlaneRules.isLost($0, input) }.map(MachineDesign.init(of:))
+            kept = made.filter { $0.providerID != nil && !ControlPlaneRules.isLost($0, input) }.map(\.design)
             return
         }
         func retirement(_ entry: MachineEntry, _ reason: Reason) -> Retirement {
-            Retirement(MachineSituation(MachineDesign(of: entry), input: input), entry, reason: reason, input: input)
+            Retirement(MachineSituation(entry.design, input: input), entry, reason: reason, input: input)
         }
         let lost = made.filter { ControlPlaneRules.isLost($0, input) }
         dead = lost.map { retirement($0, Reason("control plane", old: "gone from its cloud")) }
@@ -68,7 +68,7 @@ struct ControlPlaneRoster: Equatable {
             let idle = left.filter { !members.contains($0.name) }.prefix(max(0, left.count - max(1, spec.count))).map(\.name)
             left.removeAll { idle.contains($0.name) }
         }
-        kept = left.map(MachineDesign.init(of:))
+        kept = left.map(\.design)
         isRepairedFirst = scope.removes && isRepaired && left.count > max(1, spec.count)
         if isRepairedFirst { warnings.append("control plane machines above the count go once those that are lost have left etcd") }
 

@@ -222,7 +222,7 @@ private struct Member {
 
     init(_ entry: MachineEntry, spec: PoolSpec?, input: PlanningInput) {
         self.entry = entry
-        situation = MachineSituation(MachineDesign(of: entry), input: input)
+        situation = MachineSituation(entry.design, input: input)
         let runs = situation.record?.status == .running
         serves = runs && MachineHealth.takesPods(entry, input: input)
         isHealthy = runs && MachineHealth.willTakePods(entry, input: input)

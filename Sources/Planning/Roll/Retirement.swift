@@ -60,7 +60,7 @@ struct Resize: Equatable {
 
     /// What it is to be.
     var design: MachineDesign {
-        var design = MachineDesign(of: machine.entry)
+        var design = machine.entry.design
         design.instanceType = instanceType
         return design
     }
