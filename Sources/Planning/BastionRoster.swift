@@ -31,7 +31,8 @@ struct BastionRoster: Equatable {
         situations.removeAll(where: \.isLost)
         guard let type else {
             if scope == .start { kept = situations }
-            leaving += situations.compactMap(\.entry).map { ($0, Reason(Self.field, old: "the spec asks for none")) }
+            let field = "spec.cloud.\(input.desired.spec.cloud.provider.traits.settingsField).bastionType"
+            leaving += situations.compactMap(\.entry).map { ($0, Reason(field, old: "the spec asks for none")) }
             return
         }
         // An earlier run meant to replace the first, and did not come to its end.
@@ -61,7 +62,6 @@ struct BastionRoster: Equatable {
     }
 
     private static let replacement = Reason("bastion", old: "replaced")
-    private static let field = "spec.cloud.aws.bastionType"
 
     static func == (left: Self, right: Self) -> Bool {
         left.kept.map(\.design) == right.kept.map(\.design) && left.added == right.added

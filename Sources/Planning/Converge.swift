@@ -154,7 +154,7 @@ struct Converge {
     mutating func planNetwork() throws {
         let spec = input.desired.spec
         let observed = input.observation.cloud.network
-        let differences = try spec.networkParts().map { NetworkDifference.reasons(desired: $0, observed: observed?.parts ?? [:]) } ?? []
+        let differences = try spec.networkParts().map { NetworkDifference.reasons(on: spec.cloud.provider, desired: $0, observed: observed?.parts ?? [:]) } ?? []
         guard observed?.isUp != true || input.state.network != observed?.record || !differences.isEmpty else { return }
         let cidr = input.state.network?.cidr ?? spec.cloud.settings.machineRange
         ground.append(

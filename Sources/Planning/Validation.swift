@@ -95,7 +95,7 @@ public enum Validation {
         /// A spec that was stored was checked: that it cannot be designed is no answer of a validation.
         func differences(_ network: CloudObservation.Network) -> [String] {
             guard let desired = try? desired.spec.networkParts() else { return [] }
-            return NetworkDifference.reasons(desired: desired, observed: network.parts ?? [:]).map { difference in
+            return NetworkDifference.reasons(on: self.desired.spec.cloud.provider, desired: desired, observed: network.parts ?? [:]).map { difference in
                 difference.old == "missing"
                     ? "the network lacks the \(difference.field)"
                     : "its \(difference.field) is \(difference.old ?? ""), not \(difference.new ?? "")"

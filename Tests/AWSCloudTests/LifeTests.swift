@@ -69,7 +69,7 @@ struct LifeTests {
         _ = try await cloud.ensureNetwork(Sample.network(wider))
         let parts = try #require(try await cloud.observe(Sample.identity).network?.parts)
         #expect(parts["rule nodes: tcp 22 from 10.2.0.0/16"] == "SSH")
-        #expect(NetworkDifference.reasons(desired: try #require(try wider.networkParts()), observed: parts) == [])
+        #expect(NetworkDifference.reasons(on: .aws, desired: try #require(try wider.networkParts()), observed: parts) == [])
         // The spec lets nobody in from there any more; who did by hand does still.
         _ = try await cloud.ensureNetwork(Sample.network())
         let left = try #require(try await cloud.observe(Sample.identity).network?.parts)
@@ -77,7 +77,7 @@ struct LifeTests {
             left.filter { $0.value == AWSNetworkPart.othersRule }.keys.sorted() == [
                 "rule nodes: tcp 22 from 10.1.0.0/16", "rule nodes: tcp 22 from 10.7.0.0/16",
             ])
-        #expect(NetworkDifference.reasons(desired: try #require(try Sample.spec().networkParts()), observed: left) == [])
+        #expect(NetworkDifference.reasons(on: .aws, desired: try #require(try Sample.spec().networkParts()), observed: left) == [])
     }
 
     @Test func `Machines of the control plane are permitted what add-ons there need, and no more`() async throws {
@@ -127,7 +127,7 @@ struct LifeTests {
         _ = try await cloud.ensureNetwork(Sample.network())
         let wider = Sample.spec(zones: ["us-east-1a", "us-east-1b", "us-east-1c"], access: ["192.168.0.0/16", "10.1.0.0/16"])
         let before = try #require(try await cloud.observe(Sample.identity).network?.parts)
-        let differences = NetworkDifference.reasons(desired: try #require(try wider.networkParts()), observed: before)
+        let differences = NetworkDifference.reasons(on: .aws, desired: try #require(try wider.networkParts()), observed: before)
         #expect(
             differences.map(\.field) == [
                 "rule control-plane: tcp 22 from 10.0.0.0/8", "rule control-plane: tcp 22 from 10.1.0.0/16",

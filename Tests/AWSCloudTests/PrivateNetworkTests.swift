@@ -74,7 +74,7 @@ struct PrivateNetworkTests {
         let wanted = try #require(try Self.spec(.one).networkParts())
         let seen = try await cloud.observe(Sample.identity).network?.parts ?? [:]
         #expect(
-            NetworkDifference.reasons(desired: wanted, observed: seen).map(\.field) == [
+            NetworkDifference.reasons(on: .aws, desired: wanted, observed: seen).map(\.field) == [
                 "NAT gateway us-east-1a", "route 0.0.0.0/0 of private subnets, us-east-1a",
             ])
         _ = try await cloud.ensureNetwork(request)

@@ -73,7 +73,7 @@ struct RecordLifeTests {
         #expect(try await names() == ["api.demo.example.com. A", "_slipway.api.demo.example.com. TXT"])
         let other = spec("kube.example.com")
         let parts = try #require(try await cloud.observe(Sample.identity).network?.parts)
-        let differences = NetworkDifference.reasons(desired: try #require(try other.networkParts()), observed: parts)
+        let differences = NetworkDifference.reasons(on: .aws, desired: try #require(try other.networkParts()), observed: parts)
         #expect(differences.map(\.field) == ["record api.demo.example.com", "record kube.example.com"])
         _ = try await cloud.ensureNetwork(Sample.network(other))
         #expect(try await names() == ["kube.example.com. A", "_slipway.kube.example.com. TXT"])

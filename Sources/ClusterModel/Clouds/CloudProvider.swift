@@ -5,7 +5,9 @@ public enum CloudProvider: String, Codable, Sendable, CaseIterable {
     case simulated
 
     /// Those that a person may choose from.
-    public static let offered: [CloudProvider] = [.local, .aws]
+    public static let offered: [CloudProvider] = allCases.filter { $0 != .simulated }
+    /// The same for help texts: `local or aws`.
+    public static let offeredText = offered.map(\.rawValue).joined(separator: " or ")
 
     public var traits: CloudTraits {
         switch self {
@@ -48,4 +50,9 @@ public struct CloudTraits: Sendable {
     public var cloudController: String?
     /// What the user should know of ranges in `access`; nil when the cloud opens exactly these.
     public var accessNote: String?
+    /// Whether a part of the network that is not as the spec wants it has to be changed. Nil stands for a part that is absent.
+    var changesNetworkPart: @Sendable (_ name: String, _ desired: String?, _ observed: String?) -> Bool
+
+    /// Whether the cloud lets in those whom `access` names, and nobody else.
+    public var enforcesAccess: Bool { accessNote == nil }
 }

@@ -13,8 +13,10 @@ public struct CloudSpec: Codable, Sendable, Equatable {
 
     /// Those of the cluster's cloud.
     public var settings: any CloudSettings {
-        if let aws { return aws }
-        return local ?? LocalCloudSpec()
+        switch provider {
+        case .local, .simulated: return local ?? LocalCloudSpec()
+        case .aws: return aws ?? AWSCloudSpec(region: "")
+        }
     }
 
     /// The same with machines made from this.

@@ -1,13 +1,9 @@
 /// What differs between the parts that a network should have and those that it has.
 public enum NetworkDifference {
-    /// By name. Of what is there and should not be rules count, as they let somebody in, and records, as people use them. A subnet that is not used any more
-    /// does no harm, and machines may still be in it.
-    public static func reasons(desired: [String: String], observed: [String: String]) -> [Reason] {
+    /// By name.
+    public static func reasons(on cloud: CloudProvider, desired: [String: String], observed: [String: String]) -> [Reason] {
         Set(desired.keys).union(observed.keys).sorted().compactMap { name in
-            let isRule = AWSNetworkPart.isRule(name)
-            guard desired[name] != observed[name], desired[name] != nil || isRule || AWSNetworkPart.isRecord(name) else { return nil }
-            // A rule lets in whatever it is there for; and what others have let in is theirs.
-            if isRule, observed[name] != nil, desired[name] != nil || observed[name] == AWSNetworkPart.othersRule { return nil }
+            guard desired[name] != observed[name], cloud.traits.changesNetworkPart(name, desired[name], observed[name]) else { return nil }
             return Reason(name, old: observed[name] ?? "missing", new: desired[name] ?? "removed")
         }
     }

@@ -29,7 +29,7 @@ struct CreateClusterCommand: AsyncParsableCommand {
     @Argument(help: "The cluster's name. With -f: the file's.") var name: String?
     @Option(name: .shortAndLong, help: ArgumentHelp("The spec, a YAML file; - for standard input.", valueName: "file"), completion: .file())
     var file: String?
-    @Option(help: "Where machines come from: local (the default) or aws.") var cloud: String?
+    @Option(help: ArgumentHelp("Where machines come from: \(CloudProvider.offeredText). Default: local.")) var cloud: String?
     @Option(help: ArgumentHelp("Zones of the control plane and of the nodes, separated by commas.", valueName: "a,b,c")) var zones: String?
     @Option(help: ArgumentHelp("Control plane machines, an odd number.", valueName: "n")) var controlPlaneCount: Int?
     @Option(help: ArgumentHelp("Instance type of the control plane.", valueName: "type"), completion: LiveNames.instanceTypes)

@@ -12,19 +12,24 @@ import Synchronization
 extension Infrastructure {
     /// The one place where clouds, SSH and HTTP are chosen.
     static func real(_ place: CloudPlace, say: @escaping @Sendable (String) -> Void) throws -> Infrastructure {
+        let cloud: any Cloud
         switch place.provider {
-        case .aws:
-            let sources = sources(say)
-            return Infrastructure(
-                cloud: try AWSCloud(settings: AWSSettings(), region: place.region, say: say), hosts: SSHHosts(),
-                assets: { try sources.source($0, $1) }, connect: { try KubernetesClient(endpoint: $0) }, mirrors: { MirrorFolder.known() })
-        case .local:
-            let sources = sources(say)
-            return Infrastructure(
-                cloud: LocalCloud(progress: say), hosts: SSHHosts(), assets: { try sources.source($0, $1) },
-                connect: { try KubernetesClient(endpoint: $0) }, mirrors: { MirrorFolder.known() })
-        case .simulated:
-            throw SlipwayError(.usage, doing: "choosing a cloud", cause: "this binary has no simulated cloud")
+        case .aws: cloud = try AWSCloud(settings: AWSSettings(), region: place.region, say: say)
+        case .local: cloud = LocalCloud(progress: say)
+        case .simulated: throw SlipwayError(.usage, doing: "choosing a cloud", cause: "this binary has no simulated cloud")
+        }
+        let sources = sources(say)
+        return Infrastructure(
+            cloud: cloud, hosts: SSHHosts(), assets: { try sources.source($0, $1) }, connect: { try KubernetesClient(endpoint: $0) },
+            mirrors: { MirrorFolder.known() })
+    }
+
+    /// Whether this user may have clusters there: then it is searched for a cluster whose state is lost.
+    static func isConfigured(_ provider: CloudProvider) -> Bool {
+        switch provider {
+        case .aws: (try? AWSSettings(Surroundings.current.environment))?.region != nil
+        case .local: true
+        case .simulated: false
         }
     }
 

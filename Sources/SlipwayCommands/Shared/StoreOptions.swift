@@ -88,11 +88,9 @@ extension StoreOptions {
     /// - Throws: `.notFound`, `.refused` for a key file that cannot be used.
     func recovery(mayStart: Bool) throws -> RecoveryRequest? {
         guard recover else { return nil }
-        // Where nothing names a region, nobody has clusters on AWS.
-        let isOnAWS = (try? AWSSettings(Surroundings.current.environment))?.region != nil
+        let places = CloudProvider.offered.filter(Infrastructure.isConfigured).map { CloudPlace($0) }
         return RecoveryRequest(
-            sshKey: try sshKey.map { try PrivateKeyFile.read($0) }, places: [CloudPlace(.local)] + (isOnAWS ? [CloudPlace(.aws)] : []),
-            mayStart: mayStart)
+            sshKey: try sshKey.map { try PrivateKeyFile.read($0) }, places: places, mayStart: mayStart)
     }
 }
 

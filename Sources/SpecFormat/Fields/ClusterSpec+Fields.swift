@@ -47,11 +47,8 @@ extension FieldPath {
 // MARK: Clouds
 
 extension CloudSpec {
-    fileprivate static let fields: [SpecField<CloudSpec>] = [
-        SpecField("provider", \.provider, .cloud, required: "provider: local", "Where machines come from."),
-        SpecField("local", \.local, blank: LocalCloudSpec(), LocalCloudSpec.fields, example: "{cidr: 100.96.8.0/24}"),
-        SpecField("aws", \.aws, blank: AWSCloudSpec(region: ""), AWSCloudSpec.fields, example: "{region: us-east-1}"),
-    ]
+    private static let providerField = SpecField<CloudSpec>("provider", \.provider, .cloud, required: "provider: local", "Where machines come from.")
+    fileprivate static let fields: [SpecField<CloudSpec>] = [providerField] + CloudProvider.offered.map { $0.format.field }
 }
 
 extension SpecForm where Value == CloudProvider {
@@ -60,19 +57,9 @@ extension SpecForm where Value == CloudProvider {
         write: { .plain($0.rawValue) }, schema: { SchemaPiece.choice(CloudProvider.offered.map(\.rawValue), $0) })
 }
 
-extension LocalCloudSpec {
-    fileprivate static let fields: [SpecField<LocalCloudSpec>] = [
-        SpecField(
-            "cidr", \.cidr, .range, without: "a free range, chosen at create", isKept: true,
-            "The machines' range. Absent: a free one, chosen at create.")
-    ]
-}
-
 extension FieldPath {
     static let cloud = spec.field("cloud")
     static let provider = cloud.field("provider")
-    static let localCIDR = cloud.field("local").field("cidr")
-    static let aws = cloud.field("aws")
 }
 
 // MARK: Machines

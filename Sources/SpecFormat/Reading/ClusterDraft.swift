@@ -30,13 +30,7 @@ struct ClusterDraft {
             }
             if !given.contains(path.field("instanceType")) { spec.pools[index].instanceType = cloud.defaultInstanceType }
         }
-        if provider == .aws {
-            var aws = spec.cloud.aws ?? AWSCloudSpec(region: "")
-            if !given.contains(.awsRegion) { aws.region = zones.first.flatMap { AWSZone.region(of: $0) } ?? "" }
-            spec.cloud = CloudSpec(provider: provider, aws: aws)
-        } else {
-            spec.cloud = CloudSpec(provider: provider, local: spec.cloud.local ?? LocalCloudSpec())
-        }
+        spec.cloud = provider.format.filled(spec, given: given)
         cluster.spec = spec
         return cluster
     }

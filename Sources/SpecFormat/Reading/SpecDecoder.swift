@@ -113,8 +113,8 @@ extension SpecReader {
     /// Settings of a cloud that is not the cluster's.
     private mutating func refuseOtherClouds(_ cloud: CloudSpec) {
         guard values.contains(.provider) else { return }
-        for (name, isThere) in [("local", cloud.local != nil), ("aws", cloud.aws != nil)]
-        where isThere && name != cloud.provider.traits.settingsField {
+        let written = CloudProvider.offered.compactMap { $0.format.field.write(cloud, cloud.provider)?.key }
+        for name in written where name != cloud.provider.traits.settingsField {
             let path = FieldPath.cloud.field(name)
             report(
                 path, "the cloud is \(cloud.provider.rawValue): settings under '\(name)' mean nothing to it",

@@ -59,11 +59,7 @@ extension SpecRules {
         }
         var seen: Set<String> = []
         for (index, zone) in zones.enumerated() {
-            if let aws = spec.cloud.aws {
-                error(path.index(index), AWSRules.zoneProblem(zone, region: aws.region))
-            } else {
-                error(path.index(index), SpecName.problem(zone, what: "a zone's name", maximum: SpecName.maximumZoneLength))
-            }
+            error(path.index(index), format.zoneProblem(zone, in: spec))
             if !seen.insert(zone).inserted {
                 error(path.index(index), "the zone \(TerminalText.quoted(zone)) is named twice", "name each zone once")
             }
@@ -87,7 +83,7 @@ extension SpecRules {
         let names = instanceTypes.map(\.name)
         if names.isEmpty {
             // Only the cloud knows which there are; it is asked before anything is made.
-            error(path, AWSRules.instanceTypeProblem(type))
+            error(path, format.instanceTypeProblem(type))
             return
         }
         guard !names.contains(type) else { return }

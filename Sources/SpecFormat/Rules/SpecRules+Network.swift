@@ -16,13 +16,10 @@ extension SpecRules {
                 "a /\(Self.servicePrefixes.lowerBound) to a /\(Self.servicePrefixes.upperBound)")
         }
         var ranges = [(path: FieldPath.podCIDR, range: network.podCIDR, what: "pods"), (.serviceCIDR, network.serviceCIDR, "services")]
-        if let cidr = spec.cloud.local?.cidr {
-            ranges.append((.localCIDR, cidr, "machines"))
-            checkMachineRange(cidr, "the range for machines", at: .localCIDR)
-        }
-        if let aws = spec.cloud.aws {
-            ranges.append((.vpcCIDR, aws.vpcCIDR, "the VPC"))
-            checkMachineRange(aws.vpcCIDR, "the VPC's range", at: .vpcCIDR)
+        if let range = spec.cloud.settings.machineRange {
+            let (path, what, title) = format.machineRange
+            ranges.append((path, range, what))
+            checkMachineRange(range, title, at: path)
         }
         for (index, one) in ranges.enumerated() {
             checkPlace(of: one.range, at: one.path)

@@ -1,7 +1,7 @@
 import Addons
 import ClusterModel
 
-/// The rules that a spec must follow. Each topic has its own file; what depends on the cloud is in its `CloudTraits` and in its folder.
+/// The rules that a spec must follow. Each topic has its own file; what depends on the cloud is in its `CloudTraits` and `CloudFormat`.
 struct SpecRules {
     let cluster: Cluster
     let cloud: CloudTraits
@@ -19,12 +19,15 @@ struct SpecRules {
     }
 
     var spec: ClusterSpec { cluster.spec }
+    var format: any CloudFormat { spec.cloud.provider.format }
 
     mutating func checkAll(expectedName: String?) {
         checkName(expectedName: expectedName)
         checkVersion()
         checkAccess()
-        checkAWS()
+        let format = format
+        format.check(&self)
+        checkRequiredAccess()
         checkControlPlane()
         checkPools()
         checkNetwork()

@@ -61,7 +61,7 @@ struct NetworkDesignTests {
         let with = try AWSNetworkDesign(spec)
         #expect(with.parts["record api.demo.example.com"] == "points to the API")
         #expect(with.summary == without.summary + ", record api.demo.example.com")
-        #expect(NetworkDifference.reasons(desired: without.parts, observed: with.parts).map(\.field) == ["record api.demo.example.com"])
+        #expect(NetworkDifference.reasons(on: .aws, desired: without.parts, observed: with.parts).map(\.field) == ["record api.demo.example.com"])
     }
 
     @Test func `Only an API that faces the internet has a second load balancer`() throws {
@@ -70,14 +70,14 @@ struct NetworkDesignTests {
     }
 
     @Test func `Differences name what is missing, what is other and what is too much`() {
-        let reasons = NetworkDifference.reasons(desired: ["a": "1", "b": "2"], observed: ["b": "3", "rule c": "4", "subnet d": "5"])
+        let reasons = NetworkDifference.reasons(on: .aws, desired: ["a": "1", "b": "2"], observed: ["b": "3", "rule c": "4", "subnet d": "5"])
         #expect(
             reasons == [
                 Reason("a", old: "missing", new: "1"), Reason("b", old: "3", new: "2"), Reason("rule c", old: "4", new: "removed"),
             ])
         #expect(
             NetworkDifference.reasons(
-                desired: ["rule a": "one purpose", "rule b": "SSH"],
+                on: .aws, desired: ["rule a": "one purpose", "rule b": "SSH"],
                 observed: ["rule a": "another", "rule b": AWSNetworkPart.othersRule, "rule c": AWSNetworkPart.othersRule]) == [])
         #expect(NetworkDifference.summary([]) == nil)
         #expect(NetworkDifference.summary(reasons)?.old == "differs: a, b, rule c")

@@ -69,7 +69,8 @@ import Testing
     /// A type that a machine could be given where it is does not keep one that is made from another image.
     @Test func whatAMachineIsMadeFromReplacesItAlsoWhereSizesAreChangedInPlace() throws {
         var world = World(Fixtures.cluster(workers: 1))
-        world.desired.spec.cloud = CloudSpec(provider: .local, aws: AWSCloudSpec(region: "eu-central-1"))
+        world.desired.spec.cloud = CloudSpec(provider: .aws, aws: AWSCloudSpec(region: "eu-central-1"))
+        world.state.desired = world.desired
         world.desired.spec.pools[0].update.strategy = .inPlace
         try world.converge()
         #expect(try Planner.roll(world.input, .differing).isEmpty)

@@ -51,5 +51,11 @@ extension CloudTraits {
         machineRangePrefixes: 16...24, reservedAddresses: nil, sharesAPIAddress: false,
         // User data can be read by whoever may describe instances, and by whatever runs on them.
         hostKeysAreSeeds: true, sharesHost: false, alwaysHasEgress: true, hasSpotInstances: true, machinesHaveRoles: true,
-        cloudController: "aws", accessNote: nil)
+        cloudController: "aws", accessNote: nil,
+        changesNetworkPart: { name, desired, observed in
+            // A record that is left over misleads users. A subnet that is left over does no harm, and machines may still be in it.
+            guard AWSNetworkPart.isRule(name) else { return desired != nil || AWSNetworkPart.isRecord(name) }
+            // A rule lets in whatever it is there for; and what others have let in is theirs.
+            return observed == nil || (desired == nil && observed != AWSNetworkPart.othersRule)
+        })
 }

@@ -39,7 +39,8 @@ extension CloudTraits {
         // The network's own, its broadcast, the router's, the API's, and a few in reserve.
         reservedAddresses: 8, sharesAPIAddress: true, hostKeysAreSeeds: false, sharesHost: true, alwaysHasEgress: false,
         hasSpotInstances: false, machinesHaveRoles: false, cloudController: nil,
-        accessNote: "local machines are reached from this host only: the ranges open nothing"
+        accessNote: "local machines are reached from this host only: the ranges open nothing",
+        changesNetworkPart: { _, desired, _ in desired != nil }
     )
 
     /// The simulated cloud stands in for the local one.

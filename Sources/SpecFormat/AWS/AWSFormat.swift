@@ -1,11 +1,26 @@
-public import ClusterModel
+import ClusterModel
 
-/// Rules for clusters on AWS.
-enum AWSRules {
+/// Specs of clusters on AWS.
+struct AWSFormat: CloudFormat {
     /// What an EBS volume of type gp3 can have, and a root volume needs at least.
     static let volumeSizes = 8...16_384
 
-    static func zoneProblem(_ zone: String, region: String) -> SpecTextProblem? {
+    var field: SpecField<CloudSpec> {
+        SpecField("aws", \.aws, blank: AWSCloudSpec(region: ""), AWSCloudSpec.fields, example: "{region: us-east-1}")
+    }
+
+    var machineRange: (path: FieldPath, what: String, title: String) { (.vpcCIDR, "the VPC", "the VPC's range") }
+
+    func filled(_ spec: ClusterSpec, given: Set<FieldPath>) -> CloudSpec {
+        var aws = spec.cloud.aws ?? AWSCloudSpec(region: "")
+        if !given.contains(.awsRegion) { aws.region = spec.controlPlane.zones.first.flatMap { AWSZone.region(of: $0) } ?? "" }
+        return CloudSpec(provider: .aws, aws: aws)
+    }
+
+    func check(_ rules: inout SpecRules) { rules.checkAWS() }
+
+    func zoneProblem(_ zone: String, in spec: ClusterSpec) -> SpecTextProblem? {
+        let region = spec.cloud.aws?.region ?? ""
         guard let own = AWSZone.region(of: zone) else {
             return SpecTextProblem("\(TerminalText.quoted(zone)) is not a valid availability zone name", "for example us-east-1a")
         }
@@ -13,7 +28,7 @@ enum AWSRules {
         return SpecTextProblem("the zone \(TerminalText.quoted(zone)) is not in the region \(region)", "zones of one region")
     }
 
-    static func instanceTypeProblem(_ type: String) -> SpecTextProblem? {
+    func instanceTypeProblem(_ type: String) -> SpecTextProblem? {
         let parts = type.split(separator: ".", omittingEmptySubsequences: false)
         let isName =
             parts.count == 2
@@ -23,7 +38,7 @@ enum AWSRules {
 }
 
 extension SpecRules {
-    mutating func checkAWS() {
+    fileprivate mutating func checkAWS() {
         guard let aws = spec.cloud.aws else { return }
         // Without a region of its own it follows from the zones; what is wrong with these is reported where they are written.
         let followsFromZones = spec.controlPlane.zones.first.flatMap { AWSZone.region(of: $0) } != nil
@@ -32,29 +47,16 @@ extension SpecRules {
                 .awsRegion, "\(TerminalText.quoted(aws.region)) is not a valid region name", "for example us-east-1",
                 related: [.controlPlaneZones])
         }
-        if !AWSRules.volumeSizes.contains(aws.volumeSize) {
+        if !AWSFormat.volumeSizes.contains(aws.volumeSize) {
             error(
                 .volumeSize, "a root volume of \(aws.volumeSize) GiB is out of range",
-                "\(AWSRules.volumeSizes.lowerBound) to \(AWSRules.volumeSizes.upperBound)")
+                "\(AWSFormat.volumeSizes.lowerBound) to \(AWSFormat.volumeSizes.upperBound)")
         }
         if spec.network.egress == false {
             error(.egress, "machines on AWS always have internet access: the network is created with it", "true, or no egress")
         }
         checkTopology(aws)
         checkRecord(aws)
-        checkRequiredAccess()
-    }
-
-    /// Machines on AWS are on a network that others are on, too: nobody is let in who was not named.
-    private mutating func checkRequiredAccess() {
-        for (path, ranges, what) in [
-            (FieldPath.accessAPI, spec.access.api, "the API"), (.accessSSH, spec.access.ssh, "the machines over SSH"),
-        ]
-        where ranges.isEmpty {
-            error(
-                isWritten(path) ? path : .access, "nobody may reach \(what): on AWS 'access' has to say who",
-                "the range you come from, for example 203.0.113.7/32; --access on the command line", related: [.access])
-        }
         let count = spec.access.api.count + spec.access.ssh.count + 2
         if count > 50 {
             error(.access, "\(count) ranges are more than a security group holds rules for", "fewer, wider ranges")
@@ -62,11 +64,6 @@ extension SpecRules {
     }
 }
 
-extension Cluster {
-    /// Fields of `access` that let everybody in, on a cloud where that is so.
-    public var fieldsOpenToWorld: [String] {
-        guard spec.cloud.provider == .aws else { return [] }
-        return [(FieldPath.accessAPI, spec.access.api), (.accessSSH, spec.access.ssh)].filter { $0.1.contains { $0.prefix == 0 } }
-            .map { "\($0.0)" }
-    }
+extension FieldPath {
+    static let aws = cloud.field("aws")
 }
