@@ -87,6 +87,15 @@ import Testing
         ("replace", { _ = try await ReplaceSpec($0)($1, opensToWorld: $2) }),
     ]
 
+    @Test func anOpenAPIDoesNotAllowOpeningSSH() async throws {
+        try await withPlanned(["0.0.0.0/0"]) { bench in
+            var wider = Self.cloudSpec(["0.0.0.0/0"])
+            wider.spec.access.ssh = wider.spec.access.api
+            let error = try await expectError(.invalidSpec) { try await bench.update(wider, yes: false) }
+            #expect(error.cause.contains("access.ssh"))
+        }
+    }
+
     @Test func aSpecThatLetsEverybodyInNeedsAWordForIt() async throws {
         let open = Self.cloudSpec(["0.0.0.0/0"])
         for (verb, take) in Self.takers {
