@@ -372,4 +372,17 @@ import Testing
             #expect(try await bench.state().desired == spec)
         }
     }
+
+    @Test func aCloudThatCannotBeAskedIsNotTakenToBeEmpty() async throws {
+        try await Bench.with { bench in
+            var context = OperationContext(
+                run: bench.clock.context, store: bench.store,
+                infrastructure: { place in
+                    guard place.provider == .local else { throw SlipwayError(.unreachable, doing: "asking AWS", cause: "no answer") }
+                    return try bench.context.infrastructure(place)
+                })
+            context.recovery = RecoveryRequest(places: [CloudPlace(.aws), CloudPlace(.local)])
+            try await expectError(.unreachable) { _ = try await UpdateCluster(context)("demo", yes: false) { _ in } }
+        }
+    }
 }

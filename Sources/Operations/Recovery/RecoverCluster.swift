@@ -241,6 +241,7 @@ public struct RecoverCluster: Sendable {
     private func find(_ name: String, spec: Cluster?) async throws -> (ClusterIdentity, Infrastructure) {
         let lost = LostCluster(name: name, store: context.store)
         var clouds: [any Cloud] = []
+        var unanswered: SlipwayError?
         let places = spec.map { [$0.spec.cloud.place] } ?? request.places
         for place in places {
             do {
@@ -251,8 +252,11 @@ public struct RecoverCluster: Sendable {
                 clouds.append(infrastructure.cloud)
             } catch let error as SlipwayError where error.code == .unreachable && places.count > 1 {
                 context.say("\(place.provider.rawValue) cannot be asked for it: \(error.cause)")
+                unanswered = error
             }
         }
+        // The cluster may be just there.
+        if let unanswered { throw unanswered }
         throw try await lost.unknown(clouds, doing: "recovering the cluster")
     }
 
