@@ -33,6 +33,17 @@ struct ClusterClients: Sendable {
         return secrets.map { seen.withoutLastCertificates(authoritiesUntil: $0.authoritiesUntil, now: run.now()) } ?? seen
     }
 
+    /// What one control plane node's API server counts of deprecated APIs. It is asked directly where nobody can log in.
+    func deprecatedAPIMetrics(of machine: MachineEntry, state: ClusterState) async throws -> String {
+        let admin = try await secretsCache.secrets().adminEndpoint(url: "", ttl: APIConnection.certificateLifetime, now: run.now())
+        let answer = try? await infrastructure.hosts.run(
+            DeprecatedAPIMetrics.script, on: login.endpoint(machine.name, state: state),
+            input: Array("\(admin.certificate)\n".utf8) + admin.key.reveal(), timeout: .seconds(30))
+        guard let answer else { return try await api.asking(machine) { try await $0.metrics() } }
+        guard answer.exitStatus == 0 else { throw SlipwayError(.unreachable, doing: "asking the API server", cause: answer.errorText) }
+        return answer.text
+    }
+
     /// What carries out a plan.
     /// - Parameters:
     ///   - problems: what is wrong with the control plane and one machine.

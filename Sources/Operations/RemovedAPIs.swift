@@ -1,3 +1,4 @@
+import Bootstrap
 import ClusterModel
 
 /// Interfaces of the Kubernetes API that somebody has used since its servers started, and that a later release no longer has.
@@ -10,7 +11,7 @@ struct RemovedAPI: Hashable, Comparable, CustomStringConvertible {
 
     static func < (left: Self, right: Self) -> Bool { (left.minor, left.resource) < (right.minor, right.resource) }
 
-    private static let metric = "apiserver_requested_deprecated_apis{"
+    private static let metric = DeprecatedAPIMetrics.name + "{"
 
     /// Those that API servers tell of in their metrics, up to a minor release.
     static func inUse(_ metrics: String, upTo minor: Int) -> Set<RemovedAPI> {

@@ -134,10 +134,13 @@ public struct UpgradeCluster: Sendable {
             let located = state.refreshed(by: try await infrastructure.cloud.observe(state.identity))
             let controlPlane = located.machines.values.filter { $0.role == .controlPlane && $0.address != nil }
             var found: Set<RemovedAPI> = []
-            // Each server knows of its own clients only. One that cannot be asked from here is no reason to stop.
-            for controlPlaneNode in controlPlane {
-                guard let metrics = try? await clients.api.asking(controlPlaneNode, { try await $0.metrics() }) else { continue }
-                found.formUnion(RemovedAPI.inUse(metrics, upTo: version.minor))
+            // Each server knows of its own clients only. A broken one is no reason to stop: the upgrade replaces it.
+            for machine in controlPlane.sorted(by: { $0.name < $1.name }) {
+                do {
+                    found.formUnion(RemovedAPI.inUse(try await clients.deprecatedAPIMetrics(of: machine, state: located), upTo: version.minor))
+                } catch let error as SlipwayError {
+                    context.say("clients of \(machine.name) were not checked for removed APIs: \(error.cause)")
+                }
             }
             return found.sorted()
         }

@@ -26,7 +26,8 @@ private struct SimulatedAPI: ClusterAccess {
             let members = contents.controlPlane(network.cluster).filter { $0.record.status == .running }
             // A control plane node's own API server is asked at the control plane node's address, and needs no one to hold the
             // cluster's.
-            let own = members.filter { isOwn($0.record) }
+            let isHidden = network.isPrivate == true && contents.machines.values.contains { $0.record.role == .bastion }
+            let own = isHidden ? [] : members.filter { isOwn($0.record) }
             let isShared = network.record.accessURL == url
             guard isShared || !own.isEmpty else { continue }
             let servers = isShared ? members.filter { network.leads(to: $0, moment) } : own

@@ -79,7 +79,7 @@ extension SimulatedWorld.Machine {
 enum MachineScript {
     private static let reads = [
         ObservationScript.text, RecoveryKit.readScript, RecoveryKit.digestScript, HostKeyRenewal.proofScript(), HostKeyRenewal.readScript,
-        APIReadiness.script, EtcdUser.script, "true",
+        APIReadiness.script, DeprecatedAPIMetrics.script, EtcdUser.script, "true",
     ]
     private static let readFragments =
         [
@@ -137,6 +137,9 @@ enum MachineScript {
         }
         if script == HostKeyRenewal.proofScript() || script == HostKeyRenewal.readScript {
             return machine.ownHostKey.map { said($0 + "\n") } ?? status(false)
+        }
+        if script == DeprecatedAPIMetrics.script {
+            return machine.isHealthy(.apiserver, moment) ? said(contents.networks[machine.cluster.uid]?.metrics ?? "") : status(false)
         }
         if script == APIReadiness.script {
             let answers = machine.isHealthy(.apiserver, moment) && contents.hasQuorum(machine.cluster, moment)

@@ -48,6 +48,7 @@ struct UpgradeTests {
 
             let rest = try await store.slipway("upgrade", "cluster", Self.name, "--yes", "--delete-unmanaged-pods")
             try rest.expect(0).expectErrors(contain: "has everything as it was")
+            try check(!rest.errors.contains("not checked"), "an API server was not asked for removed APIs: \(rest.errors)")
             let after = try await store.machines(Self.name).map(\.name)
             try check(Set(after).isDisjoint(with: before) && after.count == before.count, "the machines are \(after), and were \(before)")
             let kubelets = try await store.kubectl(Self.name, "get", "nodes", "-o", "jsonpath={.items[*].status.nodeInfo.kubeletVersion}")

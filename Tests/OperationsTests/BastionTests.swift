@@ -220,4 +220,15 @@ import Testing
             #expect(bench.world.with { $0.machines.isEmpty && $0.networks.isEmpty })
         }
     }
+
+    @Test func anUpgradeFindsClientsOfRemovedAPIsBehindIt() async throws {
+        try await withCluster { bench in
+            bench.world.network(try await bench.uid) {
+                $0.metrics = #"apiserver_requested_deprecated_apis{group="",removed_release="1.20",resource="flows",version="v1"} 1"#
+            }
+            let options = UpgradeCluster.Options(version: KubernetesVersion(major: 1, minor: 20, patch: 3))
+            let error = try await expectError(.refused) { _ = try await UpgradeCluster(bench.context)("demo", options: options, yes: false) { _ in } }
+            #expect(error.cause.contains("v1 flows"), "\(error)")
+        }
+    }
 }

@@ -1,0 +1,17 @@
+import ClusterModel
+
+/// Asks a control plane node's own API server which deprecated APIs its clients use. Behind a bastion only the machine itself reaches it.
+public enum DeprecatedAPIMetrics {
+    public static let name = "apiserver_requested_deprecated_apis"
+
+    /// Takes a client certificate and its key on standard input: none of the machine's own may read metrics.
+    public static let script = """
+        set -e
+        client=$(mktemp /run/slipway-client.XXXXXX)
+        trap 'rm -f "$client"' EXIT
+        cat >"$client"
+        metrics=$(curl --fail --silent --show-error --max-time 20 --cacert \(NodePaths.authority(.kubernetes)) --cert "$client" \
+        https://127.0.0.1:\(NodePorts.api)/metrics)
+        printf '%s\\n' "$metrics" | sed -n '/^\(name)/p'
+        """
+}
