@@ -73,11 +73,10 @@ extension Converge {
             host, .machine(.installBinaries(version: version)), after: [connected], reason: Reason("kubernetesVersion", new: "\(version)"))
         let digest = try input.content.specDigest(design)
         let content = builder.add(
-            host, .machine(.installContent(specDigest: digest)), after: [connected, binaries], reason: Reason("content", new: short(digest))
-        )
+            host, .machine(.installContent(specDigest: digest)), after: [connected], reason: Reason("content", new: short(digest)))
         keepRecoveryKit(on: name, old: nil, after: [content])
         let joined = builder.add(
-            Address(.etcd, name), .etcd(.joinEtcd), after: [content], tokens: [.etcdMembership], guards: [.etcdQuorum],
+            Address(.etcd, name), .etcd(.joinEtcd), after: [binaries, content], tokens: [.etcdMembership], guards: [.etcdQuorum],
             reason: Reason("etcd member", old: "none", new: "learner, then voter"))
         let active = Reason("services", new: "active")
         let api = builder.add(
