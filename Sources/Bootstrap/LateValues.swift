@@ -12,8 +12,6 @@ public struct LateValues: Sendable, Hashable {
     /// Where those outside of the network reach it; nil when at `apiAddress` as well. A network has one or has none for its whole
     /// life, so it needs no symbol in digests.
     public var accessAddress: String?
-    /// Where the machine sends what is not for its own network.
-    public var gateway: String
     /// The range that the machines' addresses are from.
     public var networkCIDR: String
 
@@ -25,24 +23,23 @@ public struct LateValues: Sendable, Hashable {
     public init(address: IPv4Address, providerID: String, network: NetworkRecord) {
         self.init(
             address: address.description, providerID: providerID, apiAddress: network.apiAddress, accessAddress: network.accessAddress,
-            gateway: network.gateway.description, networkCIDR: network.cidr.description)
+            networkCIDR: network.cidr.description)
     }
 
     public init(
-        address: String, providerID: String, apiAddress: String, accessAddress: String? = nil, gateway: String, networkCIDR: String
+        address: String, providerID: String, apiAddress: String, accessAddress: String? = nil, networkCIDR: String
     ) {
         self.address = address
         self.providerID = providerID
         self.apiAddress = apiAddress
         self.accessAddress = accessAddress
-        self.gateway = gateway
         self.networkCIDR = networkCIDR
     }
 
     /// References instead of values: content rendered with them can be digested but not delivered.
     public static let symbolic = LateValues(
         address: "@machine.address@", providerID: "@machine.providerID@", apiAddress: "@network.apiAddress@",
-        gateway: "@network.gateway@", networkCIDR: "@network.cidr@")
+        networkCIDR: "@network.cidr@")
 
     /// Under which local machines reach their host.
     var hostAddress: String { IPv4CIDR(networkCIDR).flatMap(LocalCloudSpec.hostAddress)?.description ?? "@network.host@" }
@@ -56,8 +53,8 @@ public struct LateValues: Sendable, Hashable {
     /// - Throws: `SlipwayError` with code `bug`.
     func validate() throws {
         if isSymbolic { return }
-        for (name, value) in [("address", address), ("gateway", gateway)] where IPv4Address(value) == nil {
-            throw SlipwayError(.bug, doing: "rendering node content", cause: "the \(name) '\(value)' is not a valid IPv4 address")
+        guard IPv4Address(address) != nil else {
+            throw SlipwayError(.bug, doing: "rendering node content", cause: "the address '\(address)' is not a valid IPv4 address")
         }
         for (name, value) in [("API address", apiAddress), ("access address", accessAddress ?? apiAddress)]
         where !HostName.isAddressOrName(value) {

@@ -16,7 +16,7 @@ struct ControlPlaneTurn {
     /// - Throws: `.refused` when others are not healthy in time.
     func begin(_ context: StepContext) async throws {
         let others = state.machines.values.filter { $0.role == .controlPlane && $0.name != machine }
-        guard state.machines[machine]?.role == .controlPlane, !others.isEmpty, state.etcd.mayHaveAPI else { return }
+        guard state.machines[machine]?.role == .controlPlane, !others.isEmpty, state.etcd.isInitialised else { return }
         // One whose API server was never started lacks it, too: two of them would wait for each other.
         let own = try await sick([.etcd, .apiserver], on: machine)
         guard !own.contains(.etcd) else { return }

@@ -146,7 +146,7 @@ public struct MachineDriver: Driver {
     private func replacing(_ machine: String, state: ClusterState) -> String {
         let controlPlane = state.machines.values.filter { $0.role == .controlPlane }.map(\.name)
         let isSpare = state.machines[machine]?.isNode == true && controlPlane.contains { $0 != machine }
-        guard isSpare, state.etcd.mayHaveAPI else { return "" }
+        guard isSpare, state.etcd.isInitialised else { return "" }
         return "; if it does, replace it: slipway rolling-update cluster \(state.name) --machine \(machine) --yes"
     }
 

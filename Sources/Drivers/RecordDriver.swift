@@ -36,12 +36,9 @@ public struct RecordDriver: Driver {
 
     /// The state ignores a mark that is behind its own; the network's tag would take it, and allow a second formation.
     private func refuseStepBack(from current: EtcdMark, to mark: EtcdMark) throws {
-        switch (current, mark) {
-        case (.initialised, .initialising), (.initialised, .none), (.initialising, .none):
+        guard mark.isBehind(current) else { return }
             throw SlipwayError(
                 .refused, doing: "marking etcd", cause: "the mark never goes back from '\(current.tag ?? "")' to '\(mark.tag ?? "none")'",
                 hint: "run the same command again to get a new plan")
-        case (.none, _), (.initialising, _), (.initialised, .initialised): break
-        }
     }
 }

@@ -61,7 +61,7 @@ struct Observer: Sendable {
     }
 
     private func cluster(_ cloud: CloudObservation, state: ClusterState) async -> ClusterObservation {
-        guard cloud.network?.isUp == true, state.network != nil, state.etcd.mayHaveAPI else { return .unknown }
+        guard cloud.network?.isUp == true, state.network != nil, state.etcd.isInitialised else { return .unknown }
         do {
             let access = try await api.access(state)
             async let each = controlPlane(cloud, state: state)

@@ -127,7 +127,7 @@ public struct UpgradeCluster: Sendable {
 
     /// Nothing is touched while somebody uses what the release no longer has.
     private func refuseRemoved(_ state: ClusterState, _ version: KubernetesVersion, allowed: Bool) async throws {
-        guard !allowed, state.etcd.mayHaveAPI, let secrets = try await context.store.readSecrets(state.name) else { return }
+        guard !allowed, state.etcd.isInitialised, let secrets = try await context.store.readSecrets(state.name) else { return }
         let infrastructure = try context.infrastructure(state.desired.spec.cloud.place)
         let clients = ClusterClients(infrastructure, secrets: secrets, run: context.run)
         let found = try await clients.closing {

@@ -6,7 +6,7 @@ enum ControlPlaneRules {
     /// makes an initialised cluster look new.
     static func mark(_ input: PlanningInput) -> EtcdMark {
         let tag = taggedMark(input)
-        return tag.isAhead(of: input.state.etcd) ? tag : input.state.etcd
+        return input.state.etcd.isBehind(tag) ? tag : input.state.etcd
     }
 
     static func taggedMark(_ input: PlanningInput) -> EtcdMark {
@@ -85,18 +85,4 @@ public enum ControlPlaneMembers {
         let views = observation.hosts.sorted { $0.key < $1.key }.compactMap(\.value.facts?.etcd)
         return views.first(where: \.knowsMembers)?.members
     }
-}
-
-extension EtcdMark {
-    func isAhead(of other: EtcdMark) -> Bool {
-        switch (self, other) {
-        case (.none, _): false
-        case (.initialising, .none): true
-        case (.initialising, _): false
-        case (.initialised, .initialised): false
-        case (.initialised, _): true
-        }
-    }
-
-    var isInitialised: Bool { if case .initialised = self { true } else { false } }
 }

@@ -125,12 +125,7 @@ struct Converge {
 
     func refuseUnknown() throws {
         let names = Set(all.map(\.design.name) + control.leaving.map(\.entry.name) + bastions.kept.map(\.design.name))
-        guard let unknown = input.observation.cloud.machines.first(where: { $0.status == .unknown && names.contains($0.name) }) else {
-            return
-        }
-        throw SlipwayError(
-            .unreachable, at: Address(.machine, unknown.name), doing: "observing", cause: "its cloud cannot say whether it runs",
-            hint: "nothing is done to a cluster with a machine in an unknown state; try again")
+        try input.observation.cloud.machines.filter { names.contains($0.name) }.refuseUnknown()
     }
 
     // MARK: The ground
@@ -431,7 +426,7 @@ struct Converge {
     private mutating func planAddonRemovals(after: [String]) {
         let there = input.observation.cluster.addons ?? [:]
         // The cluster's own manifests are always there: where they were not seen, add-ons may be there unseen, too.
-        let isUnread = input.state.etcd.mayHaveAPI && input.observation.cluster.manifestsDigest == nil
+        let isUnread = input.state.etcd.isInitialised && input.observation.cluster.manifestsDigest == nil
         let known = isUnread ? Addon.all(on: input.desired.spec.cloud.provider, with: version).map(\.name) : there.keys.sorted()
         planRemovals(of: known.filter(input.desired.spec.refuses), after: after)
     }

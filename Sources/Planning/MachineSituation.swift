@@ -34,3 +34,14 @@ extension MachineEntry {
     /// - Parameter record: what the cloud has under its name; nil for nothing.
     func isLost(seen record: MachineRecord?) -> Bool { self.providerID != nil && (record == nil || record?.status == .terminated) }
 }
+
+extension [MachineRecord] {
+    /// - Throws: `.unreachable` when the cloud cannot say of one of them whether it runs.
+    func refuseUnknown() throws {
+        if let unknown = first(where: { $0.status == .unknown }) {
+            throw SlipwayError(
+                .unreachable, at: Address(.machine, unknown.name), doing: "observing", cause: "its cloud cannot say whether it runs",
+                hint: "nothing is done to a cluster with a machine in an unknown state; try again")
+        }
+    }
+}

@@ -7,11 +7,7 @@ extension Planner {
     public static func stop(_ state: ClusterState, observation: Observation) throws -> Plan {
         try refuseDeleting(state)
         let machines = observation.cloud.machines.sorted { $0.name < $1.name }
-        if let unknown = machines.first(where: { $0.status == .unknown }) {
-            throw SlipwayError(
-                .unreachable, at: Address(.machine, unknown.name), doing: "observing", cause: "its cloud cannot say whether it runs",
-                hint: "nothing is done to a cluster with a machine in an unknown state; try again")
-        }
+        try machines.refuseUnknown()
         let running = machines.filter { $0.status == .running }
         try refuseStopping(running.filter { $0.market == .spot }, of: state.name)
         let controlPlane = running.filter { $0.role == .controlPlane }

@@ -9,7 +9,7 @@ import Testing
 @Suite struct CloudContentTests {
     private let late = LateValues(
         address: "10.0.1.4", providerID: "aws:///eu-central-1a/i-1", apiAddress: "api.internal.example", accessAddress: "api.example",
-        gateway: "10.0.1.1", networkCIDR: "10.0.0.0/16")
+        networkCIDR: "10.0.0.0/16")
 
     private func input(_ role: MachineRole = .controlPlane, late: LateValues? = nil) throws -> NodeContentInput {
         var input = try Fixture.input(role, late: late ?? self.late)

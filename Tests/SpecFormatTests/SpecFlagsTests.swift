@@ -8,12 +8,11 @@ import Testing
     }
 
     @Test func flagsAndFileGiveTheSameSpec() throws {
-        let key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAABAgMEBQYHCAkKCwwNDg8QERITFBUWFxgZGhscHR4f me"
         let flags = SpecFlags(
             name: "demo", cloud: "local", zones: ["local-a", "local-b"], controlPlaneCount: 1, controlPlaneSize: "local.small",
             nodeCount: 3,
-            nodeSize: "local.small", kubernetesVersion: "1.20.2", access: ["10.0.0.0/8"], sshPublicKeys: [key], assets: "/srv/mirror",
-            podCIDR: "10.1.0.0/16", serviceCIDR: "10.2.0.0/16", localCIDR: "100.96.8.0/24", deletionProtection: true)
+            nodeSize: "local.small", kubernetesVersion: "1.20.2", access: ["10.0.0.0/8"], assets: "/srv/mirror",
+            podCIDR: "10.1.0.0/16", serviceCIDR: "10.2.0.0/16", localCIDR: "100.96.8.0/24")
         let file = """
             apiVersion: slipway.dev/v1alpha1
             kind: Cluster
@@ -21,12 +20,11 @@ import Testing
             spec:
               kubernetesVersion: 1.20.2
               cloud: {provider: local, local: {cidr: 100.96.8.0/24}}
-              access: {api: [10.0.0.0/8], ssh: [10.0.0.0/8], sshPublicKeys: [\(key)]}
+              access: {api: [10.0.0.0/8], ssh: [10.0.0.0/8]}
               controlPlane: {count: 1, zones: [local-a, local-b], instanceType: local.small}
               pools: [{name: nodes, count: 3, zones: [local-a, local-b], instanceType: local.small}]
               network: {podCIDR: 10.1.0.0/16, serviceCIDR: 10.2.0.0/16}
               assets: {source: /srv/mirror}
-              deletionProtection: true
             """
         let fromFlags = try flags.read().get()
         let fromFile = try Specs.decode(file).get()

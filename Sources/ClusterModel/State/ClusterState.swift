@@ -88,8 +88,8 @@ public enum EtcdMark: Codable, Sendable, Equatable {
     /// All members were healthy once: no etcd of this cluster ever starts with a new cluster state again.
     case initialised(token: String)
 
-    /// No API server starts before the second mark.
-    public var mayHaveAPI: Bool { if case .initialised = self { true } else { false } }
+    /// The second mark: no API server starts before it.
+    public var isInitialised: Bool { if case .initialised = self { true } else { false } }
 }
 
 public struct ClusterIdentity: Codable, Sendable, Hashable {
@@ -219,7 +219,7 @@ extension EtcdMark {
         }
     }
 
-    func isBehind(_ other: EtcdMark) -> Bool { rank < other.rank }
+    public func isBehind(_ other: EtcdMark) -> Bool { rank < other.rank }
 }
 
 extension EtcdMark {

@@ -14,7 +14,7 @@ public struct BackupCluster: Sendable {
     public func callAsFunction(_ name: String, keep: Int? = nil) async throws -> BackupSummary {
         let state = try await context.recoveredState(of: name)
         guard let secrets = try await context.store.readSecrets(name), let sealed = try await context.store.sealedSecrets(name),
-            state.etcd.mayHaveAPI
+            state.etcd.isInitialised
         else {
             throw SlipwayError(
                 .refused, at: Address(.cluster, name), doing: "creating a backup", cause: "the cluster has not been created yet",

@@ -323,7 +323,7 @@ public struct RecoverCluster: Sendable {
     private func refuse(_ cluster: ClusterIdentity, _ asked: Asked, on cloud: any Cloud, spec: Cluster?, hasSecrets: Bool) throws {
         let (seen, answers) = (asked.seen, asked.answers)
         let controlPlane = seen.machines.filter { $0.role == .controlPlane }
-        let isInitialised = try NetworkMarks.etcd(seen.network?.tags ?? [:], of: cluster.name).mayHaveAPI
+        let isInitialised = try NetworkMarks.etcd(seen.network?.tags ?? [:], of: cluster.name).isInitialised
         let isReached = answers.values.contains { if case .without = $0 { true } else { false } }
         if hasSecrets, spec != nil, isReached || !isInitialised { return }
         let each = controlPlane.map { controlPlaneNode in

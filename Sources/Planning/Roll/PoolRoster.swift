@@ -51,11 +51,7 @@ struct PoolRoster: Equatable {
         let entries = input.state.machines.values.filter { $0.pool == pool }.sorted { $0.ordinal < $1.ordinal }
         var members = entries.map { Member($0, spec: spec, input: input) }
 
-        if let unknown = members.first(where: { $0.situation.record?.status == .unknown }) {
-            throw SlipwayError(
-                .unreachable, at: Address(.machine, unknown.entry.name), doing: "observing", cause: "its cloud cannot say whether it runs",
-                hint: "nothing is done to a cluster with a machine in an unknown state; try again")
-        }
+        try members.compactMap(\.situation.record).refuseUnknown()
 
         let lost = members.filter(\.situation.isLost)
         members.removeAll(where: \.situation.isLost)

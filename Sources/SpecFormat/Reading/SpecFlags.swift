@@ -21,8 +21,6 @@ public struct SpecFlags: Sendable, Equatable {
     public var access: [String]?
     /// `--open-to-world`: access from everywhere.
     public var openToWorld: Bool
-    /// `--ssh-public-key`: whole lines, as of a .pub file.
-    public var sshPublicKeys: [String]?
     /// `--assets`
     public var assets: String?
     /// `--pod-cidr`
@@ -35,15 +33,12 @@ public struct SpecFlags: Sendable, Equatable {
     public var topology: String?
     /// `--bastion`: one of the usual size.
     public var bastion: Bool
-    /// `--deletion-protection`
-    public var deletionProtection: Bool?
 
     public init(
         name: String, cloud: String? = nil, zones: [String]? = nil, controlPlaneCount: Int? = nil, controlPlaneSize: String? = nil,
         nodeCount: Int? = nil, nodeSize: String? = nil, kubernetesVersion: String? = nil, access: [String]? = nil,
-        openToWorld: Bool = false, sshPublicKeys: [String]? = nil, assets: String? = nil, podCIDR: String? = nil,
-        serviceCIDR: String? = nil, localCIDR: String? = nil, topology: String? = nil, bastion: Bool = false,
-        deletionProtection: Bool? = nil
+        openToWorld: Bool = false, assets: String? = nil, podCIDR: String? = nil,
+        serviceCIDR: String? = nil, localCIDR: String? = nil, topology: String? = nil, bastion: Bool = false
     ) {
         self.name = name
         self.cloud = cloud
@@ -55,14 +50,12 @@ public struct SpecFlags: Sendable, Equatable {
         self.kubernetesVersion = kubernetesVersion
         self.access = access
         self.openToWorld = openToWorld
-        self.sshPublicKeys = sshPublicKeys
         self.assets = assets
         self.podCIDR = podCIDR
         self.serviceCIDR = serviceCIDR
         self.localCIDR = localCIDR
         self.topology = topology
         self.bastion = bastion
-        self.deletionProtection = deletionProtection
     }
 
     /// The cluster, every default filled in, or everything that is wrong with the flags.
@@ -103,12 +96,10 @@ private struct FlagReader {
         parse(range: given.podCIDR, .podCIDR, "--pod-cidr") { $0.network.podCIDR = $1 }
         parse(range: given.serviceCIDR, .serviceCIDR, "--service-cidr") { $0.network.serviceCIDR = $1 }
         take(given.assets, .assetsSource, "--assets") { $0.assets.source = $1 }
-        take(given.deletionProtection, .deletionProtection, "--deletion-protection") { $0.deletionProtection = $1 }
         return draft
     }
 
     private mutating func readAccess(_ given: SpecFlags) {
-        take(given.sshPublicKeys, .sshPublicKeys, "--ssh-public-key") { $0.access.sshPublicKeys = $1.map { String($0.trimmingSpaces) } }
         // Whoever names everybody may say so twice, as a message asks for it.
         let isAgreed = given.access?.contains("0.0.0.0/0") == true
         let texts = given.openToWorld && !isAgreed ? ["0.0.0.0/0"] : given.access
