@@ -25,8 +25,8 @@ struct DoubledCloud: Cloud {
     func tagMachine(_ cluster: ClusterIdentity, name: String, tags: [String: String]) async throws {
         try await aws.tagMachine(cluster, name: name, tags: tags)
     }
-    func endpointLeads(_ cluster: ClusterIdentity, to machine: String) async throws -> Bool {
-        try await aws.endpointLeads(cluster, to: machine)
+    func endpointRoutes(_ cluster: ClusterIdentity, to machine: String) async throws -> Bool {
+        try await aws.endpointRoutes(cluster, to: machine)
     }
     func consoleTail(_ cluster: ClusterIdentity, name: String, lines: Int) async throws -> [String] {
         try await aws.consoleTail(cluster, name: name, lines: lines)

@@ -64,7 +64,7 @@ struct SettledCluster {
         state.apply(
             .machineIntended(
                 MachineEntry(
-design, token: "\(state.uid)-\(design.name)", hostKeyFingerprint: hostKey)))
+                    design, token: "\(state.uid)-\(design.name)", hostKeyFingerprint: hostKey)))
         state.apply(.machineMade(name: design.name, providerID: id, address: address))
         observation.cloud.machines.append(
             MachineRecord(

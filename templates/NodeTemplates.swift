@@ -31,7 +31,7 @@ public enum NodeTemplates {
     public static var observeScript: String { text(PackageResources.node_observe_sh) }
     public static var podBridgeUnit: String { text(PackageResources.node_pod_bridge_service) }
     public static var podBridgeScript: String { text(PackageResources.node_pod_bridge_sh) }
-    public static var requiredProgramsScript: String { text(PackageResources.node_required_programs_sh) }
+    public static var requiredToolsScript: String { text(PackageResources.node_required_programs_sh) }
 
     private static func text(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
 }

@@ -86,9 +86,9 @@ struct RecordSets: Sendable, Equatable {
             texts: try await beside.filter { $0.type == "TXT" })
     }
 
-    /// Whether it leads to the balancer, and nowhere else.
-    func leads(to balancer: ELBv2.LoadBalancer?) -> Bool {
-        guard let target = balancer?.dnsName.map(DNSName.plain), addresses.count == 1, let only = addresses.first else { return false }
+    /// Whether it leads to the load balancer, and nowhere else.
+    func points(to loadBalancer: ELBv2.LoadBalancer?) -> Bool {
+        guard let target = loadBalancer?.dnsName.map(DNSName.plain), addresses.count == 1, let only = addresses.first else { return false }
         return only.type == "A" && only.aliasTarget?.dnsName.map(DNSName.plain) == target
     }
 

@@ -44,7 +44,7 @@ extension AWSCloud {
         }
     }
 
-    public func endpointLeads(_ cluster: ClusterIdentity, to machine: String) async throws -> Bool {
+    public func endpointRoutes(_ cluster: ClusterIdentity, to machine: String) async throws -> Bool {
         try await at(Address(.machine, machine), doing: "asking the API's endpoint") {
             let instance = try await id(of: machine, cluster)
             for group in try await ids(cluster).targetGroups {

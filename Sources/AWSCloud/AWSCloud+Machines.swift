@@ -96,7 +96,7 @@ extension AWSCloud {
         try await aws.instances(of: cluster, tag: Tag.token, token, living: true)
     }
 
-    /// A request that was not answered may have been carried out later than it was looked for.
+    /// A request that was not answered may have been applied later than it was looked for.
     private func removeDoubles(_ ids: [String], of name: String) async throws {
         guard !ids.isEmpty else { return }
         say("\(name): terminating \(ids.joined(separator: ", ")), created by a request that was never answered")

@@ -44,11 +44,11 @@ extension AWSInventory {
     /// Nil while the VPC or a load balancer is missing.
     var record: NetworkRecord? {
         guard let id = vpc?.vpcId, let cidr = vpc?.cidrBlock.flatMap({ IPv4CIDR($0) }),
-            let inside = balancers["internal"]?.balancer?.dnsName
+            let inside = loadBalancers["internal"]?.loadBalancer?.dnsName
         else { return nil }
         return NetworkRecord(
             id: id, cidr: cidr, gateway: cidr.address(at: 1) ?? cidr.base, apiAddress: inside,
-            accessAddress: balancers["public"]?.balancer?.dnsName, ids: ids)
+            accessAddress: loadBalancers["public"]?.loadBalancer?.dnsName, ids: ids)
     }
 
     /// For whoever lets the cluster in elsewhere: into a database's security group, or through a firewall.

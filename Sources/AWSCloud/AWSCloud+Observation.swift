@@ -93,9 +93,9 @@ extension AWSInventory {
         return seen.compactMapValues { $0.count == tables.count && Set($0).count == 1 ? $0[0] : nil }
     }
 
-    /// Those that every balancer of the cluster leads new connections to, sorted.
+    /// Those that every load balancer of the cluster leads new connections to, sorted.
     var endpointMachines: [String] {
-        let groups = balancers.values.filter { $0.group != nil }
+        let groups = loadBalancers.values.filter { $0.group != nil }
         return machines.filter { $0.role == .controlPlane }.map(\.name).filter { name in
             guard let id = instances.first(where: { $0.machineName == name && $0.status == .running })?.instanceId else { return false }
             return !groups.isEmpty && groups.allSatisfy { $0.health[id] == "healthy" }

@@ -85,7 +85,7 @@ extension AWSCloud {
         let gateways =
             design.natZones.isEmpty ? "no NAT gateway" : "\(count(design.natZones.count, "NAT gateway")) with a public address each"
         var remarks = [
-            "AWS will charge for \(count(machines, "instance"))\(which)\(addresses), \(count(design.balancers.count, "load balancer"))"
+            "AWS will charge for \(count(machines, "instance"))\(which)\(addresses), \(count(design.loadBalancers.count, "load balancer"))"
                 + ", \(gateways) and \(gibibytes) GiB of volumes"
         ]
         remarks += Self.bill(spec.spec, design, gibibytes: gibibytes) + spotRemarks(spec.spec)
@@ -101,14 +101,14 @@ extension AWSCloud {
     /// What a month of it costs, about.
     private static func bill(_ spec: ClusterSpec, _ design: AWSNetworkDesign, gibibytes: Int) -> [String] {
         let machines = Self.machines(of: spec).filter { !$0.key.isSpot }
-        var hour = Double(design.balancers.count) * AWSPrices.balancer + Double(design.natZones.count) * AWSPrices.natGateway
+        var hour = Double(design.loadBalancers.count) * AWSPrices.loadBalancer + Double(design.natZones.count) * AWSPrices.natGateway
         var unknown: Set<String> = []
         for (kind, count) in machines {
             if let price = AWSPrices.instance(kind.type) { hour += Double(count) * price } else { unknown.insert(kind.type) }
         }
         let all = spec.controlPlane.count + spec.pools.map(\.count).reduce(0, +)
-        // A balancer that faces the internet has an address in each zone.
-        let zones = design.balancers.contains { $0.exposure == .internetFacing } ? design.controlPlaneZones.count : 0
+        // A load balancer that faces the internet has an address in each zone.
+        let zones = design.loadBalancers.contains { $0.exposure == .internetFacing } ? design.controlPlaneZones.count : 0
         hour += Double((design.isPrivate ? (spec.hasBastion ? 1 : 0) + design.natZones.count : all) + zones) * AWSPrices.publicAddress
         let month = hour * AWSPrices.hoursOfMonth + Double(gibibytes) * AWSPrices.gibibyte
         let without = ["traffic"] + (spec.pools.contains { $0.spot && $0.count > 0 } ? ["spot instances"] : []) + unknown.sorted()

@@ -9,7 +9,7 @@ extension AWSCloud {
         case spotProcessors = "ec2 L-34B43A08"
         case addresses = "ec2 L-0263D0A3"
         case networks = "vpc L-F678F1CE"
-        case balancers = "elasticloadbalancing L-69A177A2"
+        case loadBalancers = "elasticloadbalancing L-69A177A2"
 
         var service: String { String(rawValue.prefix { $0 != " " }) }
         var code: String { String(rawValue.dropFirst(service.count + 1)) }
@@ -20,7 +20,7 @@ extension AWSCloud {
             case .spotProcessors: "vCPUs of spot instances"
             case .addresses: "elastic addresses"
             case .networks: "VPCs"
-            case .balancers: "network load balancers"
+            case .loadBalancers: "network load balancers"
             }
         }
     }
@@ -54,14 +54,14 @@ extension AWSCloud {
         let design = try AWSNetworkDesign(cluster.spec)
         async let vpcs = aws.pages(EC2.DescribeVpcsRequest()).flatMap(\.vpcs)
         async let addresses = aws.send(EC2.DescribeAddressesRequest()).addresses
-        async let balancers = aws.pages(ELBv2.DescribeLoadBalancersRequest()).flatMap(\.loadBalancers)
+        async let loadBalancers = aws.pages(ELBv2.DescribeLoadBalancersRequest()).flatMap(\.loadBalancers)
         let ownVPCs = Set(try await vpcs.filter { isOwn($0.tags) }.compactMap(\.vpcId))
         let needs = counted(wanted).merging([
-            .addresses: design.natZones.count, .networks: design.sharedVPC == nil ? 1 : 0, .balancers: design.balancers.count,
+            .addresses: design.natZones.count, .networks: design.sharedVPC == nil ? 1 : 0, .loadBalancers: design.loadBalancers.count,
         ]) { $1 }
         let uses = counted(others).merging([
             .addresses: try await addresses.filter { !isOwn($0.tags) }.count, .networks: try await vpcs.count - ownVPCs.count,
-            .balancers: try await balancers.filter { $0.type == "network" && !ownVPCs.contains($0.vpcId ?? "") }.count,
+            .loadBalancers: try await loadBalancers.filter { $0.type == "network" && !ownVPCs.contains($0.vpcId ?? "") }.count,
         ]) { $1 }
         return try await withThrowingTaskGroup(of: String?.self) { tasks in
             for (quota, count) in needs where count > 0 {

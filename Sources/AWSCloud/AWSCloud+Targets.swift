@@ -40,10 +40,10 @@ extension AWSCloud {
             return last.groups
         }
         let vpc = try await ids(cluster).vpc
-        let balancers = try await aws.pages(ELBv2.DescribeLoadBalancersRequest()).flatMap(\.loadBalancers).filter { $0.vpcId == vpc }
+        let loadBalancers = try await aws.pages(ELBv2.DescribeLoadBalancersRequest()).flatMap(\.loadBalancers).filter { $0.vpcId == vpc }
         var groups: [String] = []
-        for balancer in try await madeByControllers(balancers.compactMap(\.loadBalancerArn), of: cluster).sorted() {
-            groups += try await aws.pages(ELBv2.DescribeTargetGroupsRequest(loadBalancerArn: balancer)).flatMap(\.targetGroups)
+        for loadBalancer in try await madeByControllers(loadBalancers.compactMap(\.loadBalancerArn), of: cluster).sorted() {
+            groups += try await aws.pages(ELBv2.DescribeTargetGroupsRequest(loadBalancerArn: loadBalancer)).flatMap(\.targetGroups)
                 .compactMap(\.targetGroupArn)
         }
         known.withLock { [groups] in $0.serviceGroups[cluster.uid] = (now, groups) }
@@ -57,11 +57,11 @@ extension AWSCloud {
         for start in stride(from: 0, to: arns.count, by: 20) {
             let some = Array(arns[start..<min(start + 20, arns.count)])
             for description in try await aws.send(ELBv2.DescribeTagsRequest(resourceArns: some)).tagDescriptions {
-                let isMade = description.tags.contains { tag in
+                let isCreated = description.tags.contains { tag in
                     (tag.key == AWSTags.ofKubernetes(cluster.name) && tag.value == "owned")
                         || (tag.key == "elbv2.k8s.aws/cluster" && tag.value == cluster.name)
                 }
-                if isMade, let arn = description.resourceArn { made.insert(arn) }
+                if isCreated, let arn = description.resourceArn { made.insert(arn) }
             }
         }
         return made

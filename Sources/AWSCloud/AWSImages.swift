@@ -32,7 +32,7 @@ enum AWSImages {
 }
 
 extension Architecture {
-    /// By EC2's name for it; nil for one that no publisher builds for.
+    /// By EC2's name for it; nil for one that no upstream builds for.
     init?(ec2 name: String) {
         guard let known = Self.allCases.first(where: { $0.ec2 == name }) else { return nil }
         self = known

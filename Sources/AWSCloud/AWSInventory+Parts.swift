@@ -31,11 +31,12 @@ extension AWSInventory {
             for rule in allRules(of: group, role) { parts[rule.part] = rule.isOurs ? rule.purpose : AWSNetworkPart.othersRule }
         }
         for (role, profile) in profiles where !profile.roles.isEmpty { parts[AWSNetworkPart.profile(role)] = "present" }
-        for (suffix, balancer) in balancers {
-            if let made = balancer.balancer {
-                parts[AWSNetworkPart.balancer(suffix)] = made.availabilityZones.compactMap(\.zoneName).sorted().joined(separator: ", ")
+        for (suffix, loadBalancer) in loadBalancers {
+            if let created = loadBalancer.loadBalancer {
+                parts[AWSNetworkPart.loadBalancer(suffix)] = created.availabilityZones.compactMap(\.zoneName).sorted().joined(
+                    separator: ", ")
             }
-            if let group = balancer.group?.targetGroupArn, balancer.listener?.targets.contains(group) == true {
+            if let group = loadBalancer.group?.targetGroupArn, loadBalancer.listener?.targets.contains(group) == true {
                 parts[AWSNetworkPart.listener(suffix)] = "tcp \(NodePorts.api)"
             }
         }
@@ -50,7 +51,7 @@ extension AWSInventory {
     private func condition(of sets: RecordSets) -> String? {
         let uid = AWSTags.read(home?.tags ?? [])[Tag.clusterUID]
         guard let owner = sets.owner, owner.uid == uid else { return nil }
-        return sets.leads(to: balancers[sets.record.suffix]?.balancer) ? AWSNetworkPart.leadsToAPI : "points elsewhere"
+        return sets.points(to: loadBalancers[sets.record.suffix]?.loadBalancer) ? AWSNetworkPart.pointsToAPI : "points elsewhere"
     }
 
     /// Others' rules are among them.

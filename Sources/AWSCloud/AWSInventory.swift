@@ -5,8 +5,8 @@ import ClusterModel
 /// Everything that AWS has of one cluster, read by its tags and names in a number of calls that does not grow with it.
 struct AWSInventory: Sendable {
     /// A load balancer with what makes it work.
-    struct Balancer: Sendable {
-        var balancer: ELBv2.LoadBalancer?
+    struct LoadBalancer: Sendable {
+        var loadBalancer: ELBv2.LoadBalancer?
         var group: ELBv2.TargetGroup?
         var listener: ELBv2.Listener?
         /// By instance id.
@@ -28,7 +28,7 @@ struct AWSInventory: Sendable {
     /// Live ones and those that AWS still lists.
     var instances: [EC2.Instance] = []
     /// By suffix.
-    var balancers: [String: Balancer] = [:]
+    var loadBalancers: [String: LoadBalancer] = [:]
     var profiles: [MachineRole: IAM.InstanceProfile] = [:]
     /// Nil where no record was ever made.
     var dns: RecordSets?
@@ -51,7 +51,7 @@ struct AWSInventory: Sendable {
         async let tables = aws.pages(EC2.DescribeRouteTablesRequest(filters: owned))
         async let groups = aws.pages(EC2.DescribeSecurityGroupsRequest(filters: owned))
         async let instances = aws.instances(owned)
-        async let balancers = balancers(names, aws)
+        async let loadBalancers = loadBalancers(names, aws)
         async let profiles = profiles(names, aws)
 
         var inventory = AWSInventory()
@@ -65,7 +65,7 @@ struct AWSInventory: Sendable {
             if let role = MachineRole.allCases.first(where: { names.group($0) == group.groupName }) { inventory.groups[role] = group }
         }
         inventory.instances = try await instances
-        inventory.balancers = try await balancers
+        inventory.loadBalancers = try await loadBalancers
         inventory.profiles = try await profiles
         if inventory.vpc == nil, let shared = inventory.groups.values.first?.vpcId ?? inventory.subnets.first?.vpcId {
             try await inventory.readShared(shared, aws, cluster)
@@ -106,26 +106,26 @@ struct AWSInventory: Sendable {
 
     static func filter(_ name: String, _ values: String...) -> EC2.Filter { EC2.Filter(name: name, values: values) }
 
-    private static func balancers(_ names: AWSNames, _ aws: AWSAccount) async throws -> [String: Balancer] {
-        try await withThrowingTaskGroup(of: (String, Balancer).self) { tasks in
+    private static func loadBalancers(_ names: AWSNames, _ aws: AWSAccount) async throws -> [String: LoadBalancer] {
+        try await withThrowingTaskGroup(of: (String, LoadBalancer).self) { tasks in
             for suffix in suffixes {
-                tasks.addTask { (suffix, try await balancer(named: names.balancer(suffix), aws)) }
+                tasks.addTask { (suffix, try await loadBalancer(named: names.loadBalancer(suffix), aws)) }
             }
             return try await tasks.reduce(into: [:]) { found, next in
-                if next.1.balancer != nil || next.1.group != nil { found[next.0] = next.1 }
+                if next.1.loadBalancer != nil || next.1.group != nil { found[next.0] = next.1 }
             }
         }
     }
 
-    private static func balancer(named name: String, _ aws: AWSAccount) async throws -> Balancer {
-        async let balancer = missing("LoadBalancerNotFound") {
+    private static func loadBalancer(named name: String, _ aws: AWSAccount) async throws -> LoadBalancer {
+        async let loadBalancer = missing("LoadBalancerNotFound") {
             try await aws.send(ELBv2.DescribeLoadBalancersRequest(names: [name])).loadBalancers.first
         }
         async let group = missing("TargetGroupNotFound") {
             try await aws.send(ELBv2.DescribeTargetGroupsRequest(names: [name])).targetGroups.first
         }
-        var found = Balancer(balancer: try await balancer, group: try await group)
-        let (arn, groupArn) = (found.balancer?.loadBalancerArn, found.group?.targetGroupArn)
+        var found = LoadBalancer(loadBalancer: try await loadBalancer, group: try await group)
+        let (arn, groupArn) = (found.loadBalancer?.loadBalancerArn, found.group?.targetGroupArn)
         async let listener = arn.asyncMap { arn in
             try await aws.pages(ELBv2.DescribeListenersRequest(loadBalancerArn: arn)).flatMap(\.listeners).first {
                 $0.port == NodePorts.api

@@ -9,7 +9,7 @@ enum AWSPrices {
     static let hoursOfMonth = 730.0
     /// An hour each.
     static let publicAddress = 0.005
-    static let balancer = 0.0225
+    static let loadBalancer = 0.0225
     static let natGateway = 0.045
     /// A month of gp3.
     static let gibibyte = 0.08

@@ -2,7 +2,7 @@ import AWSAPI
 import AWSRequests
 import ClusterModel
 
-/// The way out of private subnets.
+/// The egress of private subnets.
 extension NetworkBuild {
     /// Ids by zone, once they work: AWS takes a minute or two for that.
     /// - Parameter subnets: the public ones, by zone.

@@ -40,9 +40,9 @@ extension NetworkBuild {
             made.dns = sets
         }
         if target.suffix == AWSAPIExposure.internal.suffix, !made.sharesVPC { try await nameHosts(made.vpc?.vpcId) }
-        let balancer = made.balancers[target.suffix]?.balancer
-        if sets.owner == nil || !sets.leads(to: balancer) {
-            _ = try await aws.send(change(target, owner, to: balancer, besides: sets))
+        let loadBalancer = made.loadBalancers[target.suffix]?.loadBalancer
+        if sets.owner == nil || !sets.points(to: loadBalancer) {
+            _ = try await aws.send(change(target, owner, to: loadBalancer, besides: sets))
             made.dns = try await RecordSets.read(target, aws)
         }
         return made
@@ -57,14 +57,14 @@ extension NetworkBuild {
 
     /// All of it or nothing: whoever sees the record sees whose it is. What else has come to stand under a name of ours goes.
     private func change(
-        _ target: APIRecord, _ owner: RecordOwner, to balancer: ELBv2.LoadBalancer?, besides sets: RecordSets
+        _ target: APIRecord, _ owner: RecordOwner, to loadBalancer: ELBv2.LoadBalancer?, besides sets: RecordSets
     ) -> Route53.ChangeResourceRecordSetsRequest {
         let wrong = sets.addresses.filter { $0.type != "A" || $0.setIdentifier != nil }
         let text = Route53.ResourceRecordSet(
             name: target.ownerName, resourceRecords: [Route53.ResourceRecord(value: owner.text)], ttl: Self.ownerSeconds, type: "TXT")
         let alias = Route53.ResourceRecordSet(
             aliasTarget: Route53.AliasTarget(
-                dnsName: balancer?.dnsName, evaluateTargetHealth: false, hostedZoneId: balancer?.canonicalHostedZoneId),
+                dnsName: loadBalancer?.dnsName, evaluateTargetHealth: false, hostedZoneId: loadBalancer?.canonicalHostedZoneId),
             name: target.name, type: "A")
         let changes =
             wrong.map { Route53.Change(action: "DELETE", resourceRecordSet: $0) }
@@ -90,7 +90,7 @@ extension AWSCloud {
         do {
             _ = try await aws.send(request)
         } catch let error as AWSError where error.code == "InvalidChangeBatch" {
-            // What is not there cannot go. An earlier try may have been carried out, its answer lost.
+            // What is not there cannot go. An earlier try may have been applied, its answer lost.
             guard try await RecordSets.read(sets.record, aws).owner != RecordOwner(cluster) else { throw error }
         }
     }

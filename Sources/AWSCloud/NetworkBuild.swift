@@ -25,10 +25,10 @@ struct NetworkBuild: Sendable {
         async let targets = targetGroups(vpc)
         let ids = try await subnets
         let targetIDs = try await targets
-        async let balancers: Void = balancers(subnets: ids, targets: targetIDs)
+        async let loadBalancers: Void = loadBalancers(subnets: ids, targets: targetIDs)
         let doors = try await natGateways(subnets: ids[.edge] ?? [:])
         try await routeTables(vpc, subnets: ids, gateway: try await gateway, natGateways: doors)
-        try await balancers
+        try await loadBalancers
         try await groups
         try await profiles
         try await noteSharedSubnets()

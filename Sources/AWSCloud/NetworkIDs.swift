@@ -32,7 +32,7 @@ struct NetworkIDs: Sendable {
         isPrivate = inventory.isPrivate
         groups = inventory.groups.compactMapValues(\.groupId)
         routeTables = inventory.machineTables.compactMap(\.routeTableId).sorted()
-        targetGroups = inventory.balancers.values.compactMap(\.group?.targetGroupArn).sorted()
+        targetGroups = inventory.loadBalancers.values.compactMap(\.group?.targetGroupArn).sorted()
     }
 }
 

@@ -6,19 +6,19 @@ import ClusterModel
 extension NetworkRemoval {
     /// Load balancers with their target groups. In subnets that others use as well nothing is removed: by its name alone a cluster
     /// is not known from another's.
-    func controllersBalancers() async throws {
+    func controllersLoadBalancers() async throws {
         guard let vpc = found.vpc?.vpcId, found.sharedSubnets == nil else { return }
         let own = Set(found.ownSubnets.compactMap(\.subnetId))
-        let ours = Set(found.balancers.values.compactMap { $0.balancer?.loadBalancerArn })
-        let balancers = try await aws.pages(ELBv2.DescribeLoadBalancersRequest()).flatMap(\.loadBalancers).filter { balancer in
-            balancer.vpcId == vpc && !ours.contains(balancer.loadBalancerArn ?? "")
-                && balancer.availabilityZones.allSatisfy { own.contains($0.subnetId ?? "") }
+        let ours = Set(found.loadBalancers.values.compactMap { $0.loadBalancer?.loadBalancerArn })
+        let loadBalancers = try await aws.pages(ELBv2.DescribeLoadBalancersRequest()).flatMap(\.loadBalancers).filter { loadBalancer in
+            loadBalancer.vpcId == vpc && !ours.contains(loadBalancer.loadBalancerArn ?? "")
+                && loadBalancer.availabilityZones.allSatisfy { own.contains($0.subnetId ?? "") }
         }
-        guard !balancers.isEmpty else { return }
-        let left = try await cloud.madeByControllers(balancers.compactMap(\.loadBalancerArn), of: cluster)
-        for balancer in balancers {
-            guard let arn = balancer.loadBalancerArn, left.contains(arn) else { continue }
-            cloud.say("removing the load balancer \(balancer.loadBalancerName ?? arn), created for the cluster")
+        guard !loadBalancers.isEmpty else { return }
+        let left = try await cloud.madeByControllers(loadBalancers.compactMap(\.loadBalancerArn), of: cluster)
+        for loadBalancer in loadBalancers {
+            guard let arn = loadBalancer.loadBalancerArn, left.contains(arn) else { continue }
+            cloud.say("removing the load balancer \(loadBalancer.loadBalancerName ?? arn), created for the cluster")
             let groups = try await aws.pages(ELBv2.DescribeTargetGroupsRequest(loadBalancerArn: arn)).flatMap(\.targetGroups)
             _ = try await aws.send(ELBv2.DeleteLoadBalancerRequest(loadBalancerArn: arn))
             for group in groups.compactMap(\.targetGroupArn) { try await remove(targetGroup: group) }

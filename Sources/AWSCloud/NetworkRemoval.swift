@@ -15,8 +15,8 @@ struct NetworkRemoval: Sendable {
         async let profiles: Void = profiles()
         async let keyPair: Void = keyPair()
         if let dns = found.dns { try await cloud.remove(dns, of: cluster) }
-        try await balancers()
-        try await controllersBalancers()
+        try await loadBalancers()
+        try await controllersLoadBalancers()
         // Before the group whose tags tell of them.
         try await podRoutes()
         try await groups()
@@ -29,13 +29,13 @@ struct NetworkRemoval: Sendable {
         try await profiles
     }
 
-    private func balancers() async throws {
-        try await each(found.balancers.values) { balancer in
-            if let arn = balancer.balancer?.loadBalancerArn {
+    private func loadBalancers() async throws {
+        try await each(found.loadBalancers.values) { loadBalancer in
+            if let arn = loadBalancer.loadBalancer?.loadBalancerArn {
                 // Its listeners go with it.
                 _ = try await aws.send(ELBv2.DeleteLoadBalancerRequest(loadBalancerArn: arn))
             }
-            if let group = balancer.group?.targetGroupArn { try await remove(targetGroup: group) }
+            if let group = loadBalancer.group?.targetGroupArn { try await remove(targetGroup: group) }
         }
     }
 

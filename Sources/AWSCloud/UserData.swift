@@ -8,8 +8,8 @@ struct UserData: Sendable {
     var machine: String
     var hostKey: Secret
     var authorizedKeys: [String]
-    /// As `MachineRequest.programsCheck`.
-    var programsCheck: String?
+    /// As `MachineRequest.toolsCheck`.
+    var toolsCheck: String?
 
     /// As cloud-config.
     var text: String {
@@ -28,7 +28,7 @@ struct UserData: Sendable {
         // Without a password already, and sshd lets nobody in to an account that is locked.
         lines += ["users:", "  - name: root", "    lock_passwd: false", "    ssh_authorized_keys:"]
         lines += authorizedKeys.map { "      - \(Self.quoted($0))" }
-        lines += programsCheck.map(Self.nodeLines) ?? Self.bastionLines
+        lines += toolsCheck.map(Self.nodeLines) ?? Self.bastionLines
         return lines.joined(separator: "\n") + "\n"
     }
 

@@ -43,7 +43,7 @@ public struct Addon: Sendable {
     }
 
     /// Whether a name is taken by something of Slipway's own.
-    public static func isReserved(_ name: String) -> Bool { isOwn(name) || [peopleName, imagesName].contains(name) }
+    public static func isReserved(_ name: String) -> Bool { isOwn(name) || [usersName, imagesName].contains(name) }
 
     /// Whether Slipway has an add-on of that name for any cloud.
     public static func isOwn(_ name: String) -> Bool { all.contains { $0.name == name } }

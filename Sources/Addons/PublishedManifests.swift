@@ -3,7 +3,7 @@ public import ClusterModel
 /// What others publish and most clusters sooner or later need, known by name: files at a tag of their repository or of a release, which
 /// cannot become others unnoticed. None of it is kept here.
 public enum PublishedManifests {
-    /// What a publisher leaves to whoever installs the files.
+    /// What an upstream leaves to whoever installs the files.
     private struct Edit: Sendable {
         /// It is there once.
         var published: String

@@ -1,7 +1,7 @@
 public import ClusterModel
 public import Foundation
 
-/// An asset source of files in the publishers' own layouts, that may hold connections.
+/// An asset source of files in the upstreams' own layouts, that may hold connections.
 public protocol ClosableAssetSource: AssetSource {
     /// What its files are built for.
     var architecture: Architecture { get }
@@ -11,29 +11,29 @@ public protocol ClosableAssetSource: AssetSource {
     func location(of image: ContainerImage) -> String
     /// The pod sandbox's image that goes with the release. Asks nobody. Throws `.usage` for a release that is not known.
     func sandboxImage(for version: KubernetesVersion) throws -> NodeAsset
-    /// A file of this machine, checked against the publisher's checksum. Throws as `program` does.
+    /// A file of this machine, checked against the upstream's checksum. Throws as `program` does.
     func file(_ file: ReleaseFile) async throws -> AssetFile
-    /// Where it unpacks the publishers' archives.
+    /// Where it unpacks the upstreams' archives.
     var archives: UnpackedArchives { get }
     /// Lets go of what it holds. Nothing may be asked of it afterwards.
     func close() async
 }
 
 extension ClosableAssetSource {
-    public func program(_ program: NodeProgram) async throws -> AssetFile {
-        let file = try await file(ReleaseFile.holding(program, architecture))
-        guard let member = ReleaseFile.member(program, architecture) else { return file }
+    public func binary(_ binary: NodeBinary) async throws -> AssetFile {
+        let file = try await file(ReleaseFile.holding(binary, architecture))
+        guard let member = ReleaseFile.member(binary, architecture) else { return file }
         return try await archives.member(member, of: file)
     }
 }
 
 /// From the user's word for an asset source (`--assets`, `assets.source` of a spec) to the source.
 public enum AssetSources {
-    /// The word for the publishers' own releases.
+    /// The word for the upstreams' own releases.
     public static let official = "official"
 
     /// The source that `text` names: `official`, a folder, or an `http://`, `https://` or `file://` URL of the same layout.
-    /// Asks nobody yet. Throws `.usage` when it is none of these, and for a variable of a publisher that is no URL.
+    /// Asks nobody yet. Throws `.usage` when it is none of these, and for a variable of an upstream that is no URL.
     public static func resolve(
         _ text: String, architecture: Architecture = .host, cacheRoot: String = AssetCache.defaultRoot(),
         environment: [String: String] = ProcessInfo.processInfo.environment,

@@ -18,7 +18,7 @@ struct CacheFile: Sendable {
     init?(replacing path: String) throws {
         self.path = path
         let part = "\(path).part"
-        try Self.makeFolder(String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)]))
+        try Self.createFolder(String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)]))
         file = try Descriptor(part, O_RDWR | O_CREAT, mode: 0o644)
         guard try file.tryLock() else { return nil }
         do {
@@ -45,10 +45,10 @@ struct CacheFile: Sendable {
         }
     }
 
-    private static func makeFolder(_ path: String) throws {
+    private static func createFolder(_ path: String) throws {
         guard mkdir(path, 0o755) != 0, errno != EEXIST else { return }
         guard errno == ENOENT, let slash = path.lastIndex(of: "/"), slash > path.startIndex else { throw SystemError(path) }
-        try makeFolder(String(path[..<slash]))
+        try createFolder(String(path[..<slash]))
         guard mkdir(path, 0o755) == 0 || errno == EEXIST else { throw SystemError(path) }
     }
 

@@ -1,4 +1,4 @@
-/// Reads the files that publishers put beside their releases.
+/// Reads the files that upstreams put beside their releases.
 enum ChecksumText {
     /// Larger ones are no checksum files.
     static let limit = 64 << 10
@@ -10,7 +10,7 @@ enum ChecksumText {
         var found: Set<String> = []
         for line in text.split(whereSeparator: \.isNewline) {
             let words = line.split(whereSeparator: \.isWhitespace)
-            // A star marks a file that was read as binary; some publishers write a path.
+            // A star marks a file that was read as binary; some upstreams write a path.
             guard words.count == 2, let digest = SHA256Text.parse(String(words[0])),
                 let last = words[1].trimmingPrefix("*").split(separator: "/").last, last == name
             else { continue }

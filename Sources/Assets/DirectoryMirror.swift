@@ -46,7 +46,7 @@ public final class DirectoryMirror: ClosableAssetSource {
     public func image(_ image: ContainerImage) async throws -> AssetFile { try await file(.image(image, architecture)) }
     public func location(of image: ContainerImage) -> String { location(of: .image(image, architecture)) }
 
-    public func location(of file: ReleaseFile) -> String { "\(Addresses.mirror(path)[file.publisher])/\(file.path)" }
+    public func location(of file: ReleaseFile) -> String { "\(Addresses.mirror(path)[file.upstream])/\(file.path)" }
 
     public func sandboxImage(for version: KubernetesVersion) -> NodeAsset {
         NodeAsset(kind: .sandboxImage, component: "pause", version: "", location: location(of: .pause(architecture)))
@@ -67,8 +67,8 @@ public final class DirectoryMirror: ClosableAssetSource {
         let file = location(of: wanted)
         return try await checked.value(for: file) { [self] in
             let doing = "getting \(wanted.title) from \(name)"
-            let checksums = "\(Addresses.mirror(path)[wanted.publisher])/\(wanted.checksums)"
-            let hint = wanted.publisher == .kubernetes ? Self.layout : MirrorFolder.completing(path, architecture)
+            let checksums = "\(Addresses.mirror(path)[wanted.upstream])/\(wanted.checksums)"
+            let hint = wanted.upstream == .kubernetes ? Self.layout : MirrorFolder.completing(path, architecture)
             let text = try await read(checksums, doing: doing, hint: hint)
             guard let expected = ChecksumText.digest(of: wanted.name, in: text) else {
                 throw SlipwayError(

@@ -5,7 +5,7 @@ import NIOCore
 import NIOHTTP1
 
 /// One file on its way into the cache, over as many requests as it takes. A try goes on where the last one broke off, as
-/// long as the server still has the same file and serves ranges; else it begins anew.
+/// long as the server still has the same file and serves ranges; else it begins again.
 struct Download {
     let requests: Requests
     let url: String
@@ -21,7 +21,7 @@ struct Download {
     /// What the server calls this state of the file: a strong ETag, or the time of its last change.
     private var validator: String?
     private var total: Int?
-    /// Ten times the largest archive that a publisher has. A server that does not say how long a file is might never end.
+    /// Ten times the largest archive that an upstream has. A server that does not say how long a file is might never end.
     static let largest = 2 << 30
     private let largest: Int
     /// Whether part of it comes from an earlier request.

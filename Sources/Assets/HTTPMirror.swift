@@ -2,12 +2,12 @@ public import ClusterModel
 import Foundation
 
 /// The official releases, or a mirror of their layout behind a URL. What is asked for is downloaded into the cache, under
-/// its digest; the digest is asked for anew by every process, the file only when the cache lacks it.
+/// its digest; the digest is asked for again by every process, the file only when the cache lacks it.
 public final class HTTPMirror: ClosableAssetSource {
     public let name: String
     public let architecture: Architecture
     let addresses: Addresses
-    /// Publishers have no program for the pod sandbox, but an image; mirrors have the program.
+    /// Upstreams have no program for the pod sandbox, but an image; mirrors have the binary.
     let isOfficial: Bool
     private let cache: AssetCache
     public let archives: UnpackedArchives
@@ -64,7 +64,7 @@ public final class HTTPMirror: ClosableAssetSource {
         return newest.minor == minor ? newest : nil
     }
 
-    /// Publishers go on with releases that this Slipway does not know yet.
+    /// Upstreams continue with releases that this Slipway does not know yet.
     private var newestFile: String {
         guard isOfficial, let minor = SupportedVersions.minors.last else { return NewestFile.ofAll }
         return NewestFile.of(minor: minor)
@@ -122,7 +122,7 @@ public final class HTTPMirror: ClosableAssetSource {
             kind: .sandboxImage, component: "pause", version: tag, location: "\(addresses[.registry])/v2/pause/manifests/\(tag)")
     }
 
-    public func location(of file: ReleaseFile) -> String { "\(addresses[file.publisher])/\(file.path)" }
+    public func location(of file: ReleaseFile) -> String { "\(addresses[file.upstream])/\(file.path)" }
 
     public func close() async { await requests.close() }
 
@@ -132,8 +132,8 @@ public final class HTTPMirror: ClosableAssetSource {
         }
     }
 
-    public func origin(of program: NodeProgram) async throws -> ProgramOrigin? {
-        let file = ReleaseFile.holding(program, architecture)
+    public func origin(of binary: NodeBinary) async throws -> BinaryOrigin? {
+        let file = ReleaseFile.holding(binary, architecture)
         // What only this machine calls by that name.
         if let host = URLComponents(string: location(of: file))?.host, ["localhost", "[::1]"].contains(host) || host.hasPrefix("127.") {
             return nil
@@ -141,7 +141,7 @@ public final class HTTPMirror: ClosableAssetSource {
         let (there, digest) = try await asking("getting \(file.title) from \(name)", hint: { await self.hint(file, $0) }) {
             try await published(file)
         }
-        return ProgramOrigin(url: location(of: there), sha256: digest, member: ReleaseFile.member(program, architecture))
+        return BinaryOrigin(url: location(of: there), sha256: digest, member: ReleaseFile.member(binary, architecture))
     }
 
     public func isPublished(_ image: ContainerImage) -> Bool { isOfficial && addresses.namesRegistries }
@@ -156,9 +156,9 @@ public final class HTTPMirror: ClosableAssetSource {
         }
     }
 
-    /// As the publisher says it.
+    /// As the upstream says it.
     private func digest(of wanted: ReleaseFile) async throws -> String {
-        let checksums = "\(addresses[wanted.publisher])/\(wanted.checksums)"
+        let checksums = "\(addresses[wanted.upstream])/\(wanted.checksums)"
         return try await digests.value(for: "\(checksums) \(wanted.name)") { [self] in
             let text = try await requests.text(checksums)
             guard let digest = ChecksumText.digest(of: wanted.name, in: text) else {
@@ -201,9 +201,9 @@ public final class HTTPMirror: ClosableAssetSource {
     /// What is there in the place of a file that is not.
     private func hint(_ wanted: ReleaseFile, _ failure: RequestFailure) async -> String {
         guard failure.isMissing else { return Self.hint }
-        guard wanted.publisher == .kubernetes, let version = KubernetesVersion(wanted.version) else {
+        guard wanted.upstream == .kubernetes, let version = KubernetesVersion(wanted.version) else {
             return isOfficial
-                ? "is \(wanted.publisher.variable) set to another address?"
+                ? "is \(wanted.upstream.variable) set to another address?"
                 : MirrorFolder.completing("FOLDER", architecture) + "; FOLDER is what \(addresses[.kubernetes]) serves"
         }
         for newest in [NewestFile.of(minor: (version.major, version.minor)), NewestFile.ofAll] {

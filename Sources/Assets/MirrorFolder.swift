@@ -2,7 +2,7 @@ public import ClusterModel
 import Foundation
 import HostFiles
 
-/// Makes a mirror: what nodes of a release run, in a folder with the publishers' layouts and checksums.
+/// Makes a mirror: what nodes of a release run, in a folder with the upstreams' layouts and checksums.
 public enum MirrorFolder {
     /// Adds the release to the folder, which may hold others. What it has already is checked, and not copied again.
     /// - Parameters:
@@ -51,7 +51,7 @@ public enum MirrorFolder {
     }
 
     private static func keep(_ asset: AssetFile, as file: ReleaseFile, in folder: String) async throws {
-        let base = Addresses.mirror(folder)[file.publisher]
+        let base = Addresses.mirror(folder)[file.upstream]
         let (path, checksums) = ("\(base)/\(file.path)", "\(base)/\(file.checksums)")
         do {
             try await BlockingWork.run {

@@ -1,15 +1,15 @@
 public import ClusterModel
 
-/// A file of a publisher's release, in the publisher's own layout.
+/// A file of an upstream's release, in the upstream's own layout.
 public struct ReleaseFile: Sendable, Hashable {
-    public let publisher: Publisher
+    public let upstream: Upstream
     /// Without a leading `v`.
     public let version: String
     /// For people, as `kubelet` or `etcd`.
     public let component: String
-    /// Below the publisher's address.
+    /// Below the upstream's address.
     public let path: String
-    /// The file with the publisher's SHA-256 digest, below its address: the bare digest, or lines as sha256sum prints them.
+    /// The file with the upstream's SHA-256 digest, below its address: the bare digest, or lines as sha256sum prints them.
     let checksums: String
 
     /// For errors, as `kubelet 1.20.2`.
@@ -18,22 +18,22 @@ public struct ReleaseFile: Sendable, Hashable {
     /// Its own name.
     public var name: String { String(path[(path.lastIndex(of: "/").map { path.index(after: $0) } ?? path.startIndex)...]) }
 
-    /// The file of its publisher's release that a program is, or that holds it.
-    public static func holding(_ program: NodeProgram, _ architecture: Architecture) -> ReleaseFile {
+    /// The file of its upstream's release that a binary is, or that holds it.
+    public static func holding(_ binary: NodeBinary, _ architecture: Architecture) -> ReleaseFile {
         let arch = architecture.rawValue
-        let version = program.version
+        let version = binary.version
         func file(_ path: String, checksums: String, component: String? = nil) -> ReleaseFile {
             ReleaseFile(
-                publisher: program.publisher, version: version, component: component ?? program.publisher.rawValue,
+                upstream: binary.upstream, version: version, component: component ?? binary.upstream.rawValue,
                 path: "v\(version)/\(path)", checksums: "v\(version)/\(checksums)")
         }
-        switch program.publisher {
+        switch binary.upstream {
         case .kubernetes, .registry:
-            let path = "bin/linux/\(arch)/\(program.name)"
-            return file(path, checksums: "\(path).sha256", component: program.name)
+            let path = "bin/linux/\(arch)/\(binary.name)"
+            return file(path, checksums: "\(path).sha256", component: binary.name)
         case .etcd: return file("etcd-v\(version)-linux-\(arch).tar.gz", checksums: "SHA256SUMS")
         case .containerd:
-            // The programs of the other archive need the C library of a newer distribution than some hosts have.
+            // The binaries of the other archive need the C library of a newer distribution than some hosts have.
             let name = "\(version.hasPrefix("1.") ? "containerd" : staticContainerd)-\(version)-linux-\(arch).tar.gz"
             return file(name, checksums: "\(name).sha256sum")
         case .runc: return file("runc.\(arch)", checksums: "runc.sha256sum")
@@ -48,45 +48,45 @@ public struct ReleaseFile: Sendable, Hashable {
 
     private static let staticContainerd = "containerd-static"
 
-    /// Another archive of the same programs, for mirrors that have only that one; nil where there is none.
+    /// Another archive of the same binaries, for mirrors that have only that one; nil where there is none.
     var otherBuild: ReleaseFile? {
-        guard publisher == .containerd, name.hasPrefix(Self.staticContainerd) else { return nil }
+        guard upstream == .containerd, name.hasPrefix(Self.staticContainerd) else { return nil }
         func other(_ path: String) -> String { path.replacing("\(Self.staticContainerd)-", with: "containerd-") }
         return ReleaseFile(
-            publisher: publisher, version: version, component: component, path: other(path), checksums: other(checksums))
+            upstream: upstream, version: version, component: component, path: other(path), checksums: other(checksums))
     }
 
-    /// Where an archive has the program; nil where the file is the program itself.
-    static func member(_ program: NodeProgram, _ architecture: Architecture) -> String? {
-        switch program.publisher {
+    /// Where an archive has the binary; nil where the file is the binary itself.
+    static func member(_ binary: NodeBinary, _ architecture: Architecture) -> String? {
+        switch binary.upstream {
         case .kubernetes, .registry, .runc: nil
-        case .etcd: "etcd-v\(program.version)-linux-\(architecture.rawValue)/\(program.name)"
-        case .containerd: "bin/\(program.name)"
-        case .cniPlugins, .crictl: program.name
+        case .etcd: "etcd-v\(binary.version)-linux-\(architecture.rawValue)/\(binary.name)"
+        case .containerd: "bin/\(binary.name)"
+        case .cniPlugins, .crictl: binary.name
         }
     }
 
     public static func kubernetes(_ binary: KubernetesBinary, _ version: KubernetesVersion, _ architecture: Architecture) -> ReleaseFile {
-        holding(NodeProgram(binary, version), architecture)
+        holding(NodeBinary(binary, version), architecture)
     }
 
-    /// All of Kubernetes' own programs.
+    /// All of Kubernetes' own binaries.
     public static func kubernetes(_ version: KubernetesVersion, _ architecture: Architecture) -> [ReleaseFile] {
         KubernetesBinary.allCases.map { kubernetes($0, version, architecture) }
     }
 
-    /// What goes with Kubernetes' own programs on a node: archives, and runc as a program.
+    /// What goes with Kubernetes' own binaries on a node: archives, and runc as a binary.
     /// Throws `.usage` for a release that the table does not have.
     public static func companions(of version: KubernetesVersion, _ architecture: Architecture) throws -> [ReleaseFile] {
         let companions = try ReleaseTable.companions(of: version)
         return [
-            NodeProgram(.etcd, companions.etcd, "etcd"), NodeProgram(.containerd, companions.containerd, "containerd"),
-            NodeProgram(.runc, companions.runc, "runc"), NodeProgram(.cniPlugins, companions.cniPlugins, "bridge"),
-            NodeProgram(.crictl, companions.crictl, "crictl"),
+            NodeBinary(.etcd, companions.etcd, "etcd"), NodeBinary(.containerd, companions.containerd, "containerd"),
+            NodeBinary(.runc, companions.runc, "runc"), NodeBinary(.cniPlugins, companions.cniPlugins, "bridge"),
+            NodeBinary(.crictl, companions.crictl, "crictl"),
         ].map { holding($0, architecture) }
     }
 
-    /// The program in the sandbox's image. No publisher has it as a file; mirrors made by `make assets` do.
+    /// The program in the sandbox's image. No upstream has it as a file; mirrors made by `make assets` do.
     static func pause(_ architecture: Architecture) -> ReleaseFile { ownFile("pause", architecture) }
 
     /// The whole image, in mirrors of official releases.
@@ -96,12 +96,12 @@ public struct ReleaseFile: Sendable, Hashable {
     static func image(_ image: ContainerImage, _ architecture: Architecture) -> ReleaseFile {
         let path = "slipway/linux/\(architecture.rawValue)/images/\(image.registry)/\(image.repository)/\(image.tag).tar"
         return ReleaseFile(
-            publisher: .kubernetes, version: image.tag, component: image.repository, path: path, checksums: "\(path).sha256")
+            upstream: .kubernetes, version: image.tag, component: image.repository, path: path, checksums: "\(path).sha256")
     }
 
     private static func ownFile(_ name: String, _ architecture: Architecture) -> ReleaseFile {
         let path = "slipway/linux/\(architecture.rawValue)/\(name)"
-        return ReleaseFile(publisher: .kubernetes, version: "", component: "pause", path: path, checksums: "\(path).sha256")
+        return ReleaseFile(upstream: .kubernetes, version: "", component: "pause", path: path, checksums: "\(path).sha256")
     }
 }
 

@@ -3,7 +3,7 @@ import Foundation
 import HostFiles
 import Subprocess
 
-/// Programs out of publishers' archives. Each archive is unpacked once into the cache, beside the digests of its files; a file
+/// Programs out of upstreams' archives. Each archive is unpacked once into the cache, beside the digests of its files; a file
 /// that was damaged there since is unpacked again.
 public final class UnpackedArchives: Sendable {
     private let root: String

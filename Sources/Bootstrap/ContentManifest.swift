@@ -46,7 +46,7 @@ public struct ContentManifest: Codable, Sendable, Equatable {
         return CanonicalJSON.text(fields) + "\n"
     }
 
-    /// Writes both files and forgets what was changed: the last act of a delivery, after every effect was carried out.
+    /// Writes both files and forgets what was changed: the last act of a delivery, after every effect was applied.
     public var finishScript: String {
         """
         set -eu

@@ -13,7 +13,7 @@ public enum EtcdBackup {
 
     /// Makes one now and prints its name, whichever release has prepared the machine.
     /// - Parameter atRest: whether to copy also the file of a member that answers nobody, as one without a quorum after its start.
-    public static func makeScript(keep: Int, atRest: Bool = false) -> String {
+    public static func snapshotScript(keep: Int, atRest: Bool = false) -> String {
         "set -- \(keep)\nAT_REST=\(atRest ? "yes" : "")\n\(script)"
     }
 

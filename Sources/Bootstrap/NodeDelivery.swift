@@ -20,7 +20,7 @@ public struct DeliveredFile: Sendable, Equatable {
 /// Brings many files to a machine in one round trip: `script` with `archive` on its standard input.
 ///
 /// The script prints, one a line, the path of every file changed since the last finished delivery, interrupted ones included.
-/// The caller carries out `NodeContent.effects(ofChanged:)` and then runs `ContentManifest.finishScript`.
+/// The caller applies `NodeContent.effects(ofChanged:)` and then runs `ContentManifest.finishScript`.
 public enum NodeDelivery {
     public static func script() -> String { NodeTemplates.installScript }
 

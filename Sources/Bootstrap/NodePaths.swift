@@ -4,7 +4,7 @@ public import ClusterModel
 public enum NodePaths {
     /// Kubernetes' own programs, for example `/opt/slipway/bin/kubelet`.
     public static let binaries = "/opt/slipway/bin"
-    /// Says which programs are there (`NodePrograms.note`). Written last: it says that all of them are.
+    /// Says which programs are there (`NodeBinaries.note`). Written last: it says that all of them are.
     public static let binariesVersion = "/opt/slipway/bin/.version"
     public static let scripts = "/opt/slipway/libexec"
     public static let slipway = "/etc/slipway"
@@ -22,7 +22,7 @@ public enum NodePaths {
     public static let machineFacts = "/run/slipway/machine.env"
 
     /// The certificate of an authority.
-    public static func authority(_ name: AuthorityName) -> String {
+    public static func authority(_ name: CAName) -> String {
         switch name {
         case .kubernetes: "\(pki)/ca.crt"
         case .etcd: "\(etcdPKI)/ca.crt"

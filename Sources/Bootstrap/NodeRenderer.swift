@@ -48,7 +48,7 @@ struct NodeRenderer {
         try copy.addContainerd()
         try copy.addProxy()
         try copy.addKubelet()
-        copy.addAuthorities()
+        copy.addCAs()
         copy.addLogins()
         return NodeContent(
             files: copy.files.sorted { $0.path < $1.path }, folders: copy.folders.sorted { $0.path < $1.path },
@@ -63,7 +63,7 @@ struct NodeRenderer {
         add(NodeFile(NodePaths.unit(service.unit), mode: 0o600, content: .text(text), effect: effect ?? .restart([service]), part: part))
     }
 
-    /// Lets people and scripts call a program of a publisher's release by its name.
+    /// Lets people and scripts call a program of an upstream's release by its name.
     mutating func addShortcut(_ program: String, to path: String) {
         add(
             NodeFile(
@@ -106,7 +106,7 @@ struct NodeRenderer {
     }
 
     /// The certificates of the authorities that this node trusts.
-    private mutating func addAuthorities() {
+    private mutating func addCAs() {
         folders += [NodeFolder(NodePaths.kubernetes, mode: 0o755), NodeFolder(NodePaths.pki, mode: 0o755)]
         let all: Effect =
             isControlPlane ? .restart([.apiserver, .controllerManager, .scheduler, .proxy, .kubelet]) : .restart([.proxy, .kubelet])
@@ -116,7 +116,7 @@ struct NodeRenderer {
         addAuthority(.frontProxy, at: NodePaths.authority(.frontProxy), effect: .restart([.apiserver]))
     }
 
-    private mutating func addAuthority(_ name: AuthorityName, at path: String, effect: Effect) {
+    private mutating func addAuthority(_ name: CAName, at path: String, effect: Effect) {
         add(NodeFile(path, mode: 0o644, content: .secret(.authorityCertificate(name)), effect: effect, part: .pool))
     }
 

@@ -26,7 +26,7 @@ public struct AddonOwnership: Sendable {
             let reference = AddonNote.Reference(object)
             present.insert(reference)
             let owner = there.addon
-            if owner == name || owner == nil && reference.isMadeByKubernetes(there) { continue }
+            if owner == name || owner == nil && reference.isCreatedByKubernetes(there) { continue }
             if let owner, try !wanted(by: { $0 == owner }).contains(where: { reference.isNamesake(of: $0, there) }) { continue }
             throw SlipwayError(
                 .refused, doing: "installing the add-on",
@@ -65,7 +65,7 @@ public struct AddonOwnership: Sendable {
             for namesake in wanted where reference.isNamesake(of: namesake, there) {
                 if try await cluster.get(namesake.object)?["metadata"]?["uid"] == there["metadata"]?["uid"] { return nil }
             }
-            let isReleased = reference.isMadeByKubernetes(there)
+            let isReleased = reference.isCreatedByKubernetes(there)
             if reference.holdsData, Addon.keepsData(name), !isReleased { return nil }
             let fate: Leftover.Fate =
                 isReleased
@@ -102,7 +102,7 @@ extension AddonNote.Reference {
     }
 
     /// Whether it is in every cluster or in every namespace, and comes back when it is deleted.
-    fileprivate func isMadeByKubernetes(_ there: JSONValue) -> Bool {
+    fileprivate func isCreatedByKubernetes(_ there: JSONValue) -> Bool {
         switch kind {
         case "Namespace": ["default", "kube-system", "kube-public", "kube-node-lease"].contains(name)
         case "ServiceAccount": name == "default"

@@ -2,7 +2,7 @@ import Bootstrap
 public import ClusterModel
 import PKI
 
-/// Carries out what concerns the cloud: network, machines, routes.
+/// Applies what concerns the cloud: network, machines, routes.
 public struct CloudDriver: Driver {
     private let cloud: any Cloud
     private let secretsCache: SecretsCache
@@ -129,13 +129,15 @@ public struct CloudDriver: Driver {
         tags[Tag.podCIDR] = "\(design.podCIDR)"
         tags[Tag.hostKey] = hostKey.fingerprint
         tags.merge(make?.tags ?? [:]) { _, new in new }
-        let programs = try await RunContext.waiting { try await self.programs(for: design, spec) }
+        let binaries = try await RunContext.waiting { try await self.binaries(for: design, spec) }
         let record = try await cloud.createMachine(
             MachineRequest(
-cluster: cluster, design: design, token: token, tags: tags, hostKey: hostKey.privateKeyFile, authorizedKeys: secrets.authorizedKeys(comment: "slipway-\(cluster.name)") + spec.access.sshPublicKeys, programsCheck: design.role.isOfNodes
-                    ? RequiredPrograms.check(
+                cluster: cluster, design: design, token: token, tags: tags, hostKey: hostKey.privateKeyFile,
+                authorizedKeys: secrets.authorizedKeys(comment: "slipway-\(cluster.name)") + spec.access.sshPublicKeys,
+                toolsCheck: design.role.isOfNodes
+                    ? RequiredTools.check(
                         for: design.role, version: design.version ?? spec.kubernetesVersion, sharesAPIAddress: cloud.sharesAPIAddress)
-                    : nil, wantedFiles: programs, cloud: spec.cloud.making(make)))
+                    : nil, wantedFiles: binaries, cloud: spec.cloud.making(make)))
         try await context.record(.machineMade(record))
         return .changed
     }
@@ -149,17 +151,17 @@ cluster: cluster, design: design, token: token, tags: tags, hostKey: hostKey.pri
         return try await cloud.tags(cluster, machine: name).flatMap { MachineMake(tags: $0) } ?? wanted
     }
 
-    private func programs(for design: MachineDesign, _ spec: ClusterSpec) async throws -> [String: AssetFile] {
+    private func binaries(for design: MachineDesign, _ spec: ClusterSpec) async throws -> [String: AssetFile] {
         guard let version = design.version ?? spec.kubernetesVersion else { return [:] }
         let source = try assets(spec.assets.source, try await cloud.architecture(of: design.instanceType))
         var files: [String: AssetFile] = [:]
-        for program in try NodePrograms.all(for: design.role, version) { files[program.path] = try await source.program(program) }
+        for binary in try NodeBinaries.all(for: design.role, version) { files[binary.path] = try await source.binary(binary) }
         return files
     }
 
     private func entry(_ design: MachineDesign, _ make: MachineMake?, cluster: ClusterIdentity, hostKey: String) -> MachineEntry {
         var entry = MachineEntry(
-design, make: make, token: "\(cluster.uid)-\(design.name)", hostKeyFingerprint: hostKey)
+            design, make: make, token: "\(cluster.uid)-\(design.name)", hostKeyFingerprint: hostKey)
         if design.role.isOfNodes { entry.isNew = true }
         return entry
     }

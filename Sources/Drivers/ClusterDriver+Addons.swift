@@ -34,7 +34,7 @@ extension ClusterDriver {
         // Wherever this ends: nothing that was ever applied is forgotten.
         let begun = AddonNote(name: name, digest: "", wasInstalled: isUpgrade, objects: wanted + earlier + left)
         try await cluster.apply(begun.object(cluster: state.identity))
-        try await makeNamespaces(for: objects, of: name, state: state, cluster: access, context: context)
+        try await createNamespaces(for: objects, of: name, state: state, cluster: access, context: context)
         let own = objects.filter { ChartHook($0) == nil }
         func isGround(_ object: JSONValue) -> Bool { ["Namespace", "CustomResourceDefinition"].contains(object["kind"]?.text) }
         for object in own where isGround(object) {
@@ -97,7 +97,7 @@ extension ClusterDriver {
     }
 
     /// A namespace may come with another add-on, whose pods may in turn need those of this one.
-    private func makeNamespaces(
+    private func createNamespaces(
         for objects: [JSONValue], of name: String, state: ClusterState, cluster: any ClusterAccess, context: StepContext
     ) async throws {
         let used = Set(objects.compactMap { $0["metadata"]?["namespace"]?.text })

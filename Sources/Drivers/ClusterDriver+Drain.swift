@@ -26,7 +26,8 @@ extension ClusterDriver {
         try await cordons.run {
             var listed: [NodeObservation]?
             for case .poolAvailable(let pool, let least) in step.guards {
-                listed = try await checkAvailability(of: pool, least: least, without: name, state: state, cluster: cluster, context: context)
+                listed = try await checkAvailability(
+                    of: pool, least: least, without: name, state: state, cluster: cluster, context: context)
             }
             try await TargetWait(cloud).untilOthersServe(besides: name, state: state, context: context)
             // As long as there is no other one, they lead to its pods until these have moved.
@@ -166,7 +167,7 @@ extension ClusterDriver {
         }
     }
 
-    /// Uids of pods whose DaemonSet is gone: nothing would make them anew.
+    /// Uids of pods whose DaemonSet is gone: nothing would make them again.
     private func orphans(among pods: [PodObservation], cluster: any ClusterAccess) async throws -> Set<String> {
         var exists: [String: Bool] = [:]
         var orphans: Set<String> = []

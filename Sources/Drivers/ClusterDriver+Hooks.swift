@@ -2,7 +2,7 @@ import Addons
 import ClusterModel
 
 extension ClusterDriver {
-    /// On a hook's object, the digest of the add-on that it ran for: a run that was cut short finds it at work, or done.
+    /// On a hook's object, the digest of the add-on that it ran for: a run that was interrupted finds it at work, or done.
     private static let annotation = "slipway.dev/digest"
     /// How long a hook may stand still without a pod at work.
     private static let hookPatience: Duration = .seconds(180)

@@ -41,7 +41,7 @@ extension ClusterDriver {
             guard pods.contains(where: \.isStarting) else { break }
             let pulling = pods.count { $0.isStarting && $0.phase == "Pending" }
             if pulling > 0 { lines.say("its images are still being pulled") }
-            // Pods that fail and are made anew pull again: an image that has come counts once.
+            // Pods that fail and are re-created pull again: an image that has come counts once.
             if pulling < fewestPulling, fewestPulling < Int.max { standstill = .zero }
             fewestPulling = min(fewestPulling, pulling)
             mayStand = pulling > 0 ? max(deadline, Self.pullPatience) : deadline

@@ -2,7 +2,7 @@ import Bootstrap
 public import ClusterModel
 import Foundation
 
-/// Carries out what goes through the Kubernetes API.
+/// Applies what goes through the Kubernetes API.
 public struct ClusterDriver: Driver {
     private let api: APIConnection
     let machines: MachineLogin
@@ -20,7 +20,7 @@ public struct ClusterDriver: Driver {
     /// How long an API server may take to answer, and a node to register and become ready.
     static let patience: Duration = .seconds(300)
     /// How long a kubelet may take to register its node. It does so when it starts and never again: when somebody deletes the
-    /// Node object, it has to start anew.
+    /// Node object, it has to start again.
     private static let registration: Duration = .seconds(20)
 
     public init(
@@ -126,7 +126,7 @@ public struct ClusterDriver: Driver {
         return try await cluster.nodes().contains(where: \.isReady)
     }
 
-    /// Kubelet reports itself anew the moment it is given its pod range, and then only every ten seconds. Its CSINode object
+    /// Kubelet reports itself again the moment it is given its pod range, and then only every ten seconds. Its CSINode object
     /// is the last thing that it needs to be ready; a range given earlier costs those ten seconds. Without one it goes on.
     private func waitForStorage(_ name: String, cluster: any ClusterAccess, context: StepContext) async throws {
         _ = try await context.run.poll(every: .milliseconds(100), for: .seconds(5), ridingOut: { _ in }) {

@@ -95,7 +95,7 @@ extension EtcdDriver {
         return .changed
     }
 
-    /// Read again right before the act: who is left must have a majority of its own.
+    /// Read again right before the act: who is left must have a quorum of its own.
     private func refuseLossOfQuorum(leaving: EtcdFacts.Member, of listed: [EtcdFacts.Member], state: ClusterState) async throws {
         let rest = listed.filter { !$0.isLearner && $0.id != leaving.id }
         try await refuseLessThan(
@@ -117,7 +117,7 @@ extension EtcdDriver {
 
     // MARK: Pausing
 
-    /// It stays a member, so that the others need the majority of all without it.
+    /// It stays a member, so that the others need the quorum of all without it.
     func handOver(_ name: String, state: ClusterState, context: StepContext) async throws -> StepOutcome {
         let voter = try await voter(other: name, state: state)
         let voters = try await members(on: voter, state: state).filter { !$0.isLearner }

@@ -34,7 +34,7 @@ extension EtcdDriver {
     ///
     /// A restore that is run again finds on the machine whether its data is in place, and leaves what was written since.
     func restore(
-        _ copy: String, onto seat: String, members: [String], state: ClusterState, context: StepContext
+        _ snapshot: String, onto seat: String, members: [String], state: ClusterState, context: StepContext
     ) async throws -> StepOutcome {
         guard let address = state.machines[seat]?.address, case .initialised(let token) = state.etcd,
             let version = state.machines[seat].flatMap({ state.version(of: $0) })
@@ -43,16 +43,17 @@ extension EtcdDriver {
                 .failed, doing: "restoring etcd", cause: "the machine has no address yet, or the cluster's etcd was never formed",
                 hint: "run the same command again to get a new plan")
         }
-        let begun = state.restoring.flatMap { $0.backup == copy && !$0.isInPlace ? $0 : nil }
-        let note = begun ?? RestoreNote(id: RestoreNote.newID(context.run), backup: copy, from: backup.from)
+        let begun = state.restoring.flatMap { $0.backup == snapshot && !$0.isInPlace ? $0 : nil }
+        let note = begun ?? RestoreNote(id: RestoreNote.newID(context.run), backup: snapshot, from: backup.from)
         let isInPlace = begun == nil ? false : try await succeeds(EtcdBackup.isInPlaceScript(note.id), on: seat, state: state)
         if !isInPlace {
-            try await bring(copy, to: seat, state: state, context: context)
+            try await bring(snapshot, to: seat, state: state, context: context)
             context.progress("unpacking the snapshot on \(seat)")
             let member = EtcdFormation.Member(name: seat, address: address)
             let floor = await floor(members, state: state, now: context.run.now())
             try await unpack(
-                copy, EtcdBackup.unpackScript(copy, for: note.id, member: member, token: token, version: version, above: floor), on: seat,
+                snapshot, EtcdBackup.unpackScript(snapshot, for: note.id, member: member, token: token, version: version, above: floor),
+                on: seat,
                 state: state)
             try await refuseOthers(than: members, state: state)
             try await context.record(.restoring(note))
@@ -84,18 +85,18 @@ extension EtcdDriver {
         return max(Int(now.timeIntervalSince1970 * 1000), seen + EtcdBackup.margin)
     }
 
-    private func unpack(_ copy: String, _ script: String, on seat: String, state: ClusterState) async throws {
+    private func unpack(_ snapshot: String, _ script: String, on seat: String, state: ClusterState) async throws {
         let result = try await login.hosts.run(script, on: login.endpoint(seat, state: state), timeout: Self.unpacking)
         guard result.exitStatus != 0 else { return }
         let said = result.errorText.split(separator: "\n").suffix(15).map(String.init)
         guard result.exitStatus == EtcdBackup.hasNoRoom else {
             throw SlipwayError(
-                .failed, at: Address(.host, seat), doing: "unpacking backup \(copy)",
+                .failed, at: Address(.host, seat), doing: "unpacking backup \(snapshot)",
                 cause: "the command ended with status \(result.exitStatus)",
                 hint: "take another one: slipway get backups \(state.name)", log: said)
         }
         throw SlipwayError(
-            .failed, at: Address(.host, seat), doing: "unpacking backup \(copy)", cause: said.last ?? "its disk has too little room",
+            .failed, at: Address(.host, seat), doing: "unpacking backup \(snapshot)", cause: said.last ?? "its disk has too little room",
             hint: "what earlier restores put aside is in \(NodePaths.etcdData)/before-*: remove what nobody needs any more "
                 + "(slipway ssh \(state.name) \(seat)), and run the same command again")
     }
@@ -114,15 +115,15 @@ extension EtcdDriver {
             log: await login.unitLog(.etcd, on: seat, state: state))
     }
 
-    private func bring(_ copy: String, to seat: String, state: ClusterState, context: StepContext) async throws {
+    private func bring(_ snapshot: String, to seat: String, state: ClusterState, context: StepContext) async throws {
         guard let file = backup.file else { return }
         context.progress("bringing the snapshot to \(seat)")
         try await login.hosts.upload(
-            .file(path: file.path, sha256: file.sha256), to: EtcdBackup.path(copy), mode: 0o600, on: login.endpoint(seat, state: state),
+            .file(path: file.path, sha256: file.sha256), to: EtcdBackup.path(snapshot), mode: 0o600, on: login.endpoint(seat, state: state),
             timeout: MachineDriver.uploadPatience(file.size))
     }
 
-    /// Read again right before the act: one that has come up since would go on with the old data.
+    /// Read again right before the act: one that has come up since would continue with the old data.
     private func refuseOthers(than members: [String], state: ClusterState) async throws {
         let seen = try await cloud.observe(state.identity).machines
         guard let other = seen.first(where: { $0.role == .controlPlane && $0.status == .running && !members.contains($0.name) }) else {

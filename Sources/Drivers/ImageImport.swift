@@ -99,7 +99,7 @@ public struct ImageImport: Sendable {
         let endpoint = try await login.endpoint(machine, state: state)
         let path = "/opt/slipway/\(fileName).tar"
         let filter = archive.map { " 'labels.\"\(Self.archiveLabel)\"==\($0)'" } ?? ""
-        // An upload may have been cut short before somebody else brought the image.
+        // An upload may have been interrupted before somebody else brought the image.
         let there = try await login.hosts.run(
             "ctr --namespace k8s.io images ls -q\(filter) | grep -qxF \(name) && rm -f \(path) && \(Self.pin(name)) >/dev/null",
             on: endpoint, timeout: .seconds(60))

@@ -5,7 +5,7 @@ import PKI
 import Planning
 
 extension MachineDriver {
-    /// Delivers files, certificates and units in one archive, carries out the effects of what changed, and writes last that
+    /// Delivers files, certificates and units in one archive, applies the effects of what changed, and writes last that
     /// the machine has all of it.
     func installContent(on machine: String, state: ClusterState, context: StepContext) async throws -> StepOutcome {
         let secrets = try await secretsCache.secrets()
@@ -14,7 +14,7 @@ extension MachineDriver {
         let observed = try await login.run(ObservationScript.text, on: machine, state: state, doing: "reading its facts")
         let facts = try ObservationScript.facts(from: observed.text)
         let isDue = CertificateRenewal.isDue(
-            facts.certificatesUntil, authorityUntil: secrets.authoritiesUntil, now: context.run.now())
+            facts.certificatesUntil, authorityUntil: secrets.caExpiry, now: context.run.now())
         if facts.specDigest == content.specDigest, facts.damagedFiles.isEmpty, !isDue { return .unchanged }
         // Nobody may have been able to look at it when this was planned.
         try StepsBack.check(secrets.mark, on: machine, facts, cluster: state.name)
@@ -31,9 +31,9 @@ extension MachineDriver {
         for certificate in content.certificates where !keptNames.contains(certificate.name) {
             // A cluster that nobody updates has to live on, and nothing on a machine could sign what all of it needs.
             let lifetime = certificate.renewsItself ? CertificateAuthority.leafLifetime : CertificateAuthority.lifetime
-            let made = try secrets.issue(certificate.request, now: context.run.now(), lifetime: lifetime)
-            if !certificate.renewsItself { expiries.append(made.notAfter) }
-            issued[certificate.name] = Bootstrap.IssuedCertificate(certificate: made.certificatePEM, key: made.key)
+            let created = try secrets.issue(certificate.request, now: context.run.now(), lifetime: lifetime)
+            if !certificate.renewsItself { expiries.append(created.notAfter) }
+            issued[certificate.name] = Bootstrap.IssuedCertificate(certificate: created.certificatePEM, key: created.key)
         }
         let files = try content.delivered(
             keeping: kept, secret: { secrets.bytes(of: $0) },
@@ -44,7 +44,7 @@ extension MachineDriver {
                 return certificate
             })
         if content.services.contains(.etcd), facts.specDigest == nil,
-            try !NodePrograms.companions(for: .controlPlane, input.version).isEmpty
+            try !NodeBinaries.companions(for: .controlPlane, input.version).isEmpty
         {
             try await login.run(EtcdUser.script, on: machine, state: state, doing: "creating the user etcd")
         }
@@ -52,7 +52,7 @@ extension MachineDriver {
         let delivered = try await login.run(
             NodeDelivery.script(), on: machine, state: state, doing: "delivering its content", input: archive, timeout: .seconds(120))
         let changed = NodeDelivery.changedFiles(in: delivered.text)
-        try await carryOut(content.effects(ofChanged: changed), on: machine, state: state, context: context)
+        try await execute(content.effects(ofChanged: changed), on: machine, state: state, context: context)
         let manifest = ContentManifest(
             content, delivered: files, keeping: kept, certificatesUntil: expiries.min().map { Int($0.timeIntervalSince1970) },
             secrets: secrets.mark)
@@ -63,7 +63,7 @@ extension MachineDriver {
     }
 
     /// Restarts only what runs: on a new machine nothing does yet.
-    private func carryOut(_ effects: ContentEffects, on machine: String, state: ClusterState, context: StepContext) async throws {
+    private func execute(_ effects: ContentEffects, on machine: String, state: ClusterState, context: StepContext) async throws {
         var lines = ["set -eu"]
         if effects.reloadsUnits { lines.append("systemctl daemon-reload") }
         for service in effects.reload { lines.append("systemctl try-reload-or-restart \(service.unit)") }
@@ -78,7 +78,7 @@ extension MachineDriver {
         try await serviceStart.waitUntilHealthy(effects.restart, running: true, on: machine, state: state, context: context)
     }
 
-    /// Those certificates of the machine that still serve: they are not issued anew, so nothing that uses them restarts.
+    /// Those certificates of the machine that still serve: they are not issued again, so nothing that uses them restarts.
     private func keptCertificates(
         _ content: NodeContent, damaged: Set<String>, secrets: ClusterSecrets, on machine: String, state: ClusterState, context: StepContext
     ) async throws -> [PresentCertificate] {

@@ -16,7 +16,7 @@ extension MachineDriver {
         return known == (try await secretsCache.secrets().hostKey(for: machine).fingerprint)
     }
 
-    /// Makes the key, notes it, activates it, proves it, and only then knows the machine by it alone. Cut short anywhere and run
+    /// Makes the key, notes it, activates it, proves it, and only then knows the machine by it alone. Interrupted anywhere and run
     /// again it comes to the same end.
     func giveOwnHostKey(_ machine: String, context: StepContext) async throws {
         guard let cloud else { return }

@@ -11,7 +11,7 @@ extension MachineDriver {
     func installMissing(_ checked: HostResult, check: String, on machine: String, context: StepContext) async throws {
         var checked = checked
         var log: [String] = []
-        let packages = Set(RequiredPrograms.missing(in: checked.text).map(\.package)).sorted()
+        let packages = Set(RequiredTools.missing(in: checked.text).map(\.package)).sorted()
         if !packages.isEmpty {
             context.progress("installing \(packages.joined(separator: ", "))")
             let endpoint = try await login.endpoint(machine, state: await context.state())
@@ -22,7 +22,7 @@ extension MachineDriver {
             checked = try await login.hosts.run(check, on: endpoint, timeout: .seconds(20))
         }
         guard checked.exitStatus != 0 else { return }
-        let missing = RequiredPrograms.missing(in: checked.text).map { "\($0.program) (package \($0.package))" }
+        let missing = RequiredTools.missing(in: checked.text).map { "\($0.program) (package \($0.package))" }
         throw SlipwayError(
             .failed, doing: "checking what the machine's system has",
             cause: missing.isEmpty ? "the check ended with status \(checked.exitStatus)" : "missing: \(missing.joined(separator: ", "))",

@@ -3,7 +3,7 @@ import ClusterModel
 import PKI
 
 extension MachineDriver {
-    /// Writes down, for root alone, what a successor needs: the spec that is carried out now, and the secrets.
+    /// Writes down, for root alone, what a successor needs: the spec that is applied now, and the secrets.
     func keepRecoveryKit(on machine: String, state: ClusterState) async throws -> StepOutcome {
         let secrets = try await secretsCache.secrets()
         let digest = RecoveryKit.digest(

@@ -2,7 +2,7 @@ public import Bootstrap
 public import ClusterModel
 import Foundation
 
-/// Carries out what is done on machines over SSH.
+/// Applies what is done on machines over SSH.
 public struct MachineDriver: Driver {
     let login: MachineLogin
     let assets: @Sendable (String, Architecture) throws -> any AssetSource
@@ -95,7 +95,7 @@ public struct MachineDriver: Driver {
         let role = state.machines[machine]?.role ?? .worker
         // Nothing runs on a bastion that the system does not bring.
         let version = state.machines[machine]?.version ?? state.desired.spec.kubernetesVersion
-        let check = role.isOfNodes ? RequiredPrograms.check(for: role, version: version, sharesAPIAddress: endpoint == nil) : "true"
+        let check = role.isOfNodes ? RequiredTools.check(for: role, version: version, sharesAPIAddress: endpoint == nil) : "true"
         let result: HostResult
         if try await needsOwnHostKey(machine, state: state) {
             // Programs may come with the end of the first boot, which the new key waits for.

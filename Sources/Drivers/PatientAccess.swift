@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// An add-on takes dozens of calls: one that fails for a moment is asked again, or on a bad day the step would begin anew each time.
+/// An add-on takes dozens of calls: one that fails for a moment is asked again, or on a bad day the step would begin again each time.
 struct PatientAccess {
     let access: any ClusterAccess
     let run: RunContext

@@ -1,6 +1,6 @@
 public import ClusterModel
 
-/// Carries out what concerns Slipway's own records: secrets, marks, the end of a cluster's state.
+/// Applies what concerns Slipway's own records: secrets, marks, the end of a cluster's state.
 public struct RecordDriver: Driver {
     private let cloud: any Cloud
     private let secretsCache: SecretsCache
@@ -37,8 +37,8 @@ public struct RecordDriver: Driver {
     /// The state ignores a mark that is behind its own; the network's tag would take it, and allow a second formation.
     private func refuseStepBack(from current: EtcdMark, to mark: EtcdMark) throws {
         guard mark.isBehind(current) else { return }
-            throw SlipwayError(
-                .refused, doing: "marking etcd", cause: "the mark never goes back from '\(current.tag ?? "")' to '\(mark.tag ?? "none")'",
-                hint: "run the same command again to get a new plan")
+        throw SlipwayError(
+            .refused, doing: "marking etcd", cause: "the mark never goes back from '\(current.tag ?? "")' to '\(mark.tag ?? "none")'",
+            hint: "run the same command again to get a new plan")
     }
 }

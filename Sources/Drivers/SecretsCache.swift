@@ -38,9 +38,9 @@ public actor SecretsCache {
     /// Makes them unless they exist. True when they were made now.
     func ensure(clusterName: String, now: Date) async throws -> Bool {
         guard try await existing() == nil else { return false }
-        let made = try ClusterSecrets.generate(clusterName: clusterName, now: now)
-        try await save(made.encoded())
-        cached = made
+        let created = try ClusterSecrets.generate(clusterName: clusterName, now: now)
+        try await save(created.encoded())
+        cached = created
         return true
     }
 }

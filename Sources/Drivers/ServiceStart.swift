@@ -24,18 +24,18 @@ struct ServiceStart {
         context.progress("joining the API's endpoint")
         try await endpoint.joinEndpoint(state.identity, machine: machine)
         try await startUnits(services.filter { $0 != .apiAddress }, on: machine, state: state, context: context)
-        try await waitUntilLed(to: machine, by: endpoint, state: state, context: context)
+        try await waitUntilRouted(to: machine, by: endpoint, state: state, context: context)
         return .changed
     }
 
-    private func waitUntilLed(to machine: String, by endpoint: any Cloud, state: ClusterState, context: StepContext) async throws {
+    private func waitUntilRouted(to machine: String, by endpoint: any Cloud, state: ClusterState, context: StepContext) async throws {
         let lines = ProgressOnChange(context.progress)
-        let isLed = try await context.run.poll(every: .seconds(3), for: Self.endpointPatience, ridingOut: { lines.say($0.cause) }) {
-            if try await endpoint.endpointLeads(state.identity, to: machine) { return true }
+        let isRouted = try await context.run.poll(every: .seconds(3), for: Self.endpointPatience, ridingOut: { lines.say($0.cause) }) {
+            if try await endpoint.endpointRoutes(state.identity, to: machine) { return true }
             lines.say("waiting for the API endpoint to route to the machine")
             return nil
         }
-        guard isLed == nil else { return }
+        guard isRouted == nil else { return }
         throw SlipwayError(
             .failed, doing: "joining the API's endpoint",
             cause: "the endpoint did not route to the machine within \(Self.endpointPatience)",

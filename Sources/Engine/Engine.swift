@@ -30,7 +30,7 @@ public struct Engine: Sendable {
         self.emit = emit
     }
 
-    /// Carries the plan out. When a step fails for good, what depends on it is left out and the rest is finished.
+    /// Applies the plan. When a step fails for good, what depends on it is left out and the rest is finished.
     /// - Throws: `RunFailure` with every error when steps failed; `SlipwayError(.tryAgain)` when interrupted.
     public func run(_ plan: Plan) async throws -> RunReport {
         var schedule = try Schedule(plan, limits: limits)

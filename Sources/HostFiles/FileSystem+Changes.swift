@@ -4,7 +4,7 @@ import Glibc
 
 extension FileSystem {
     /// Makes a folder and those above it. One that exists is left as it is.
-    public func makeFolder(_ path: String, mode: UInt16 = 0o700) throws {
+    public func createFolder(_ path: String, mode: UInt16 = 0o700) throws {
         if let there = status(path, followsLinks: true) {
             guard there.isFolder else {
                 throw SlipwayError(.failed, doing: "creating the folder \(path)", cause: "there is something else of that name")
@@ -12,8 +12,8 @@ extension FileSystem {
             return
         }
         let parent = parent(path)
-        if parent != path { try makeFolder(parent, mode: mode) }
-        try before(.makeFolder, path)
+        if parent != path { try createFolder(parent, mode: mode) }
+        try before(.createFolder, path)
         if mkdir(path, mode_t(mode)) == 0 {
             // The process' mask may have taken others' rights away.
             if mode & 0o077 != 0 { try setMode(path, mode) }
@@ -30,7 +30,7 @@ extension FileSystem {
     /// Returns the new file, open for appending.
     @discardableResult
     public func replace(_ path: String, _ bytes: [UInt8], keep: () throws -> Void = {}) throws -> Descriptor {
-        let file = try makeTemporary(beside: path, bytes)
+        let file = try createTemporary(beside: path, bytes)
         do {
             try keep()
             try rename(file.path, path)
@@ -44,14 +44,14 @@ extension FileSystem {
 
     /// Makes a file unless there is one. Durable. True when this call made it.
     public func createOnce(_ path: String, _ bytes: [UInt8]) throws -> Bool {
-        let temporary = try makeTemporary(beside: path, bytes).path
+        let temporary = try createTemporary(beside: path, bytes).path
         defer { unlink(temporary) }
-        let made = try link(temporary, path)
+        let created = try link(temporary, path)
         try syncFolder(parent(path))
-        return made
+        return created
     }
 
-    /// Makes a file anew in a folder that nobody reads yet, and that the caller syncs.
+    /// Makes a file again in a folder that nobody reads yet, and that the caller syncs.
     public func create(_ path: String, _ bytes: [UInt8], mode: UInt16 = 0o600) throws {
         unlink(path)
         let file = try make(path)
@@ -61,7 +61,7 @@ extension FileSystem {
 
     package static let temporarySuffix = ".tmp"
 
-    private func makeTemporary(beside path: String, _ bytes: [UInt8]) throws -> Descriptor {
+    private func createTemporary(beside path: String, _ bytes: [UInt8]) throws -> Descriptor {
         var generator = SystemRandomNumberGenerator()
         let temporary = "\(path).\(String(UInt32.random(in: .min ... .max, using: &generator), radix: 16))\(Self.temporarySuffix)"
         let file = try make(temporary)
@@ -120,7 +120,7 @@ extension FileSystem {
     /// Gives the file a second name. False when that name is taken.
     public func link(_ path: String, _ other: String) throws -> Bool {
         try before(.link, other)
-        if makeLink(path, other) == 0 { return true }
+        if createLink(path, other) == 0 { return true }
         if errno == EEXIST { return false }
         // Shared folders of virtual machines know no second names.
         if [EPERM, EOPNOTSUPP, ENOSYS].contains(errno) { return try copy(path, other) }

@@ -8,7 +8,7 @@ public struct FileSystem: Sendable {
     /// What is about to be done. The first two change nothing on disk.
     public enum Act: String, Sendable, CaseIterable {
         case open, lock
-        case makeFolder, create, write, sync, link, rename, remove
+        case createFolder, create, write, sync, link, rename, remove
     }
 
     /// What helps when rights are missing: the caller knows whose files these are.
@@ -18,7 +18,7 @@ public struct FileSystem: Sendable {
     /// Called before every act, with its path. Tests fail it, stop the process or let others act here.
     public var before: @Sendable (Act, String) throws -> Void
     /// As link(2). Tests have file systems without it.
-    package var makeLink: @Sendable (String, String) -> Int32 = { Glibc.link($0, $1) }
+    package var createLink: @Sendable (String, String) -> Int32 = { Glibc.link($0, $1) }
 
     public init(
         accessHint: String? = nil, syncsNewFolders: Bool = true, before: @escaping @Sendable (Act, String) throws -> Void = { _, _ in }

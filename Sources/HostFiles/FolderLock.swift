@@ -17,7 +17,7 @@ public enum FolderLock {
         let files = FileSystem(syncsNewFolders: false)
         var hasWaited = false
         while true {
-            if make { try files.makeFolder(folder) }
+            if make { try files.createFolder(folder) }
             guard let lock = try files.open(folder, O_RDONLY | O_DIRECTORY) else {
                 if make { continue }
                 throw SlipwayError(.notFound, doing: "locking \(folder)", cause: "there is no such folder")

@@ -52,7 +52,7 @@ struct Cgroups: Sendable, Equatable {
         guard unitParent.isEmpty else { return }
         for hierarchy in hierarchies {
             let folder = "\(hierarchy.path)/\(name)"
-            try disk.makeFolder(folder, mode: 0o755)
+            try disk.createFolder(folder, mode: 0o755)
             guard !hierarchy.isUnified, hierarchy.controllers.contains("cpuset") else { continue }
             // A new cpuset is empty and takes no process.
             for setting in ["cpuset.cpus", "cpuset.mems"] where try isEmpty("\(folder)/\(setting)") {

@@ -5,8 +5,8 @@ let disk = FileSystem(accessHint: "run as root", syncsNewFolders: false)
 
 extension FileSystem {
     /// Makes a folder that only its owner can enter, and closes one that exists to everybody else.
-    func makePrivateFolder(_ path: String) throws {
-        try makeFolder(path)
+    func createPrivateFolder(_ path: String) throws {
+        try createFolder(path)
         if let there = status(path, followsLinks: true), there.mode & 0o077 != 0 { try setMode(path, 0o700) }
     }
 }

@@ -198,8 +198,8 @@ extension LocalCloud {
         try processes.cgroups.make(processes.cgroup)
         try processes.cgroups.limit(processes.cgroup, to: limits)
         // The machine's pods, of whatever user, come into the cluster's own folder, and the host's users into none.
-        try disk.makePrivateFolder(records.allVolumes)
-        try disk.makeFolder(records.volumes(cluster.uid), mode: 0o755)
+        try disk.createPrivateFolder(records.allVolumes)
+        try disk.createFolder(records.volumes(cluster.uid), mode: 0o755)
         let launch = MachineLaunch(
             name: machine.name, folder: folder, imageRoot: image.root, namespace: processes.cgroup,
             volumes: records.volumes(cluster.uid), uplink: try LocalNames(uid: cluster.uid).uplinkCgroup,

@@ -97,7 +97,7 @@ extension LocalCloud {
 
     // MARK: Parts
 
-    /// Opens or closes the way out, as the network's record has it.
+    /// Opens or closes the egress, as the network's record has it.
     private func bringOut(_ network: NetworkFile, names: LocalNames) async throws {
         let uplink = Uplink(names: names, outside: outside)
         guard try await NetworkWorks.link(Uplink.link, in: names.namespace) == nil || network.egress != true else { return }

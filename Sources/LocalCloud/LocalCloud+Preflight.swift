@@ -56,7 +56,7 @@ extension LocalCloud {
             }
             _ = try await LocalImage.ensure(cacheRoot: cacheRoot, progress: progress)
             // Of machines that an earlier Slipway started.
-            if disk.exists(records.allVolumes) { try disk.makePrivateFolder(records.allVolumes) }
+            if disk.exists(records.allVolumes) { try disk.createPrivateFolder(records.allVolumes) }
             return
         }
         throw SlipwayError(

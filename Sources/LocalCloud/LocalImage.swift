@@ -53,9 +53,9 @@ public struct LocalImage: Sendable, Equatable {
     /// processes one makes it and the others wait. Throws `.failed` with the last lines of the build's log.
     public static func ensure(cacheRoot: String, progress: @escaping @Sendable (String) -> Void) async throws -> LocalImage {
         let images = "\(cacheRoot)/images"
-        try disk.makeFolder(cacheRoot, mode: 0o755)
+        try disk.createFolder(cacheRoot, mode: 0o755)
         // In an image are programs that run as root, whoever starts them, and nothing updates them: none of the host's users may reach them.
-        try disk.makePrivateFolder(images)
+        try disk.createPrivateFolder(images)
         if let image = find(in: cacheRoot) { return image }
         return try await FolderLock.with(images, waiting: { progress("waiting for another run that is building the machine image") }) {
             if let image = find(in: cacheRoot) { return image }
@@ -75,7 +75,7 @@ public struct LocalImage: Sendable, Equatable {
         do {
             try prepare(work)
             try await runRecipe(in: work, seenAt: images, progress: progress)
-            try disk.makeFolder("\(work)/done", mode: 0o755)
+            try disk.createFolder("\(work)/done", mode: 0o755)
             try disk.rename("\(work)/root", "\(work)/done/root")
             sync()
             try disk.rename("\(work)/done", "\(images)/\(digest)")
@@ -91,12 +91,12 @@ public struct LocalImage: Sendable, Equatable {
 
     /// Lays out the folder that the recipe works in.
     static func prepare(_ work: String) throws {
-        try disk.makeFolder(work, mode: 0o755)
+        try disk.createFolder(work, mode: 0o755)
         // The recipe writes into them how this host reaches its archives, which may take a password.
         for name in ["apt.conf", "sources.list", "host.sources"] { try disk.create("\(work)/\(name)", []) }
         for file in files {
             let path = FilePath("\(work)/files\(file.path)")
-            try disk.makeFolder(path.removingLastComponent().string, mode: 0o755)
+            try disk.createFolder(path.removingLastComponent().string, mode: 0o755)
             try disk.create(path.string, Array(file.content.utf8), mode: 0o644)
         }
     }

@@ -27,7 +27,7 @@ struct LocalNames: Sendable, Equatable {
     var bridge: String { "br0" }
     /// The bridge's port to the host, inside the namespace.
     var uplink: String { "up0" }
-    /// The cgroup of the program that is the cluster's way out.
+    /// The cgroup of the program that is the cluster's egress.
     var uplinkCgroup: String { "\(Self.prefix)-\(uid).uplink" }
     /// A machine's link, inside the machine's namespace.
     static let machineLink = "host0"

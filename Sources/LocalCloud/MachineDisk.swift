@@ -18,15 +18,15 @@ enum MachineDisk {
         _ machine: MachineFile, for request: MachineRequest, image: LocalImage, wanted: WantedFiles, addresses: AddressPlan,
         at folder: String
     ) async throws {
-        try disk.makeFolder(folder)
+        try disk.createFolder(folder)
         // The mode of the machine's own root folder.
-        try disk.makeFolder("\(folder)/root/upper")
+        try disk.createFolder("\(folder)/root/upper")
         try disk.setMode("\(folder)/root/upper", 0o755)
-        try disk.makeFolder("\(folder)/root/work")
+        try disk.createFolder("\(folder)/root/work")
         for name in bound {
             let own = "\(folder)/\(name)"
             let model = disk.status("\(image.root)/var/lib/\(name)")
-            try disk.makeFolder(own, mode: model?.mode ?? 0o711)
+            try disk.createFolder(own, mode: model?.mode ?? 0o711)
             try disk.setOwner(own, model?.owner ?? 0, group: model?.group ?? 0)
         }
         try disk.create("\(folder)/netns", [])
@@ -34,7 +34,7 @@ enum MachineDisk {
 
         let root = "\(folder)/root/upper"
         for (path, mode) in [("/etc", 0o755), ("/etc/ssh", 0o755), ("/root", 0o700), ("/root/.ssh", 0o700)] as [(String, UInt16)] {
-            try disk.makeFolder(root + path, mode: mode)
+            try disk.createFolder(root + path, mode: mode)
         }
         try disk.create("\(root)/etc/ssh/ssh_host_ed25519_key", request.hostKey.reveal())
         let files: [(String, String, UInt16)] = [

@@ -13,7 +13,7 @@ struct MachineLaunch: Sendable {
     var namespace: String
     /// The host's folder of the cluster's volumes.
     var volumes: String
-    /// The cgroup of the cluster's way out, which is there for longer than the machine.
+    /// The cgroup of the cluster's egress, which is there for longer than the machine.
     var uplink: String
     /// Files under /dev of the host that the machine sees, too.
     var devices: [String]

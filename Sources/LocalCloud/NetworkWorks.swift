@@ -10,7 +10,7 @@ struct NetworkWorks: Sendable {
 
     let names: LocalNames
     let addresses: AddressPlan
-    /// Whether there is to be a way out.
+    /// Whether there is to be egress.
     let hasEgress: Bool
 
     init(_ network: NetworkFile) throws {
@@ -23,7 +23,7 @@ struct NetworkWorks: Sendable {
 
     // MARK: Looking
 
-    /// Whether bridge, host link and way out are as they should be.
+    /// Whether bridge, host link and egress are as they should be.
     func isUp() async throws -> Bool {
         guard Self.namespaceExists(names.namespace) else { return false }
         async let bridge = Self.link(names.bridge, in: names.namespace)

@@ -19,7 +19,7 @@ struct NetworkFile: Codable, Sendable, Equatable {
     var tags: [String: String]
     /// By pod range.
     var routes: [String: Route]
-    /// Whether it has a way out. Nil: it was made before there was one.
+    /// Whether it has egress. Nil: it was made before there was one.
     var egress: Bool?
 
     init(identity: ClusterIdentity, cidr: IPv4CIDR, podCIDR: IPv4CIDR, serviceCIDR: IPv4CIDR, tags: [String: String]) {

@@ -2,7 +2,7 @@ import ClusterModel
 import Glibc
 import HostFiles
 
-/// The way out of a cluster's network: a program with a network stack of its own, which reaches the outside as any program of this
+/// The egress of a cluster's network: a program with a network stack of its own, which reaches the outside as any program of this
 /// host does. The host gets no route, no rule and no forwarding for it, and is itself not reached by its loopback addresses.
 struct Uplink: Sendable {
     static let program = "slirp4netns"
@@ -12,7 +12,7 @@ struct Uplink: Sendable {
     static let link = "tap0"
     /// A range that is for documentation (RFC 5737): nobody's machines, pods or services are in it.
     private static let range = "192.0.2.0/24"
-    /// Answers names as this host resolves them. Machines ask it also where there is no way out: then they hear so at once.
+    /// Answers names as this host resolves them. Machines ask it also where there is no egress: then they hear so at once.
     static let resolver = "192.0.2.3"
 
     /// Why names outside are not answered on a host with this `/etc/resolv.conf`; nil when they are. The program passes questions on by the

@@ -16,9 +16,9 @@ struct WantedFiles: Sendable {
         func path(_ file: AssetFile) -> String { "\(folder)/\(file.sha256)" }
         func isThere(_ file: AssetFile) -> Bool { disk.status(path(file)).map { $0.size == file.size } ?? false }
         if !files.values.allSatisfy(isThere) {
-            try disk.makeFolder(cacheRoot, mode: 0o755)
+            try disk.createFolder(cacheRoot, mode: 0o755)
             // Whoever can open it can keep its lock.
-            try disk.makePrivateFolder(folder)
+            try disk.createPrivateFolder(folder)
             try await FolderLock.with(folder) {
                 for file in files.values where !isThere(file) {
                     let staged = "\(folder)/.new"
@@ -36,7 +36,7 @@ struct WantedFiles: Sendable {
     func lay(at root: String) async throws {
         for (path, copy) in copies.sorted(by: { $0.key < $1.key }) {
             let target = root + path
-            try disk.makeFolder(FilePath(target).removingLastComponent().string, mode: 0o755)
+            try disk.createFolder(FilePath(target).removingLastComponent().string, mode: 0o755)
             guard link(copy, target) != 0 else { continue }
             // Another file system, or one without second names.
             try await Self.copy(copy, to: target)

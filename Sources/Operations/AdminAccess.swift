@@ -38,8 +38,8 @@ public struct AdminAccess: Sendable {
                 .failed, at: Address(.cluster, name), doing: "exporting the kubeconfig", cause: "the cluster has not been created yet",
                 hint: "create it with: slipway update cluster \(name) --yes")
         }
-        if let end = CertificateRenewal.end(ofAuthorities: secrets.authoritiesUntil, of: name, now: context.run.now()),
-            secrets.authoritiesUntil <= context.run.now(), user != .issuer
+        if let end = CertificateRenewal.end(ofCAs: secrets.caExpiry, of: name, now: context.run.now()),
+            secrets.caExpiry <= context.run.now(), user != .issuer
         {
             throw SlipwayError(
                 .failed, at: Address(.cluster, name), doing: "exporting the kubeconfig", cause: end.cause,

@@ -2,7 +2,7 @@ public import ClusterModel
 public import Planning
 import StateStore
 
-/// Carries out a plan that was made earlier, provided that the same would be planned now. What was begun is gone on with.
+/// Applies a plan that was made earlier, provided that the same would be planned now. What was begun is resumed.
 public struct ApplyPlan: Sendable {
     private let context: OperationContext
 
@@ -34,7 +34,7 @@ public struct ApplyPlan: Sendable {
                 }
                 return file.desired
             }, begins: .planBegun(try file.digest), opensToWorld: opensToWorld, acceptingLosses: "slipway plan cluster \(name) --out FILE")
-        return try await context.carryOut(run, on: name, yes: yes, preview: preview).told
+        return try await context.execute(run, on: name, yes: yes, preview: preview).told
     }
 
     /// The plan of the file, if the same would be planned now.

@@ -1,7 +1,7 @@
 import ClusterModel
 
 extension ClusterAccess {
-    /// Has every Secret written anew, with the key that the API servers use now.
+    /// Has every Secret written again, with the key that the API servers use now.
     func rewriteSecrets() async throws {
         var next = ""
         repeat {

@@ -26,11 +26,14 @@ struct ClusterClients: Sendable {
     }
 
     /// - Parameter machines: as `Observer.machines`.
-    func observe(_ state: ClusterState, _ workload: Observer.Reading = .nothing, only machines: Set<String>? = nil) async throws -> Observation {
-        let observer = Observer(cloud: infrastructure.cloud, hosts: infrastructure.hosts, login: login, api: api, workload: workload, machines: machines)
+    func observe(_ state: ClusterState, _ workload: Observer.Reading = .nothing, only machines: Set<String>? = nil) async throws
+        -> Observation
+    {
+        let observer = Observer(
+            cloud: infrastructure.cloud, hosts: infrastructure.hosts, login: login, api: api, workload: workload, machines: machines)
         let secrets = try await secretsCache.existing()
         let seen = try await RunContext.waiting { try await observer.observe(state, hasSecrets: secrets != nil) }
-        return secrets.map { seen.withoutLastCertificates(authoritiesUntil: $0.authoritiesUntil, now: run.now()) } ?? seen
+        return secrets.map { seen.withoutLastCertificates(caExpiry: $0.caExpiry, now: run.now()) } ?? seen
     }
 
     /// What one control plane node's API server counts of deprecated APIs. It is asked directly where nobody can log in.
@@ -44,7 +47,7 @@ struct ClusterClients: Sendable {
         return answer.text
     }
 
-    /// What carries out a plan.
+    /// What applies a plan.
     /// - Parameters:
     ///   - problems: what is wrong with the control plane and one machine.
     ///   - forget: removes the cluster from the store.

@@ -11,7 +11,7 @@ extension ClusterSession {
             for machine in plan.newMachines where machine.role.isOfNodes {
                 guard let version = machine.version ?? spec.kubernetesVersion else { continue }
                 let source = try infrastructure.assets(spec.assets.source, try await cloud.architecture(of: machine.instanceType))
-                for program in try NodePrograms.all(for: machine.role, version) { bytes += try await source.program(program).size }
+                for binary in try NodeBinaries.all(for: machine.role, version) { bytes += try await source.binary(binary).size }
                 for image in spec.addonImages(on: machine.role) { bytes += try await source.image(image).size }
             }
         } catch {
@@ -63,10 +63,10 @@ extension ClusterSession {
                     let roles = roles[architecture] ?? []
                     guard !roles.isEmpty else { continue }
                     for version in Set(versions) {
-                        for program in try Set(roles.flatMap({ try NodePrograms.all(for: $0, version) })) {
+                        for binary in try Set(roles.flatMap({ try NodeBinaries.all(for: $0, version) })) {
                             group.addTask {
-                                if reachesOutside, try await source.origin(of: program) != nil { return }
-                                _ = try await source.program(program)
+                                if reachesOutside, try await source.origin(of: binary) != nil { return }
+                                _ = try await source.binary(binary)
                             }
                         }
                         group.addTask { _ = try await source.pauseImage(named: NodeImages.pause, for: version) }

@@ -27,7 +27,7 @@ extension ClusterSession {
                 + ([accepting].compactMap(\.self) + Set(refused.map(\.flag)).sorted()).joined(separator: " "))
     }
 
-    /// Carries a plan out. When steps fail, nodes that it left marked take pods as before, and with `removes` new machines that
+    /// Applies a plan. When steps fail, nodes that it left marked take pods as before, and with `removes` new machines that
     /// never served are taken away again.
     func runReleasing(_ plan: Plan, operation: String, removes: Bool = false) async throws -> RunReport {
         do {
@@ -35,12 +35,12 @@ extension ClusterSession {
         } catch let failure as RunFailure {
             guard !context.interrupt.isRequested, plan.steps.contains(where: { $0.action.name == .drainNode }) else { throw failure }
             do {
-                let mending = try await self.plan(try await session.known().desired) { input in
+                let cleanup = try await self.plan(try await session.known().desired) { input in
                     Planner.giveUp(input, made: removes ? plan.neverServed(failure.report, input) : [])
                 }
-                if !mending.isEmpty {
+                if !cleanup.isEmpty {
                     context.say("taking back what the failed run left on nodes")
-                    _ = try await run(mending, operation: "\(operation)-give-up")
+                    _ = try await run(cleanup, operation: "\(operation)-give-up")
                 }
             } catch {
                 let cause = SlipwayError(wrapping: error, doing: "taking back").description

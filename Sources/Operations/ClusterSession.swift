@@ -44,7 +44,7 @@ struct ClusterSession: Sendable {
             infrastructure,
             secretsCache: SecretsCache(
                 load: { try await session.secrets() },
-                save: { context.sayIfMade(try await session.saveSecrets($0)) }), run: context.run)
+                save: { context.sayIfCreated(try await session.saveSecrets($0)) }), run: context.run)
     }
 
     func observe() async throws -> Observation {
@@ -124,7 +124,7 @@ struct ClusterSession: Sendable {
         try await cloud.tagNetwork(state.identity, tags: [Tag.deletionProtection: "\(wanted)"])
     }
 
-    /// Carries a plan out, with every event in the run's log.
+    /// Applies a plan, with every event in the run's log.
     /// - Parameter journal: nil for the state store's own.
     func run(_ plan: Plan, operation: String, journal: (any RunJournal)? = nil) async throws -> RunReport {
         let journal: any RunJournal =

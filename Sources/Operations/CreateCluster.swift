@@ -4,13 +4,13 @@ import Foundation
 import SpecFormat
 import StateStore
 
-/// Creates a cluster, continues a create that was cut short, or finds that nothing is to be done.
+/// Creates a cluster, continues a create that was interrupted, or finds that nothing is to be done.
 public struct CreateCluster: Sendable {
     private let context: OperationContext
 
     public init(_ context: OperationContext) { self.context = context }
 
-    /// Stores the spec, plans, and with `yes` carries the plan out.
+    /// Stores the spec, plans, and with `yes` applies the plan.
     /// - Throws: `.exists` when another spec is stored under this name, unless only a preview has stored it; what planning and the run throw.
     public func callAsFunction(_ wanted: Cluster, yes: Bool, preview: @Sendable (Plan) -> Void) async throws -> OperationResult {
         if let recovery = context.recovery { try await RecoverCluster(context, recovery)(wanted.name, spec: wanted) }
@@ -30,7 +30,7 @@ public struct CreateCluster: Sendable {
             let run = PlanRun(
                 operation: "create", planners: [{ open, desired, _ in try await open.plan(desired, intent: .create) }],
                 checksCloud: !isNew, acceptingLosses: "slipway update cluster \(cluster.name) --yes")
-            return try await context.carryOut(run, in: session, yes: yes, preview: preview).told
+            return try await context.execute(run, in: session, yes: yes, preview: preview).told
         }
         // Nil: nothing is stored any more.
         if let result { return result }
@@ -93,7 +93,7 @@ public struct CreateCluster: Sendable {
     private func resolved(_ cluster: Cluster, stored: Cluster?, yes: Bool) async throws -> Cluster {
         var cluster = cluster
         if let stored {
-            // A create that had to go on without the publishers is the same create when it is asked for again.
+            // A create that had to go on without the upstreams is the same create when it is asked for again.
             let isLeftOpen = cluster.spec.kubernetesVersion == nil && cluster.spec.assets.source == AssetsSpec.official
             if isLeftOpen, let newest = newestMirror(try context.infrastructure(stored.spec.cloud.place)),
                 isNewest(newest.version), newest.folder == stored.spec.assets.source
@@ -110,7 +110,7 @@ public struct CreateCluster: Sendable {
         return cluster
     }
 
-    /// The newest release of the asset source. Where the publishers are out of reach, a mirror of the newest supported release on this host
+    /// The newest release of the asset source. Where the upstreams are out of reach, a mirror of the newest supported release on this host
     /// serves in their place; an older release is only taken by whoever asks for it.
     private func chooseRelease(_ cluster: inout Cluster, _ infrastructure: Infrastructure) async throws {
         let source = cluster.spec.assets.source
@@ -139,7 +139,7 @@ public struct CreateCluster: Sendable {
         infrastructure.mirrors().filter { SupportedVersions.supports($0.key) }.max { $0.key < $1.key }.map { ($0.key, $0.value) }
     }
 
-    /// Nil: the cloud has no way out to give, and the cluster does without.
+    /// Nil: the cloud has no egress to give, and the cluster does without.
     private func egress(_ infrastructure: Infrastructure) async -> Bool? {
         guard let obstacle = await infrastructure.cloud.obstacleToEgress() else { return true }
         context.say("machines and pods will have no internet access: \(obstacle)")

@@ -69,8 +69,8 @@ struct FencedCloud: Cloud {
         try await base.tags(cluster, machine: machine)
     }
 
-    func endpointLeads(_ cluster: ClusterIdentity, to machine: String) async throws -> Bool {
-        try await base.endpointLeads(cluster, to: machine)
+    func endpointRoutes(_ cluster: ClusterIdentity, to machine: String) async throws -> Bool {
+        try await base.endpointRoutes(cluster, to: machine)
     }
     func targets(_ cluster: ClusterIdentity) async throws -> [String: TargetState] { try await base.targets(cluster) }
     func setRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR, machine: String) async throws {

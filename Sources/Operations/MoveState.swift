@@ -5,7 +5,7 @@ public import StateStore
 /// the tag that names the store, by which the cluster is found should its state be lost.
 ///
 /// First the source says where the cluster goes, durably: from then on no operation works on it here. So whatever the
-/// destination has of it is as new or newer, and a move that was cut short anywhere can be ended by the same command. Backups and images go
+/// destination has of it is as new or newer, and a move that was interrupted anywhere can be ended by the same command. Backups and images go
 /// first, as they may find no room there: until the state follows, the move can be taken back. The tags
 /// follow when the destination has everything and before the source forgets: while they name a store, it has the state.
 public struct MoveState: Sendable {

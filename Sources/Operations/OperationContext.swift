@@ -12,7 +12,7 @@ public struct OperationContext: Sendable {
     public var infrastructure: @Sendable (CloudPlace) throws -> Infrastructure
     public var interrupt: Interrupt
     public var emit: @Sendable (RunEvent) -> Void
-    /// Hears of each plan that is about to be carried out.
+    /// Hears of each plan that is about to be applied.
     public var announce: @Sendable (Plan) -> Void = { _ in }
     /// Asked before each machine is replaced, changed or removed; a no stops as an interrupt does. Nil for a yes to all.
     public var approve: (@Sendable (_ question: String) async -> Bool)?
@@ -70,7 +70,7 @@ public struct OperationContext: Sendable {
     }
 
     /// A key that was just made exists nowhere else yet.
-    func sayIfMade(_ key: KeyUse) {
+    func sayIfCreated(_ key: KeyUse) {
         guard key.created else { return }
         say("created the key \(key.path), which encrypts all secrets: back it up; without it no cluster can be changed")
     }

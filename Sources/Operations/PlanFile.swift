@@ -19,7 +19,7 @@ public struct PlanFile: Codable, Sendable, Equatable {
     public var specDigest: String
     /// SHA-256 over what the planner looked at of what was observed: exactly that, but for pods and their budgets.
     public var observed: String
-    /// What that was. Pods and budgets in it are advice: looked at again when it is carried out.
+    /// What that was. Pods and budgets in it are advice: looked at again when it is applied.
     public var facts: Observation
     /// The spec that was stored then.
     public var stored: Cluster
@@ -81,7 +81,7 @@ public struct PlanFile: Codable, Sendable, Equatable {
         return SHA256.hash(data: try encoder.encode(value)).hexadecimal
     }
 
-    /// Whether a plan made now only goes on with this one, which was begun.
+    /// Whether a plan made now only continues with this one, which was begun.
     func isContinued(by now: PlanFile) -> Bool {
         let steps = Dictionary(plan.steps.map { ($0.id, $0) }, uniquingKeysWith: { first, _ in first })
         let things = Set(plan.steps.map(\.thing))
@@ -92,7 +92,7 @@ public struct PlanFile: Codable, Sendable, Equatable {
             }
     }
 
-    /// What is not as it was when the plan was made, in lines. Empty when it can be carried out as it stands.
+    /// What is not as it was when the plan was made, in lines. Empty when it can be applied as it stands.
     /// - Parameter now: planned now, with the advice of then.
     func differences(from now: PlanFile) throws -> [String] {
         var lines = SpecDiff.differences(old: stored, new: now.stored).map { "the stored spec: \($0)" }

@@ -2,16 +2,16 @@ import ClusterModel
 import Planning
 import StateStore
 
-/// What a verb brings along: the spec that it leads to, its planners, and what the person allows. `OperationContext.carryOut` does
+/// What a verb brings along: the spec that it leads to, its planners, and what the person allows. `OperationContext.execute` does
 /// the rest, the same for every verb, so that each safety rule has one home.
 struct PlanRun {
     /// Looks at the cluster and plans towards the spec.
-    /// - Parameter before: the first part of the plan, which was carried out so that the rest could be looked at. Nil at first.
+    /// - Parameter before: the first part of the plan, which was applied so that the rest could be looked at. Nil at first.
     typealias PlanMaker = (_ open: ClusterSession, _ desired: Cluster, _ before: Plan?) async throws -> Plan
 
     /// Names the lock's holder and the run's log.
     var operation: String
-    /// Each plans on a fresh look, once the plan before it was carried out. Where there are several, empty plans are passed over.
+    /// Each plans on a fresh look, once the plan before it was applied. Where there are several, empty plans are passed over.
     var planners: [PlanMaker]
     /// The spec that it leads to.
     var desired: (ClusterState) throws -> Cluster = { $0.desired }
@@ -36,21 +36,21 @@ struct PlanRun {
 }
 
 extension OperationContext {
-    /// Carries a verb out on a cluster that exists, under its lock.
+    /// Applies a verb on a cluster that exists, under its lock.
     /// - Parameter spec: what a recovery may go by where no machine can say it.
     /// - Returns: what came of each plan.
     /// - Throws: `.notFound`; what the next function throws.
-    func carryOut(
+    func execute(
         _ run: PlanRun, on name: String, spec: Cluster? = nil, yes: Bool, preview: (Plan) -> Void
     ) async throws -> [OperationResult] {
         _ = try await recoveredState(of: name, spec: spec)
-        return try await locked(name, run.operation) { try await carryOut(run, in: $0, yes: yes, preview: preview) }
+        return try await locked(name, run.operation) { try await execute(run, in: $0, yes: yes, preview: preview) }
     }
 
     /// Opens a locked cluster, plans, previews, and with `yes` checks, stores the spec and runs the plan.
     /// - Throws: `.invalidSpec` for a spec that opens the cluster to everybody, `.refused` when pods would be lost, unless each was
     ///   allowed; what planning and the run throw.
-    func carryOut(
+    func execute(
         _ run: PlanRun, in session: any StateSession, yes: Bool, preview: (Plan) -> Void
     ) async throws -> [OperationResult] {
         let state = try await session.known()
@@ -66,13 +66,13 @@ extension OperationContext {
                 preview(plan)
                 // Later plans depend on what comes of this one.
                 guard yes else { return results + [OperationResult(plan: plan, report: nil)] }
-                results.append(try await open.carryOut(plan, of: run, towards: desired))
+                results.append(try await open.execute(plan, of: run, towards: desired))
                 // A bastion, then etcd, then the API: each lets more be looked at.
                 for _ in 1...3 where plan.isFirstPart == true {
                     plan = try await planner(open, desired, plan)
                     guard !plan.isEmpty else { continue }
                     preview(plan)
-                    results.append(try await open.carryOut(plan, of: run, towards: desired))
+                    results.append(try await open.execute(plan, of: run, towards: desired))
                 }
                 guard plan.isFirstPart != true else {
                     throw SlipwayError(
@@ -90,8 +90,8 @@ extension OperationContext {
 }
 
 extension ClusterSession {
-    /// Carries out a plan that was shown.
-    fileprivate func carryOut(_ plan: Plan, of run: PlanRun, towards desired: Cluster) async throws -> OperationResult {
+    /// Applies a plan that was shown.
+    fileprivate func execute(_ plan: Plan, of run: PlanRun, towards desired: Cluster) async throws -> OperationResult {
         try await refuseLosses(plan, accepting: run.acceptingLosses)
         if let change = run.begins { try await session.record(change) }
         if run.storesSpec, try await session.known().desired != desired { try await session.record(.desired(desired)) }

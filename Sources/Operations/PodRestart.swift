@@ -1,7 +1,7 @@
 import ClusterModel
 import Planning
 
-/// Starts the pods of a machine anew, one after the other, where the machine itself stays.
+/// Starts the pods of a machine again, one after the other, where the machine itself stays.
 struct PodRestart {
     let api: any ClusterAccess
     let run: RunContext

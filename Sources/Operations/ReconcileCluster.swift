@@ -19,6 +19,6 @@ public struct ReconcileCluster: Sendable {
             operation: "reconcile",
             planners: planners.map { planner in { open, desired, _ in try await open.plan(desired, drain: options.drain, planner) } },
             removesOnFailure: options.removesOnFailure)
-        return try await context.carryOut(run, on: name, yes: yes, preview: preview)
+        return try await context.execute(run, on: name, yes: yes, preview: preview)
     }
 }

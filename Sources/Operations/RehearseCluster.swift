@@ -5,7 +5,7 @@ import Planning
 import SimulatedCloud
 import StateStore
 
-/// Makes the plan that an operation would carry out, and carries it out on a simulated cloud that looks like the real one,
+/// Makes the plan that an operation would apply, and applies it on a simulated cloud that looks like the real one,
 /// on a clock that does not wait. Reads only; takes no lock.
 public struct RehearseCluster: Sendable {
     private let context: OperationContext

@@ -8,7 +8,7 @@ public import SimulatedCloud
 import StateStore
 import Synchronization
 
-/// Carries a plan out on a simulated cloud, on a clock that does not wait. The engine and the drivers are the real ones;
+/// Applies a plan on a simulated cloud, on a clock that does not wait. The engine and the drivers are the real ones;
 /// nothing is stored.
 public struct RehearsePlan: Sendable {
     private let plan: Plan

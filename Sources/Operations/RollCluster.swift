@@ -24,7 +24,7 @@ public struct RollCluster: Sendable {
         }
     }
 
-    /// Plans, and with `yes` carries the plan out.
+    /// Plans, and with `yes` applies the plan.
     /// - Parameter opensToWorld: whether `spec` may let everybody in.
     /// - Throws: `.notFound`; `.refused` when pods would be lost or a budget blocks a drain; what planning and the run throw.
     public func callAsFunction(
@@ -45,6 +45,6 @@ public struct RollCluster: Sendable {
                 }
             ], desired: { (spec ?? $0.desired).resolved(as: $0.desired) }, opensToWorld: opensToWorld,
             rollsAll: options.selection == .all, removesOnFailure: options.removesOnFailure)
-        return try await context.carryOut(run, on: name, spec: spec, yes: yes, preview: preview).told
+        return try await context.execute(run, on: name, spec: spec, yes: yes, preview: preview).told
     }
 }

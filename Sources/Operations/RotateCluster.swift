@@ -6,7 +6,7 @@ public import Planning
 import StateStore
 
 /// Exchanges a cluster's authorities and keys for new ones while it serves, stage by stage (`KeyRotation`). Killed at any moment,
-/// it goes on with the stage that it had reached.
+/// it continues with the stage that it had reached.
 public struct RotateCluster: Sendable {
     private let context: OperationContext
 
@@ -33,11 +33,11 @@ public struct RotateCluster: Sendable {
             var results: [OperationResult] = []
             while secrets.rotation != nil {
                 // Before any machine sees them: a key that only a machine has can be lost with it, and all that it encrypted.
-                context.sayIfMade(try await session.saveSecrets(secrets.encoded()))
-                results += try await carryOut(secrets, in: session, drain: drain, preview: preview)
+                context.sayIfCreated(try await session.saveSecrets(secrets.encoded()))
+                results += try await execute(secrets, in: session, drain: drain, preview: preview)
                 secrets = secrets.advanced(now: context.run.now())
             }
-            context.sayIfMade(try await session.saveSecrets(secrets.encoded()))
+            context.sayIfCreated(try await session.saveSecrets(secrets.encoded()))
             return results
         }
     }
@@ -68,14 +68,14 @@ public struct RotateCluster: Sendable {
                 throw refusal(
                     .refused, "another rotation is under way: \(words)", "end it first: slipway rotate cluster \(state.name) --yes")
             }
-            return secrets.leavingEndedAuthorities(now: context.run.now())
+            return secrets.leavingEndedCAs(now: context.run.now())
         }
         guard !kinds.isEmpty else {
             throw refusal(
                 .usage, "nothing is named, and no rotation is under way",
                 "name --authorities, --service-account-key, --encryption-key, --login-key, or --all")
         }
-        guard kinds == [.authorities] || secrets.authoritiesUntil > context.run.now() else {
+        guard kinds == [.authorities] || secrets.caExpiry > context.run.now() else {
             throw refusal(
                 .refused, "its certificate authorities have expired, and nothing works until they are rotated",
                 "rotate them first: slipway rotate cluster \(state.name) --authorities --yes")
@@ -87,7 +87,7 @@ public struct RotateCluster: Sendable {
         let latest = (seen.hosts.values.compactMap(\.facts?.secrets) + [seen.cloud.latestSecrets].compactMap(\.self))
             .max { $0.generation < $1.generation }
         return try (latest.map(secrets.following) ?? secrets).introducing(kinds, clusterName: state.name, now: context.run.now())
-            .leavingEndedAuthorities(now: context.run.now())
+            .leavingEndedCAs(now: context.run.now())
     }
 
     /// Tokens in Secrets never end by themselves. Old releases have nothing else.
@@ -108,13 +108,13 @@ public struct RotateCluster: Sendable {
 
     // MARK: A stage
 
-    private func carryOut(
+    private func execute(
         _ secrets: ClusterSecrets, in session: any StateSession, drain: DrainOverrides, preview: @Sendable (Plan) -> Void
     ) async throws -> [OperationResult] {
         guard let rotation = secrets.rotation else { return [] }
         let restartsPods = rotation.stage == .keysUsed && !rotation.kinds.isDisjoint(with: [.authorities, .serviceAccountKey])
         var results: [OperationResult] = []
-        // A roll that was cut short goes on where it was: what comes before it is done.
+        // A roll that was interrupted goes on where it was: what comes before it is done.
         let isRolling = try await session.known().rolling != nil
         if !restartsPods || !isRolling {
             results += try await update(with: secrets, in: session, drain: drain, yes: true, preview: preview)
@@ -136,10 +136,10 @@ public struct RotateCluster: Sendable {
                     return plan
                 }
             ], rollsAll: true)
-        return results + (try await context.carryOut(roll, in: session, yes: true, preview: preview))
+        return results + (try await context.execute(roll, in: session, yes: true, preview: preview))
     }
 
-    /// API servers publish what they trust for aggregated APIs, and only ever add to it: what is gone they write anew.
+    /// API servers publish what they trust for aggregated APIs, and only ever add to it: what is gone they write again.
     private func forgetPublished(_ secrets: ClusterSecrets, in session: any StateSession) async throws {
         try await asking(try await session.known(), secrets) { api in
             try await api.delete([
@@ -185,14 +185,14 @@ public struct RotateCluster: Sendable {
                     return plan
                 }
             ])
-        if secrets.hasLeftEndedAuthorities(now: context.run.now()) {
+        if secrets.hasLeftEndedCAs(now: context.run.now()) {
             run.planners.insert(
                 { open, desired, _ in
                     await open.secretsCache.assume(secrets)
                     return try await open.plan(desired) { try Planner.rest($0) }
                 }, at: 0)
         }
-        return try await context.carryOut(run, in: session, yes: yes) { if !$0.isEmpty { preview($0) } }.filter { !$0.plan.isEmpty }
+        return try await context.execute(run, in: session, yes: yes) { if !$0.isEmpty { preview($0) } }.filter { !$0.plan.isEmpty }
     }
 
     private static let tokens = "/api/v1/secrets?fieldSelector=type=kubernetes.io/service-account-token"

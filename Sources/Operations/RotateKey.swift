@@ -1,7 +1,7 @@
 import ClusterModel
 import StateStore
 
-/// Encrypts secrets anew, under the key that the context's store was opened to seal with. At every moment a cluster's secrets
+/// Encrypts secrets again, under the key that the context's store was opened to seal with. At every moment a cluster's secrets
 /// are whole and open with the old key or with the new one. Touches no machine.
 public struct RotateKey: Sendable {
     private let context: OperationContext

@@ -15,6 +15,6 @@ public struct StopCluster: Sendable {
             operation: "stop",
             planners: [{ open, _, _ in try Planner.stop(try await open.session.known(), observation: try await open.observe()) }],
             checksCloud: false)
-        return try await context.carryOut(run, on: name, yes: yes, preview: preview).told
+        return try await context.execute(run, on: name, yes: yes, preview: preview).told
     }
 }

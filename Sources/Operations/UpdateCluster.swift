@@ -10,7 +10,7 @@ public struct UpdateCluster: Sendable {
 
     public init(_ context: OperationContext) { self.context = context }
 
-    /// Plans towards the stored spec, or towards `spec` when one is given, and with `yes` stores it and carries the plan out.
+    /// Plans towards the stored spec, or towards `spec` when one is given, and with `yes` stores it and applies the plan.
     /// - Parameter opensToWorld: whether `spec` may let everybody in.
     /// - Throws: `.notFound`; what planning and the run throw.
     public func callAsFunction(
@@ -20,7 +20,7 @@ public struct UpdateCluster: Sendable {
         var run = PlanRun.update(drain: drain) { (spec ?? $0.desired).resolved(as: $0.desired) }
         run.opensToWorld = opensToWorld
         run.finishesRestore = true
-        return try await context.carryOut(run, on: name, spec: spec, yes: yes, preview: preview).told
+        return try await context.execute(run, on: name, spec: spec, yes: yes, preview: preview).told
     }
 }
 
@@ -35,8 +35,8 @@ extension PlanRun {
                 { open, desired, _ in
                     var plan = try await open.plan(desired, intent: .update, drain: drain)
                     // No update helps there.
-                    let until = try await open.secretsCache.existing()?.authoritiesUntil
-                    let end = CertificateRenewal.end(ofAuthorities: until, of: desired.name, now: open.context.run.now())
+                    let until = try await open.secretsCache.existing()?.caExpiry
+                    let end = CertificateRenewal.end(ofCAs: until, of: desired.name, now: open.context.run.now())
                     if let end { plan.warnings.append("\(end.cause): \(end.command)") }
                     return plan
                 }

@@ -75,7 +75,7 @@ public struct UpgradeCluster: Sendable {
                     if let assets = options.assets { desired.spec.assets.source = assets }
                     return desired
                 })
-            results += try await context.carryOut(run, on: name, yes: yes, preview: preview)
+            results += try await context.execute(run, on: name, yes: yes, preview: preview)
             // What comes next depends on what comes of this.
             guard yes else { break }
         }
@@ -137,7 +137,8 @@ public struct UpgradeCluster: Sendable {
             // Each server knows of its own clients only. A broken one is no reason to stop: the upgrade replaces it.
             for machine in controlPlane.sorted(by: { $0.name < $1.name }) {
                 do {
-                    found.formUnion(RemovedAPI.inUse(try await clients.deprecatedAPIMetrics(of: machine, state: located), upTo: version.minor))
+                    found.formUnion(
+                        RemovedAPI.inUse(try await clients.deprecatedAPIMetrics(of: machine, state: located), upTo: version.minor))
                 } catch let error as SlipwayError {
                     context.say("clients of \(machine.name) were not checked for removed APIs: \(error.cause)")
                 }

@@ -24,8 +24,8 @@ public struct ValidateCluster: Sendable {
             let report = Validation.report(
                 desired: desired, state: state, observation: observation, content: content, now: context.run.now()
             ).with(
-                endOfAuthorities: CertificateRenewal.end(
-                    ofAuthorities: try await clients.secretsCache.existing()?.authoritiesUntil, of: name, now: context.run.now()))
+                endOfCAs: CertificateRenewal.end(
+                    ofCAs: try await clients.secretsCache.existing()?.caExpiry, of: name, now: context.run.now()))
             return try await older(than: observation, name).map(report.led) ?? report
         }
     }

@@ -4,12 +4,12 @@ import Crypto
 import struct Foundation.Date
 
 /// One certificate authority for each purpose.
-struct AuthoritySet: Sendable, Equatable {
+struct CASet: Sendable, Equatable {
     var kubernetes: CertificateAuthority
     var etcd: CertificateAuthority
     var frontProxy: CertificateAuthority
 
-    subscript(name: AuthorityName) -> CertificateAuthority {
+    subscript(name: CAName) -> CertificateAuthority {
         switch name {
         case .kubernetes: kubernetes
         case .etcd: etcd
@@ -18,11 +18,11 @@ struct AuthoritySet: Sendable, Equatable {
     }
 }
 
-extension AuthoritySet {
+extension CASet {
     /// New ones.
     /// - Throws: `SlipwayError` when the cluster's name cannot stand in a certificate.
     init(clusterName: String, now: Date) throws {
-        func authority(_ name: AuthorityName) throws -> CertificateAuthority {
+        func authority(_ name: CAName) throws -> CertificateAuthority {
             try CertificateAuthority(commonName: "\(clusterName) \(name.rawValue) CA", now: now)
         }
         self.init(kubernetes: try authority(.kubernetes), etcd: try authority(.etcd), frontProxy: try authority(.frontProxy))

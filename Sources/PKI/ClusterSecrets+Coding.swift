@@ -21,8 +21,8 @@ extension ClusterSecrets {
         static let rotation = "rotation"
         /// Before the names of those parts that are exchanged.
         static let other = "other."
-        static func certificate(_ authority: AuthorityName) -> String { "\(authority.rawValue)-ca.crt" }
-        static func key(_ authority: AuthorityName) -> String { "\(authority.rawValue)-ca.key" }
+        static func certificate(_ authority: CAName) -> String { "\(authority.rawValue)-ca.crt" }
+        static func key(_ authority: CAName) -> String { "\(authority.rawValue)-ca.key" }
     }
 
     /// The set as named texts: PEM for certificates and keys, base64 for plain bytes. `init(decoding:)` reads it back.
@@ -50,8 +50,8 @@ extension ClusterSecrets {
         return parts
     }
 
-    private static func encoded(_ authorities: AuthoritySet) -> [String: Secret] {
-        AuthorityName.allCases.reduce(into: [:]) { parts, name in
+    private static func encoded(_ authorities: CASet) -> [String: Secret] {
+        CAName.allCases.reduce(into: [:]) { parts, name in
             parts[Part.certificate(name)] = Secret(authorities[name].certificatePEM)
             parts[Part.key(name)] = authorities[name].key
         }
@@ -77,7 +77,7 @@ extension ClusterSecrets {
         }
         let hostKeySeed = reader.read(Part.hostKeySeed) { Secret(base64: $0, count: Self.symmetricKeySize) }
         let sshKey = reader.readSSHKey(Part.sshKey)
-        let authorities = reader.readAuthorities()
+        let authorities = reader.readCAs()
         let rotation = parts[Part.rotation].flatMap { _ in reader.readRotation() }
         guard reader.isFine, let id, let serviceAccount, let encryptionKey, let number, let generation, let hostKeySeed, let sshKey,
             let authorities
@@ -127,8 +127,8 @@ private struct PartReader {
         }
     }
 
-    mutating func readAuthorities(_ prefix: String = "") -> AuthoritySet? {
-        func names(_ name: AuthorityName) -> (certificate: String, key: String) {
+    mutating func readCAs(_ prefix: String = "") -> CASet? {
+        func names(_ name: CAName) -> (certificate: String, key: String) {
             (prefix + ClusterSecrets.Part.certificate(name), prefix + ClusterSecrets.Part.key(name))
         }
         let (kubernetes, etcd, frontProxy) = (names(.kubernetes), names(.etcd), names(.frontProxy))
@@ -136,7 +136,7 @@ private struct PartReader {
         let second = readAuthority(certificate: etcd.certificate, key: etcd.key)
         let third = readAuthority(certificate: frontProxy.certificate, key: frontProxy.key)
         guard let first, let second, let third else { return nil }
-        return AuthoritySet(kubernetes: first, etcd: second, frontProxy: third)
+        return CASet(kubernetes: first, etcd: second, frontProxy: third)
     }
 
     mutating func readServiceAccountKey(_ name: String) -> ServiceAccountKey? {
@@ -157,7 +157,7 @@ private struct PartReader {
         guard stage != .ended else { return KeyRotation(stage: stage, kinds: kinds) }
         let other = ClusterSecrets.Part.other
         return KeyRotation(
-            stage: stage, kinds: kinds, authorities: kinds.contains(.authorities) ? readAuthorities(other) : nil,
+            stage: stage, kinds: kinds, authorities: kinds.contains(.authorities) ? readCAs(other) : nil,
             serviceAccount: kinds.contains(.serviceAccountKey)
                 ? readServiceAccountKey(other + ClusterSecrets.Part.serviceAccountKey) : nil,
             sshKey: kinds.contains(.loginKey) ? readSSHKey(other + ClusterSecrets.Part.sshKey) : nil)

@@ -9,7 +9,7 @@ public struct ClusterSecrets: Sendable, Equatable {
     /// Random, made with the set, not secret: 32 lower-case hexadecimal digits. Two sets never share it.
     public let id: String
     /// What issues certificates now.
-    var authorities: AuthoritySet
+    var authorities: CASet
     /// What signs the tokens of service accounts now.
     var serviceAccount: ServiceAccountKey
     /// What Secrets are encrypted with in etcd now.
@@ -33,7 +33,7 @@ public struct ClusterSecrets: Sendable, Equatable {
     /// - Throws: `SlipwayError` when the cluster's name cannot stand in a certificate.
     public static func generate(clusterName: String, now: Date) throws -> ClusterSecrets {
         ClusterSecrets(
-            id: randomBytes(16).hexadecimal, authorities: try AuthoritySet(clusterName: clusterName, now: now),
+            id: randomBytes(16).hexadecimal, authorities: try CASet(clusterName: clusterName, now: now),
             serviceAccount: ServiceAccountKey(), encryption: EncryptionKey(number: 1), sshKey: SSHKeyPair(),
             hostKeySeed: Secret(randomBytes(symmetricKeySize)))
     }
@@ -56,9 +56,9 @@ public struct ClusterSecrets: Sendable, Equatable {
     /// Whether Secrets of a cluster's data can be read with these keys.
     public func reads(dataOf other: ClusterSecrets) -> Bool { encryptionKeys.contains(other.encryptionKey) }
 
-    public func authority(_ name: AuthorityName) -> CertificateAuthority { authorities[name] }
+    public func authority(_ name: CAName) -> CertificateAuthority { authorities[name] }
     /// When the first of those that issue certificates ends.
-    public var authoritiesUntil: Date { min(authorities.kubernetes.notAfter, authorities.etcd.notAfter, authorities.frontProxy.notAfter) }
+    public var caExpiry: Date { min(authorities.kubernetes.notAfter, authorities.etcd.notAfter, authorities.frontProxy.notAfter) }
     /// PEM (PKCS #8) of the P-256 key that signs the tokens of service accounts.
     public var serviceAccountKey: Secret { serviceAccount.key }
     /// The 32 bytes that Secrets are encrypted with in etcd.
@@ -89,10 +89,10 @@ public struct ClusterSecrets: Sendable, Equatable {
     /// it stands in plans and logs.
     public var versionID: String {
         var hash = SHA256()
-        var parts = [id] + AuthorityName.allCases.map { authority($0).certificatePEM }
+        var parts = [id] + CAName.allCases.map { authority($0).certificatePEM }
         parts += [serviceAccount.publicKey, sshKey.authorizedKey(comment: "")]
         // A set that never exchanged anything has the name that it always had.
-        if let other = rotation?.authorities { parts += AuthorityName.allCases.map { other[$0].certificatePEM } }
+        if let other = rotation?.authorities { parts += CAName.allCases.map { other[$0].certificatePEM } }
         if let other = rotation?.serviceAccount { parts.append(other.publicKey) }
         if let other = rotation?.sshKey { parts.append(other.authorizedKey(comment: "")) }
         let encrypting = allEncryptionKeys.map(\.name)

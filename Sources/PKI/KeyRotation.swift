@@ -33,7 +33,7 @@ public struct KeyRotation: Sendable, Equatable {
     public internal(set) var stage: Stage
     public let kinds: Set<Kind>
     /// Those that do not issue certificates now: the new ones at first, then the old ones.
-    var authorities: AuthoritySet?
+    var authorities: CASet?
     /// The one that signs no tokens now.
     var serviceAccount: ServiceAccountKey?
     /// The one that Slipway does not log in with now.
@@ -47,7 +47,7 @@ extension ClusterSecrets {
         next.generation += 1
         next.rotation = KeyRotation(
             stage: .introduced, kinds: kinds,
-            authorities: kinds.contains(.authorities) ? try AuthoritySet(clusterName: clusterName, now: now) : nil,
+            authorities: kinds.contains(.authorities) ? try CASet(clusterName: clusterName, now: now) : nil,
             serviceAccount: kinds.contains(.serviceAccountKey) ? ServiceAccountKey() : nil,
             sshKey: kinds.contains(.loginKey) ? SSHKeyPair() : nil)
         if kinds.contains(.encryptionKey) {
@@ -93,8 +93,8 @@ extension ClusterSecrets {
 
     /// The same with the new authorities in use already where the old ones have ended: nothing serves by those any more, and they issue
     /// nothing.
-    public func leavingEndedAuthorities(now: Date) -> ClusterSecrets {
-        guard let new = rotation?.authorities, authoritiesUntil <= now, new.kubernetes.notAfter > now else { return self }
+    public func leavingEndedCAs(now: Date) -> ClusterSecrets {
+        guard let new = rotation?.authorities, caExpiry <= now, new.kubernetes.notAfter > now else { return self }
         var next = self
         next.generation += 1
         next.authorities = new
@@ -103,10 +103,10 @@ extension ClusterSecrets {
     }
 
     /// Whether the authorities that are being left have ended.
-    public func hasLeftEndedAuthorities(now: Date) -> Bool { rotation?.authorities.map { $0.kubernetes.notAfter <= now } ?? false }
+    public func hasLeftEndedCAs(now: Date) -> Bool { rotation?.authorities.map { $0.kubernetes.notAfter <= now } ?? false }
 
     /// PEM of all certificates that are trusted as this authority, the one that issues first.
-    public func trusted(_ name: AuthorityName) -> String {
+    public func trusted(_ name: CAName) -> String {
         authority(name).certificatePEM + (rotation?.authorities?[name].certificatePEM ?? "")
     }
 

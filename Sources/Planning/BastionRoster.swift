@@ -124,10 +124,10 @@ extension Converge {
     }
 
     private mutating func bringUp(_ design: MachineDesign, after: [String]) -> String {
-        let made = builder.add(
+        let created = builder.add(
             Address(.machine, design.name), .cloud(.createMachine(design: design)), after: after,
             reason: Reason("bastion", new: design.instanceType))
-        return connect(design.name, after: [made], reason: Reason("login", new: "verified"))
+        return connect(design.name, after: [created], reason: Reason("login", new: "verified"))
     }
 
     private mutating func connect(_ machine: String, after: [String], reason: Reason) -> String {

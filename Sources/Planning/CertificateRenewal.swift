@@ -4,7 +4,7 @@ public import struct Foundation.Date
 
 /// When certificates that Slipway issued are due, and the authorities that issued them.
 public enum CertificateRenewal {
-    /// Certificates with less left than this are issued anew, and authorities exchanged.
+    /// Certificates with less left than this are issued again, and authorities exchanged.
     public static let margin: Duration = .seconds(90 * 86_400)
     /// What a new certificate has to last longer than the old one to be worth a restart.
     private static let gain: Duration = .seconds(86_400)
@@ -19,7 +19,7 @@ public enum CertificateRenewal {
 
     static func hasEnded(_ until: Int?, now: Date) -> Bool { until.map { date($0) <= now } ?? false }
 
-    /// Whether a certificate that ends then is to be issued anew. None outlives its authority: a new one may end at the same time.
+    /// Whether a certificate that ends then is to be issued again. None outlives its authority: a new one may end at the same time.
     public static func isDue(_ until: Date, authorityUntil: Date, now: Date) -> Bool {
         until.timeIntervalSince(now) <= margin / .seconds(1) && authorityUntil.timeIntervalSince(until) > gain / .seconds(1)
     }
@@ -29,7 +29,7 @@ public enum CertificateRenewal {
     }
 
     /// What is to be said of authorities, and the command that helps; nil while they have time.
-    public static func end(ofAuthorities until: Date?, of cluster: String, now: Date) -> (cause: String, command: String)? {
+    public static func end(ofCAs until: Date?, of cluster: String, now: Date) -> (cause: String, command: String)? {
         guard let until, isNear(until, now) else { return nil }
         let days = days(until, now)
         return (
@@ -44,12 +44,12 @@ public enum CertificateRenewal {
 }
 
 extension Observation {
-    /// Without the dates of certificates that are near their end and would have no other if they were issued anew.
-    public func withoutLastCertificates(authoritiesUntil: Date, now: Date) -> Observation {
+    /// Without the dates of certificates that are near their end and would have no other if they were issued again.
+    public func withoutLastCertificates(caExpiry: Date, now: Date) -> Observation {
         var copy = self
         copy.hosts = hosts.mapValues { host in
             guard case .reached(var facts) = host, CertificateRenewal.reason(facts.certificatesUntil, now: now) != nil,
-                !CertificateRenewal.isDue(facts.certificatesUntil, authorityUntil: authoritiesUntil, now: now)
+                !CertificateRenewal.isDue(facts.certificatesUntil, authorityUntil: caExpiry, now: now)
             else { return host }
             facts.certificatesUntil = nil
             return .reached(facts)
@@ -60,7 +60,7 @@ extension Observation {
 
 extension ValidationReport {
     /// With the end of the cluster's authorities among its certificates.
-    public func with(endOfAuthorities end: (cause: String, command: String)?) -> ValidationReport {
+    public func with(endOfCAs end: (cause: String, command: String)?) -> ValidationReport {
         guard let end, let index = conditions.firstIndex(where: { $0.name == "certificates" }) else { return self }
         var report = self
         report.isHealthy = false

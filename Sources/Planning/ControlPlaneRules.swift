@@ -46,11 +46,11 @@ enum ControlPlaneRules {
                 + (count > 1
                     ? ", \(gone.count) of \(count) members: quorum is lost"
                     : ", and with it the cluster's only copy of its objects"),
-            hint: wayBack(input.state) + "; Slipway never starts an empty etcd for a cluster that was initialised")
+            hint: restoreHint(input.state) + "; Slipway never starts an empty etcd for a cluster that was initialised")
     }
 
-    /// What helps where a majority of etcd's members is gone for good.
-    static func wayBack(_ state: ClusterState) -> String {
+    /// What helps where a quorum of etcd's members is gone for good.
+    static func restoreHint(_ state: ClusterState) -> String {
         let restore = "slipway restore cluster \(state.name)"
         return state.restoring?.isInPlace == false
             ? "a restore was begun: \(restore) --yes ends it"
@@ -60,9 +60,9 @@ enum ControlPlaneRules {
     /// Machines whose etcd does not run and may have data, while nobody knows who the members are. Empty also where there is only one
     /// machine: that one is the member.
     static func asleep(_ input: PlanningInput) -> [String] {
-        let made = input.state.machines.values.filter { $0.role == .controlPlane && $0.providerID != nil }
-        guard mark(input).isInitialised, made.count > 1, members(input) == nil else { return [] }
-        return made.filter { entry in
+        let created = input.state.machines.values.filter { $0.role == .controlPlane && $0.providerID != nil }
+        guard mark(input).isInitialised, created.count > 1, members(input) == nil else { return [] }
+        return created.filter { entry in
             if input.seen.machines[entry.name]?.status == .stopped { return true }
             guard let facts = input.observation.hosts[entry.name]?.facts else { return false }
             return facts.hasEtcdData && facts.services[.etcd] != "active"

@@ -149,7 +149,10 @@ struct Converge {
     mutating func planNetwork() throws {
         let spec = input.desired.spec
         let observed = input.observation.cloud.network
-        let differences = try spec.networkParts().map { NetworkDifference.reasons(on: spec.cloud.provider, desired: $0, observed: observed?.parts ?? [:]) } ?? []
+        let differences =
+            try spec.networkParts().map {
+                NetworkDifference.reasons(on: spec.cloud.provider, desired: $0, observed: observed?.parts ?? [:])
+            } ?? []
         guard observed?.isUp != true || input.state.network != observed?.record || !differences.isEmpty else { return }
         let cidr = input.state.network?.cidr ?? spec.cloud.settings.machineRange
         ground.append(
@@ -237,7 +240,7 @@ struct Converge {
         let digest = try input.content.specDigest(machine.design)
         let facts = machine.facts
         let version = machine.design.version ?? version
-        let companions = try NodePrograms.companions(for: machine.design.role, version)
+        let companions = try NodeBinaries.companions(for: machine.design.role, version)
         let needsBinaries = facts?.binaries != version || facts?.companions ?? [] != companions
         let differs = facts?.specDigest != digest
         let damaged = facts?.damagedFiles ?? []

@@ -1,7 +1,7 @@
 import Bootstrap
 import ClusterModel
 
-/// The way out for an etcd that is full, or soon will be. Its log says nothing of it.
+/// The remedy for an etcd that is full, or soon will be. Its log says nothing of it.
 enum EtcdRoom {
     /// - Parameter leader: the machine whose member leads: it does it for all.
     /// - Returns: nil for other complaints of etcd.

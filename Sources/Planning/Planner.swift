@@ -25,7 +25,7 @@ public enum Planner {
     public static func roll(_ input: PlanningInput, _ selection: RollSelection) throws -> Plan {
         try check(selection, input)
         try UpgradeRules.check(selection, input)
-        // One that was cut short goes on with the machines that it began with.
+        // One that was interrupted continues with the machines that it began with.
         let chosen = selection == .all ? RollSelection.upTo(input.state.rolling ?? input.state.highWater) : selection
         return try plan(input, intent: .roll, scope: .roll(chosen))
     }
@@ -58,7 +58,7 @@ public enum Planner {
         // What nobody could look at may be in use.
         let isHeldUp = !input.knowsWorkload && fleet.takesAway
         if isHeldUp { fleet = try Fleet(input, scope: .grow) }
-        // An update ends a restore that was cut short, as the restore itself does. Which nodes a backup has brought back only the API says.
+        // An update ends a restore that was interrupted, as the restore itself does. Which nodes a backup has brought back only the API says.
         let isRestoring = input.state.restoring != nil
         let isBlind = isRestoring && [.update, .restore].contains(intent) && !input.knowsWorkload
         var converge = try Converge(input, fleet: fleet)

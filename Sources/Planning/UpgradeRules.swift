@@ -9,22 +9,22 @@ enum UpgradeRules {
     /// - Throws: `.refused` for a way back, and for one that leaves a minor release out.
     static func check(_ state: ClusterState, desired: Cluster) throws {
         guard let wanted = desired.spec.kubernetesVersion else { return }
-        let made = state.machines.values.filter { $0.isNode && $0.providerID != nil }
+        let created = state.machines.values.filter { $0.isNode && $0.providerID != nil }
             .compactMap { entry in state.version(of: entry).map { (entry, $0) } }
         func refuse(_ cause: String, _ hint: String) -> SlipwayError {
             SlipwayError(.refused, at: Address(.cluster, state.name), doing: "planning", cause: cause, hint: hint)
         }
-        if let (machine, newest) = made.max(by: { $0.1 < $1.1 }), newest > wanted {
+        if let (machine, newest) = created.max(by: { $0.1 < $1.1 }), newest > wanted {
             throw refuse(
                 "spec.kubernetesVersion is \(wanted), and \(machine.name) has \(newest) already: Kubernetes knows no way back",
                 "set it to \(newest)")
         }
-        for (machine, version) in made.sorted(by: { $0.0.name < $1.0.name }) where version != wanted {
+        for (machine, version) in created.sorted(by: { $0.0.name < $1.0.name }) where version != wanted {
             let most = machine.role == .controlPlane ? 1 : skew
             guard version.major != wanted.major || wanted.minor - version.minor > most else { continue }
             throw refuse(
                 "spec.kubernetesVersion is \(wanted), and \(machine.name) has \(version): minor releases cannot be left out",
-                SupportedVersions.leads(from: version, to: wanted)
+                SupportedVersions.canUpgrade(from: version, to: wanted)
                     ? "go through each: slipway upgrade cluster \(state.name)"
                     : "slipway set cluster \(state.name) kubernetesVersion=\(version) reverts it; "
                         + "for \(wanted) create a new cluster and move your workloads"

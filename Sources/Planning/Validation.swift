@@ -30,7 +30,7 @@ public enum Validation {
         let observation: Observation
         let content: ContentDesign
         let now: Date
-        /// Whether etcd has lost its majority for good: no update helps there.
+        /// Whether etcd has lost its quorum for good: no update helps there.
         let isLost: Bool
 
         var update: String { "run: slipway update cluster \(state.name) --yes" }
@@ -47,7 +47,7 @@ public enum Validation {
         }
 
         /// For what a control plane node lacks that is gone.
-        var replacement: String { isLost ? ControlPlaneRules.wayBack(state) : update }
+        var replacement: String { isLost ? ControlPlaneRules.restoreHint(state) : update }
 
         func log(_ machine: String, _ service: NodeService) -> String {
             "look at: slipway ssh \(state.name) \(machine) -- journalctl -u \(service.rawValue) -n 50; then \(update)"
@@ -55,9 +55,9 @@ public enum Validation {
 
         /// Every machine that was made is stopped, as after `slipway stop` or a reboot of the host.
         var isStopped: Bool {
-            let made = entries.filter { $0.providerID != nil }
-            return !made.isEmpty
-                && made.allSatisfy { entry in
+            let created = entries.filter { $0.providerID != nil }
+            return !created.isEmpty
+                && created.allSatisfy { entry in
                     observation.cloud.machines.contains { $0.name == entry.name && $0.status == .stopped }
                 }
         }
@@ -95,7 +95,8 @@ public enum Validation {
         /// A spec that was stored was checked: that it cannot be designed is no answer of a validation.
         func differences(_ network: CloudObservation.Network) -> [String] {
             guard let desired = try? desired.spec.networkParts() else { return [] }
-            return NetworkDifference.reasons(on: self.desired.spec.cloud.provider, desired: desired, observed: network.parts ?? [:]).map { difference in
+            return NetworkDifference.reasons(on: self.desired.spec.cloud.provider, desired: desired, observed: network.parts ?? [:]).map {
+                difference in
                 difference.old == "missing"
                     ? "the network lacks the \(difference.field)"
                     : "its \(difference.field) is \(difference.old ?? ""), not \(difference.new ?? "")"
@@ -195,7 +196,7 @@ public enum Validation {
                     continue
                 }
                 if initialised, !facts.hasEtcdData {
-                    // As long as the others can have a majority it becomes a member again.
+                    // As long as the others can have a quorum it becomes a member again.
                     problems.append(problem(address, "its data (/var/lib/etcd/member) is gone", replacement))
                 } else if facts.services[.etcd] != "active" {
                     problems.append(
@@ -291,7 +292,7 @@ public enum Validation {
                         problem(
                             address,
                             "the machine has Kubernetes \(facts.binaries.map { "\($0)" } ?? "not at all") and should have \(version)"))
-                } else if let companions = try? NodePrograms.companions(for: entry.role, version), facts.companions ?? [] != companions {
+                } else if let companions = try? NodeBinaries.companions(for: entry.role, version), facts.companions ?? [] != companions {
                     problems.append(
                         problem(
                             address,

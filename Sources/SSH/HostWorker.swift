@@ -108,7 +108,7 @@ final class HostWorker: Sendable {
         loop: while true {
             switch next(hasSession: session != nil) {
             case .job(let job):
-                carryOut(job, &session)
+                perform(job, &session)
                 idleSince = .now
             case .idle:
                 if let open = session, !rest(open, since: idleSince) {
@@ -163,7 +163,7 @@ final class HostWorker: Sendable {
 
     private var hasNews: Bool { state.withLock { $0.isStopping || !$0.queue.isEmpty } }
 
-    private func carryOut(_ job: HostJob, _ session: inout SSHSession?) {
+    private func perform(_ job: HostJob, _ session: inout SSHSession?) {
         guard job.begin() else { return }
         let waiter = Waiter(
             wakeUp: wakeUp,

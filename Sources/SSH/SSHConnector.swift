@@ -47,7 +47,7 @@ struct SSHConnector: Sendable {
     let options: SSHOptions
     let transport: any SSHTransport
 
-    /// Tries until there is a connection or no time is left. What time does not mend ends it at once.
+    /// Tries until there is a connection or no time is left. What time does not fix ends it at once.
     /// - Throws: `SlipwayError`, or what the waiter throws.
     func connect(_ attempts: inout ConnectAttempts, _ waiter: Waiter) throws -> SSHSession {
         var hostKeys = HostKeyPreference.any

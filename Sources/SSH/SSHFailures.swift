@@ -31,7 +31,7 @@ struct HostKeyMismatch: Error {
 struct WorkerStopped: Error {}
 
 extension RemoteCommand {
-    /// What the caller is told, for anything that can go wrong while the command is carried out.
+    /// What the caller is told, for anything that can go wrong while the command is applied.
     func failure(_ error: any Error) -> any Error {
         switch error {
         case let error as SlipwayError:

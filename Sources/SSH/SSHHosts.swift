@@ -4,7 +4,7 @@ internal import Synchronization
 /// Commands and files on machines over SSH.
 ///
 /// Each host has one connection, made at the first call, kept for the next ones, and used on one thread of its own:
-/// calls to the same host are carried out one after the other in the order they came, calls to different hosts at the
+/// calls to the same host are applied one after the other in the order they came, calls to different hosts at the
 /// same time. A call's timeout counts from the moment it is its turn. No call blocks a thread of Swift's cooperative pool.
 ///
 /// All errors are `SlipwayError`s that name the host, but for `CancellationError` when the calling task is cancelled.

@@ -41,7 +41,7 @@ extension SimulatedWorld.Contents {
                 machine.hasPauseImage = true
                 machine.hasEtcdData = record.role == .controlPlane
                 if let version = state.desired.spec.kubernetesVersion {
-                    machine.files[NodePaths.binariesVersion] = (try? NodePrograms.note(for: record.role, version)).map { SimulatedFile($0) }
+                    machine.files[NodePaths.binariesVersion] = (try? NodeBinaries.note(for: record.role, version)).map { SimulatedFile($0) }
                 }
             }
             machines[record.name] = machine

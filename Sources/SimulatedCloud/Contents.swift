@@ -52,7 +52,7 @@ extension SimulatedWorld {
         public var etcdID: UInt64?
         /// By how many revisions its member is behind the others.
         public var etcdLag: Int?
-        /// Whether its member has found a majority since it started. Before, it answers nobody; afterwards it goes on without one.
+        /// Whether its member has found a quorum since it started. Before, it answers nobody; afterwards it goes on without one.
         var hasFoundQuorum: Bool?
         public var damagedFiles: Set<String> = []
         public var specDigest: String?
@@ -179,7 +179,7 @@ extension SimulatedWorld.Machine {
         services[service] = "active"
         enabled.insert(service)
         if service == .kubelet {
-            // It goes on with what it was given first, and rotates that by itself.
+            // It continues with what it was given first, and rotates that by itself.
             let own = "\(NodePaths.kubeletPKI)/kubelet-client-current.pem"
             files[own] = files[own] ?? files["\(NodePaths.kubeletPKI)/kubelet-client-initial.pem"]
         }
@@ -190,7 +190,7 @@ extension SimulatedWorld.Machine {
         return ![.etcd, .apiserver].contains(service) || servesUntil.map { $0 > moment.now } ?? true
     }
 
-    /// Whether its member of etcd answers, be it without a majority.
+    /// Whether its member of etcd answers, be it without a quorum.
     func answersEtcdctl(_ moment: Moment) -> Bool { isHealthy(.etcd, moment) && hasFoundQuorum == true }
 
     /// As systemd has it.

@@ -1,6 +1,6 @@
 import Foundation
 
-/// How long something takes: the same each time, or drawn anew.
+/// How long something takes: the same each time, or drawn again.
 public indirect enum Latency: Codable, Sendable, Equatable {
     case constant(seconds: Double)
     /// Half of the draws are below the median; of a hundred a few take several times as long, as of real calls.

@@ -21,11 +21,11 @@ public struct SimulatedAssets: AssetSource {
 
     public func newestVersion(ofMinor minor: Int) async throws -> KubernetesVersion? { versions.filter { $0.minor == minor }.max() }
 
-    public func program(_ program: NodeProgram) async throws -> AssetFile {
-        guard program.publisher != .kubernetes || versions.contains(where: { "\($0)" == program.version }) else {
-            throw lacks("Kubernetes \(program.version)")
+    public func binary(_ binary: NodeBinary) async throws -> AssetFile {
+        guard binary.upstream != .kubernetes || versions.contains(where: { "\($0)" == binary.version }) else {
+            throw lacks("Kubernetes \(binary.version)")
         }
-        return file("\(program.version)/\(program.name)", size: program.publisher == .kubernetes ? 100_000_000 : 20_000_000)
+        return file("\(binary.version)/\(binary.name)", size: binary.upstream == .kubernetes ? 100_000_000 : 20_000_000)
     }
 
     public func pauseImage(named name: String, for version: KubernetesVersion) async throws -> AssetFile {

@@ -62,7 +62,7 @@ public struct SimulatedEtcd: Codable, Sendable, Equatable {
 
     // MARK: etcdctl
 
-    /// What `etcdctl member ...` answers, with a majority. As etcd does unless told otherwise, it refuses what could cost that.
+    /// What `etcdctl member ...` answers, with a quorum. As etcd does unless told otherwise, it refuses what could cost that.
     /// - Parameter running: ids of members.
     mutating func answer(_ words: [String], running: Set<UInt64>) -> HostResult {
         switch words.prefix(1) {
@@ -121,7 +121,7 @@ public struct SimulatedEtcd: Codable, Sendable, Equatable {
 }
 
 extension SimulatedWorld.Contents {
-    /// Whether the voters that are healthy are a majority.
+    /// Whether the voters that are healthy are a quorum.
     func hasQuorum(_ cluster: ClusterIdentity, _ moment: Moment) -> Bool {
         guard let etcd = networks[cluster.uid]?.etcd, !etcd.voters.isEmpty else { return false }
         let running = runningMembers(of: cluster, moment)

@@ -30,7 +30,7 @@ private struct SimulatedAPI: ClusterAccess {
             let own = isHidden ? [] : members.filter { isOwn($0.record) }
             let isShared = network.record.accessURL == url
             guard isShared || !own.isEmpty else { continue }
-            let servers = isShared ? members.filter { network.leads(to: $0, moment) } : own
+            let servers = isShared ? members.filter { network.points(to: $0, moment) } : own
             let hasQuorum = contents.hasQuorum(network.cluster, moment)
             let answers = servers.contains { $0.isHealthy(.apiserver, moment) && $0.isHealthy(.etcd, moment) }
             return hasQuorum && answers ? network.cluster.uid : nil
@@ -269,7 +269,7 @@ private struct SimulatedAPI: ClusterAccess {
 
 extension SimulatedWorld.Network {
     /// Whether the cluster's address leads to the machine.
-    fileprivate func leads(to machine: SimulatedWorld.Machine, _ moment: Moment) -> Bool {
+    fileprivate func points(to machine: SimulatedWorld.Machine, _ moment: Moment) -> Bool {
         endpointMachines.map { $0.contains(machine.record.name) } ?? machine.isHealthy(.apiAddress, moment)
     }
 }

@@ -92,7 +92,7 @@ enum MachineScript {
     /// Whether it changes the machine.
     static func changes(_ script: String) -> Bool {
         if script.hasPrefix(NodeDelivery.script()) { return true }
-        if reads.contains(script) || RequiredPrograms.isCheck(script) { return false }
+        if reads.contains(script) || RequiredTools.isCheck(script) { return false }
         if let changes = BackupScripts.changes(script) { return changes }
         return !readFragments.contains { script.contains($0) }
     }
@@ -145,7 +145,7 @@ enum MachineScript {
             let answers = machine.isHealthy(.apiserver, moment) && contents.hasQuorum(machine.cluster, moment)
             return said(answers ? "ok\n200\n" : "\n000\n")
         }
-        if reads.contains(script) || RequiredPrograms.isCheck(script) { return said("") }
+        if reads.contains(script) || RequiredTools.isCheck(script) { return said("") }
         if script.contains(RecoveryKit.checksumPath) {
             machine.recoveryKit.value = Secret(input)
             machine.recoveryDigest = words(script, after: "printf '# %s\\n%s  %s\\n'").first.map { $0.trimmingCharacters(in: ["'"]) }

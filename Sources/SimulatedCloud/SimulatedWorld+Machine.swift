@@ -30,7 +30,7 @@ extension SimulatedWorld.Machine {
         }
         struct Etcd: Encodable {
             var status: [[String: Status]]
-            /// Listed by a majority alone.
+            /// Listed by a quorum alone.
             var members: JSONValue?
         }
         struct Status: Encodable {

@@ -27,7 +27,9 @@ extension SimulatedWorld.Network {
     /// - Throws: `.failed` where its namespace does not exist.
     mutating func store(_ object: JSONValue) throws {
         let (key, stored) = (key(of: object), scoped(object))
-        if hasUnseenObjects != true, let name = namespace(of: object), !Self.builtInNamespaces.contains(name), objects["Namespace/\(name)"] == nil {
+        if hasUnseenObjects != true, let name = namespace(of: object), !Self.builtInNamespaces.contains(name),
+            objects["Namespace/\(name)"] == nil
+        {
             throw SlipwayError(.failed, doing: "applying \(key)", cause: "namespaces \"\(name)\" not found (404)")
         }
         objects[key] = stored

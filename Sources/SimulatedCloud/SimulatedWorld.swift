@@ -21,7 +21,7 @@ public final class SimulatedWorld: Sendable {
     /// addresses than machines do.
     public let sharesAPIAddress: Bool
     public let hostKeysAreSeeds: Bool
-    /// Whether there is nothing around it: clusters get no way out, and no images of add-ons.
+    /// Whether there is nothing around it: clusters get no egress, and no images of add-ons.
     public let isIsolated: Bool
     /// Whose cloud it is: two worlds of one provider may be two accounts.
     private let owner: String?
@@ -83,7 +83,7 @@ public final class SimulatedWorld: Sendable {
         try contents.withLock { try body(&$0) }
     }
 
-    /// Damages or mends one machine.
+    /// Damages or fixes one machine.
     public func machine(_ name: String, _ change: (inout Machine) -> Void) {
         with { contents in
             guard var machine = contents.machines[name] else { preconditionFailure("the world has no machine \(name)") }
@@ -92,7 +92,7 @@ public final class SimulatedWorld: Sendable {
         }
     }
 
-    /// Damages or mends one network with its cluster's API objects.
+    /// Damages or fixes one network with its cluster's API objects.
     public func network(_ uid: String, _ change: (inout Network) -> Void) {
         with { contents in
             guard var network = contents.networks[uid] else { preconditionFailure("the world has no network of \(uid)") }
@@ -132,7 +132,7 @@ public final class SimulatedWorld: Sendable {
         return try transaction(look)
     }
 
-    /// A call that changes something. Notes it, and carries it out unless a test, a fault or a kill comes between.
+    /// A call that changes something. Notes it, and applies it unless a test, a fault or a kill comes between.
     func change<Result: Sendable>(
         _ work: SimulatedWork, _ what: String, _ act: (inout Contents) throws -> Result
     ) async throws -> Result {

@@ -30,7 +30,7 @@ public final class WorldFile: Sendable {
     func transaction<Result>(
         _ contents: inout SimulatedWorld.Contents, _ act: (inout SimulatedWorld.Contents) throws -> Result
     ) throws -> Result {
-        try makeFolder()
+        try createFolder()
         let lock: Descriptor
         do throws(SystemError) {
             lock = try Descriptor(path + ".lock", O_RDWR | O_CREAT)
@@ -113,7 +113,7 @@ public final class WorldFile: Sendable {
         }
     }
 
-    private func makeFolder() throws {
+    private func createFolder() throws {
         let folder = URL(fileURLWithPath: path).deletingLastPathComponent().path
         do {
             try FileManager.default.createDirectory(

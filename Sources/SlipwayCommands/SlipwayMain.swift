@@ -42,8 +42,8 @@ public enum SlipwayMain {
                     try command.run()
                 }
                 // Data that did not arrive whole is no answer. What a run did, it did all the same.
-                let isCutShort = surroundings.console.outputs?.lostWantedData == true && !arguments.contains("--yes")
-                return isCutShort ? SlipwayExit.code(of: .failed) : SlipwayExit.done
+                let isTruncated = surroundings.console.outputs?.lostWantedData == true && !arguments.contains("--yes")
+                return isTruncated ? SlipwayExit.code(of: .failed) : SlipwayExit.done
             } catch {
                 return report(error, console: surroundings.console)
             }

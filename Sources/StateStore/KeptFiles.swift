@@ -86,7 +86,7 @@ private struct KeptFolder: KeptFiles {
 
     func write(_ path: String, _ bytes: [UInt8]) async throws {
         try await BlockingWork.run {
-            try files.makeFolder(URL(fileURLWithPath: "\(root)/\(path)").deletingLastPathComponent().path)
+            try files.createFolder(URL(fileURLWithPath: "\(root)/\(path)").deletingLastPathComponent().path)
             try files.replace("\(root)/\(path)", bytes)
         }
     }

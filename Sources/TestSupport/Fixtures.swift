@@ -42,7 +42,10 @@ public enum Fixtures {
         let place = (role == .controlPlane ? 10 : 20) + ordinal
         let name = "demo-\(pool)-a-\(ordinal)"
         return MachineEntry(
-MachineDesign(name: name, pool: pool, zone: "local-a", role: role, ordinal: ordinal, instanceType: "local.small", podCIDR: cidr("10.244.\(place).0/24")), token: "0011aabb-\(name)", hostKeyFingerprint: hostKey, providerID: "local:///0011aabb/\(name)", address: address("100.96.8.\(place)"))
+            MachineDesign(
+                name: name, pool: pool, zone: "local-a", role: role, ordinal: ordinal, instanceType: "local.small",
+                podCIDR: cidr("10.244.\(place).0/24")), token: "0011aabb-\(name)", hostKeyFingerprint: hostKey,
+            providerID: "local:///0011aabb/\(name)", address: address("100.96.8.\(place)"))
     }
 
     /// A state with a network and these machines, etcd initialised.
@@ -60,6 +63,7 @@ MachineDesign(name: name, pool: pool, zone: "local-a", role: role, ordinal: ordi
 extension Fixtures {
     /// A machine as far as a cloud looks at it.
     public static func design(name: String, zone: String, role: MachineRole, instanceType: String) -> MachineDesign {
-        MachineDesign(name: name, pool: "nodes", zone: zone, role: role, ordinal: 1, instanceType: instanceType, podCIDR: cidr("10.244.1.0/24"))
+        MachineDesign(
+            name: name, pool: "nodes", zone: zone, role: role, ordinal: 1, instanceType: instanceType, podCIDR: cidr("10.244.1.0/24"))
     }
 }

@@ -1,6 +1,6 @@
 public import Foundation
 
-/// Files with the output that is wanted, beside the tests that hold it. `SLIPWAY_REFRESH_GOLDEN=1` writes them anew, for a person to
+/// Files with the output that is wanted, beside the tests that hold it. `SLIPWAY_REFRESH_GOLDEN=1` writes them again, for a person to
 /// read in the diff.
 public struct GoldenFolder: Sendable {
     public let url: URL

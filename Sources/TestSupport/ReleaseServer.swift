@@ -1,7 +1,7 @@
 import Crypto
 import Foundation
 
-/// The publishers' releases on one loopback server, each in its own layout below a folder of its name: small files that only
+/// The upstreams' releases on one loopback server, each in its own layout below a folder of its name: small files that only
 /// look like what they are called, in true archives, with true checksums.
 public struct ReleaseServer: Sendable {
     /// Path to content. ETags are made of the content.
@@ -34,11 +34,11 @@ public struct ReleaseServer: Sendable {
     /// The others, as their releases on GitHub are.
     public mutating func addCompanions(etcd: String, containerd: String, runc: String, plugins: String, crictl: String) throws {
         func add(
-            _ folder: String, _ names: [String], holding programs: [String] = [], sums: (String) -> String, star: String = " "
+            _ folder: String, _ names: [String], holding binaries: [String] = [], sums: (String) -> String, star: String = " "
         ) throws {
             var lines: [String: String] = [:]
             for name in names {
-                let content = programs.isEmpty ? Self.content(name) : try Self.archive(programs, for: name)
+                let content = binaries.isEmpty ? Self.content(name) : try Self.archive(binaries, for: name)
                 files["\(folder)/\(name)"] = content
                 lines[sums(name), default: ""] += "\(Self.digest(content)) \(star)\(name)\n"
             }
@@ -63,21 +63,21 @@ public struct ReleaseServer: Sendable {
             "/crictl/v\(crictl)", both.map { "crictl-v\(crictl)-linux-\($0).tar.gz" }, holding: ["crictl"], sums: { "\($0).sha256" })
     }
 
-    /// What a program in an archive holds.
-    public static func program(_ path: String, in archive: String) -> [UInt8] { content("\(archive) \(path)", size: 50_000) }
+    /// What a binary in an archive holds.
+    public static func binary(_ path: String, in archive: String) -> [UInt8] { content("\(archive) \(path)", size: 50_000) }
 
-    private static func archive(_ programs: [String], for name: String) throws -> [UInt8] {
+    private static func archive(_ binaries: [String], for name: String) throws -> [UInt8] {
         let folder = URL(fileURLWithPath: NSTemporaryDirectory() + "/slipway-archive-\(UUID().uuidString)")
         defer { try? FileManager.default.removeItem(at: folder) }
-        for path in programs {
+        for path in binaries {
             let file = folder.appendingPathComponent("tree/\(path)")
             try FileManager.default.createDirectory(at: file.deletingLastPathComponent(), withIntermediateDirectories: true)
-            try Data(program(path, in: name)).write(to: file)
+            try Data(binary(path, in: name)).write(to: file)
         }
         let target = folder.appendingPathComponent("archive").path
         let tar = try Process.run(
             URL(fileURLWithPath: "/usr/bin/env"),
-            arguments: ["tar", "--create", "--gzip", "--file", target, "--directory", folder.appendingPathComponent("tree").path] + programs
+            arguments: ["tar", "--create", "--gzip", "--file", target, "--directory", folder.appendingPathComponent("tree").path] + binaries
         )
         tar.waitUntilExit()
         return try [UInt8](Data(contentsOf: URL(fileURLWithPath: target)))
@@ -116,7 +116,7 @@ public struct ReleaseServer: Sendable {
         return .file(body, tag: "\"\(Self.digest(body).prefix(12))\"", to: request)
     }
 
-    /// The variables that put a server in the place of all publishers.
+    /// The variables that put a server in the place of all upstreams.
     public static func environment(_ url: String) -> [String: String] {
         [
             "SLIPWAY_RELEASE_URL": "\(url)/kubernetes", "SLIPWAY_ETCD_URL": "\(url)/etcd", "SLIPWAY_CONTAINERD_URL": "\(url)/containerd",

@@ -55,7 +55,7 @@ public final class S3Server: Sendable {
     /// A new key of its KMS.
     /// - Parameter alias: another name for it, as `alias/x`.
     /// - Returns: its ARN.
-    public func makeKMSKey(alias: String? = nil) throws -> String {
+    public func createKMSKey(alias: String? = nil) throws -> String {
         let script = """
             import sys, boto3
             kms = boto3.client("kms", endpoint_url=sys.argv[1])

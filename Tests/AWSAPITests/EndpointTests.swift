@@ -11,13 +11,13 @@ import Testing
         name: "IAM", id: "IAM", endpointPrefix: "iam", signingName: "iam", version: "v", wire: .query, isGlobal: true)
     private static let route53 = AWSService(
         name: "Route53", id: "Route 53", endpointPrefix: "route53", signingName: "route53", version: "v", wire: .restXML, isGlobal: true)
-    private static let balancers = AWSService(
+    private static let loadBalancers = AWSService(
         name: "ELBv2", id: "Elastic Load Balancing v2", endpointPrefix: "elasticloadbalancing", signingName: "elasticloadbalancing",
         version: "v", wire: .query, isGlobal: false)
 
     @Test(arguments: [
         (ec2, "eu-west-1", "https://ec2.eu-west-1.amazonaws.com", "eu-west-1"),
-        (balancers, "cn-north-1", "https://elasticloadbalancing.cn-north-1.amazonaws.com.cn", "cn-north-1"),
+        (loadBalancers, "cn-north-1", "https://elasticloadbalancing.cn-north-1.amazonaws.com.cn", "cn-north-1"),
         (iam, "eu-west-1", "https://iam.amazonaws.com", "us-east-1"),
         (iam, "cn-northwest-1", "https://iam.cn-north-1.amazonaws.com.cn", "cn-north-1"),
         (iam, "us-gov-east-1", "https://iam.us-gov.amazonaws.com", "us-gov-west-1"),
@@ -54,14 +54,14 @@ import Testing
             func url(_ service: AWSService, _ more: [String: String] = [:]) throws -> String {
                 try AWSEndpoint(service, region: "eu-west-1", settings: AWSSettings(home.merging(more) { $1 })).url.absoluteString
             }
-            #expect(try url(Self.ec2) == "http://127.0.0.1:1" && url(Self.balancers) == "http://127.0.0.1:2")
+            #expect(try url(Self.ec2) == "http://127.0.0.1:1" && url(Self.loadBalancers) == "http://127.0.0.1:2")
             #expect(try url(Self.iam) == "http://127.0.0.1:3")
             #expect(try url(Self.iam, ["AWS_ENDPOINT_URL": "http://127.0.0.1:4"]) == "http://127.0.0.1:4")
             #expect(try url(Self.ec2, ["AWS_ENDPOINT_URL": "http://127.0.0.1:4"]) == "http://127.0.0.1:1")
             let own = [
                 "AWS_ENDPOINT_URL_ELASTIC_LOAD_BALANCING_V2": "http://127.0.0.1:5", "AWS_ENDPOINT_URL_ROUTE_53": "http://127.0.0.1:6",
             ]
-            #expect(try url(Self.balancers, own) == "http://127.0.0.1:5" && url(Self.route53, own) == "http://127.0.0.1:6")
+            #expect(try url(Self.loadBalancers, own) == "http://127.0.0.1:5" && url(Self.route53, own) == "http://127.0.0.1:6")
             #expect(try AWSEndpoint(Self.route53, region: "eu-west-1", settings: settings).signingRegion == "us-east-1")
         }
     }

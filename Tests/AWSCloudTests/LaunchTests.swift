@@ -28,7 +28,7 @@ struct LaunchTests {
         }
     }
 
-    /// A request that was not answered may have been carried out, and a list does not show it yet.
+    /// A request that was not answered may have been applied, and a list does not show it yet.
     @Test func `Whoever goes on after a kill comes to the machine that lives, by the tokens alone`() async throws {
         let account = try await Account()
         _ = try await account.cloud().ensureNetwork(Sample.network())

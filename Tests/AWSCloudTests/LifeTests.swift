@@ -189,11 +189,11 @@ struct LifeTests {
             try await cloud.joinEndpoint(Sample.identity, machine: name)
         }
         let asked = cloud.calls?["ELBv2.DescribeTargetHealth"] ?? 0
-        for name in machines { #expect(try await cloud.endpointLeads(Sample.identity, to: name)) }
+        for name in machines { #expect(try await cloud.endpointRoutes(Sample.identity, to: name)) }
         #expect(cloud.calls?["ELBv2.DescribeTargetHealth"] == asked + 2, "once for each of the two balancers")
         try await cloud.leaveEndpoint(Sample.identity, machine: machines[0])
-        #expect(try await !cloud.endpointLeads(Sample.identity, to: machines[0]))
-        #expect(try await cloud.endpointLeads(Sample.identity, to: machines[1]))
+        #expect(try await !cloud.endpointRoutes(Sample.identity, to: machines[0]))
+        #expect(try await cloud.endpointRoutes(Sample.identity, to: machines[1]))
     }
 
     @Test func `Marks that are longer than a tag can be are read back whole`() async throws {
@@ -265,14 +265,14 @@ struct LifeTests {
         let aws = try account.owner()
         let subnet = ids["subnet us-east-1a"] ?? ""
         let mark = "kubernetes.io/cluster/demo"
-        let left = try await balancer("service", in: subnet, aws, [ELBv2.Tag(key: mark, value: "owned")])
+        let left = try await loadBalancer("service", in: subnet, aws, [ELBv2.Tag(key: mark, value: "owned")])
         let group = try await aws.send(
             ELBv2.CreateTargetGroupRequest(name: "service", port: 80, protocol: "TCP", targetType: "instance", vpcId: record.id)
         ).targetGroups.first?.targetGroupArn
         _ = try await aws.send(
             ELBv2.CreateListenerRequest(
                 defaultActions: [ELBv2.Action(targetGroupArn: group, type: "forward")], loadBalancerArn: left, port: 80, protocol: "TCP"))
-        let foreign = try await balancer("foreign", in: subnet, aws, [ELBv2.Tag(key: mark, value: "shared")])
+        let foreign = try await loadBalancer("foreign", in: subnet, aws, [ELBv2.Tag(key: mark, value: "shared")])
         _ = try await aws.send(
             EC2.CreateSecurityGroupRequest(
                 description: "of a Service", groupName: "k8s-service", tagSpecifications: [AWSTags.spec("security-group", [mark: "owned"])],
@@ -289,7 +289,7 @@ struct LifeTests {
         #expect(try await account.listing() == before)
     }
 
-    private func balancer(_ name: String, in subnet: String, _ aws: AWSAccount, _ tags: [ELBv2.Tag]) async throws -> String? {
+    private func loadBalancer(_ name: String, in subnet: String, _ aws: AWSAccount, _ tags: [ELBv2.Tag]) async throws -> String? {
         let request = ELBv2.CreateLoadBalancerRequest(name: name, scheme: "internal", subnets: [subnet], tags: tags, type: "network")
         return try await aws.send(request).loadBalancers.first?.loadBalancerArn
     }

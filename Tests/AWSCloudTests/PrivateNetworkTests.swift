@@ -78,9 +78,9 @@ struct PrivateNetworkTests {
                 "NAT gateway us-east-1a", "route 0.0.0.0/0 of private subnets, us-east-1a",
             ])
         _ = try await cloud.ensureNetwork(request)
-        let mended = try await cloud.inventory(Sample.identity)
-        #expect(mended.parts == wanted && mended.addresses.count == 1)
-        #expect(mended.natGateways.first?.natGatewayAddresses.first?.allocationId == address)
+        let fixed = try await cloud.inventory(Sample.identity)
+        #expect(fixed.parts == wanted && fixed.addresses.count == 1)
+        #expect(fixed.natGateways.first?.natGatewayAddresses.first?.allocationId == address)
     }
 
     @Test func `The preview says what a way out costs`() async throws {

@@ -29,10 +29,10 @@ struct RecordLifeTests {
         let cloud = try account.cloud()
         try await cloud.preflight(Cluster(name: "demo", spec: spec()))
         let record = try await cloud.ensureNetwork(Sample.network(spec()))
-        let balancer = try #require(record.accessAddress)
+        let loadBalancer = try #require(record.accessAddress)
         #expect(
             try await account.zones("list") == """
-                \(zone) api.demo.example.com. A \(balancer)
+                \(zone) api.demo.example.com. A \(loadBalancer)
                 \(zone) _slipway.api.demo.example.com. TXT "slipway.dev/cluster=demo,slipway.dev/cluster-uid=0011aabb"
                 """)
         let seen = try #require(try await cloud.observe(Sample.identity).network)

@@ -184,11 +184,15 @@ enum Sample {
     static func machine(_ name: String, _ role: MachineRole, zone: String = "us-east-1a") -> MachineRequest {
         let pool = role == .controlPlane ? MachineRole.controlPlanePool : "nodes"
         return MachineRequest(
-cluster: identity, design: Fixtures.design(name: name, zone: zone, role: role, instanceType: "t3.medium"), token: "\(identity.uid)-\(name)", tags: [
+            cluster: identity, design: Fixtures.design(name: name, zone: zone, role: role, instanceType: "t3.medium"),
+            token: "\(identity.uid)-\(name)",
+            tags: [
                 Tag.cluster: identity.name, Tag.clusterUID: identity.uid, Tag.store: "file:///test", Tag.pool: pool,
                 Tag.role: role.rawValue,
                 Tag.token: "\(identity.uid)-\(name)",
-            ], hostKey: Secret(Array("-----BEGIN OPENSSH PRIVATE KEY-----\nseed\n-----END OPENSSH PRIVATE KEY-----\n".utf8)), authorizedKeys: [sshKey], programsCheck: role.isOfNodes ? RequiredPrograms.check(for: role, sharesAPIAddress: false) : nil, cloud: spec().cloud)
+            ], hostKey: Secret(Array("-----BEGIN OPENSSH PRIVATE KEY-----\nseed\n-----END OPENSSH PRIVATE KEY-----\n".utf8)),
+            authorizedKeys: [sshKey], toolsCheck: role.isOfNodes ? RequiredTools.check(for: role, sharesAPIAddress: false) : nil,
+            cloud: spec().cloud)
     }
 
     static let controlPlaneNode = "demo-control-plane-1a-1"

@@ -42,7 +42,7 @@ struct TargetTests {
         _ name: String, _ tag: ELBv2.Tag, in subnet: String, of vpc: String, to target: ELBv2.TargetDescription, _ account: Account
     ) async throws -> String? {
         let aws = try account.owner()
-        let balancer = try await aws.send(
+        let loadBalancer = try await aws.send(
             ELBv2.CreateLoadBalancerRequest(name: name, scheme: "internal", subnets: [subnet], tags: [tag], type: "network")
         ).loadBalancers.first?.loadBalancerArn
         let group = try await aws.send(
@@ -50,7 +50,8 @@ struct TargetTests {
         ).targetGroups.first?.targetGroupArn
         _ = try await aws.send(
             ELBv2.CreateListenerRequest(
-                defaultActions: [ELBv2.Action(targetGroupArn: group, type: "forward")], loadBalancerArn: balancer, port: 80, protocol: "TCP"
+                defaultActions: [ELBv2.Action(targetGroupArn: group, type: "forward")], loadBalancerArn: loadBalancer, port: 80,
+                protocol: "TCP"
             ))
         _ = try await aws.send(ELBv2.RegisterTargetsRequest(targetGroupArn: group, targets: [target]))
         return group
@@ -65,7 +66,7 @@ struct TargetTests {
         _ = try await cloud.createMachine(Sample.machine(Sample.controlPlaneNode, .controlPlane))
         try await cloud.joinEndpoint(Sample.identity, machine: Sample.controlPlaneNode)
         try await cloud.leaveEndpoint(Sample.identity, machine: Sample.controlPlaneNode)
-        #expect(try await !cloud.endpointLeads(Sample.identity, to: Sample.controlPlaneNode))
+        #expect(try await !cloud.endpointRoutes(Sample.identity, to: Sample.controlPlaneNode))
         #expect(cloud.calls?["ELBv2.ModifyTargetGroupAttributes"] == 2, "it was refused for each load balancer")
     }
 

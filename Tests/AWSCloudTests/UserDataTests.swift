@@ -13,7 +13,7 @@ struct UserDataTests {
     private static func data(_ role: MachineRole = .controlPlane) -> UserData {
         UserData(
             machine: "demo-nodes-1a-1", hostKey: Secret(Array("-----BEGIN KEY-----\nseed\n-----END KEY-----\n".utf8)),
-            authorizedKeys: ["ssh-ed25519 AAAA it's mine"], programsCheck: RequiredPrograms.check(for: role, sharesAPIAddress: false))
+            authorizedKeys: ["ssh-ed25519 AAAA it's mine"], toolsCheck: RequiredTools.check(for: role, sharesAPIAddress: false))
     }
 
     @Test func `User data holds the seed, the keys that may log in, and nothing else of the cluster`() throws {
@@ -31,7 +31,7 @@ struct UserDataTests {
         let data = Self.data(role)
         let script = try #require(data.text.split(separator: "    content: |\n").last?.split(separator: "runcmd:").first)
         let plain = script.split(separator: "\n", omittingEmptySubsequences: false).map { $0.hasPrefix("      ") ? $0.dropFirst(6) : $0 }
-        #expect(plain.joined(separator: "\n").contains("lacking() (\n\(data.programsCheck ?? "")\n)\n"))
+        #expect(plain.joined(separator: "\n").contains("lacking() (\n\(data.toolsCheck ?? "")\n)\n"))
     }
 
     @Test func `A plain Debian gets what it lacks, once, and nothing starts by itself`() async throws {
@@ -47,7 +47,7 @@ struct UserDataTests {
                     "systemctl disable --quiet containerd.service", "systemctl unmask --quiet etcd.service", "systemctl cat etcd.service",
                     "systemctl unmask --quiet keepalived.service", "systemctl cat keepalived.service",
                 ])
-            try image.bring(RequiredPrograms.all(for: .worker).map(\.program))
+            try image.bring(RequiredTools.all(for: .worker).map(\.program))
             #expect(try await image.boot() == 0)
             #expect(try image.calls() == [], "nothing is lacking any more")
         }
@@ -55,7 +55,7 @@ struct UserDataTests {
 
     @Test func `An image that lacks one program of a controlPlaneNode gets that one`() async throws {
         try await Image.with(.controlPlane) { image in
-            try image.bring(RequiredPrograms.all(for: .controlPlane, sharesAPIAddress: false).map(\.program).filter { $0 != "etcdctl" })
+            try image.bring(RequiredTools.all(for: .controlPlane, sharesAPIAddress: false).map(\.program).filter { $0 != "etcdctl" })
             #expect(try await image.boot() == 0)
             #expect(try image.calls().filter { $0.contains("install") } == [Image.install("etcd-client")])
         }
@@ -100,7 +100,7 @@ private struct Image {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-image-\(UUID().uuidString)").path
         defer { try? FileManager.default.removeItem(atPath: folder) }
         // Paths of its own, and no program of this host.
-        let check = RequiredPrograms.check(for: role, sharesAPIAddress: false)
+        let check = RequiredTools.check(for: role, sharesAPIAddress: false)
             .replacing("/usr/lib/", with: "\(folder)/usr/lib/").replacing("/usr/bin/", with: "\(folder)/usr/bin/")
             .replacing("PATH=$PATH", with: "PATH=$PATH #")
         let image = Image(folder: folder, check: check)
@@ -167,7 +167,7 @@ private struct Image {
 extension UserDataTests {
     @Test func `A bastion installs nothing, and lets many logins come at once`() {
         let text = UserData(
-            machine: "demo-bastion-1a-1", hostKey: Secret(Array("seed".utf8)), authorizedKeys: [], programsCheck: nil
+            machine: "demo-bastion-1a-1", hostKey: Secret(Array("seed".utf8)), authorizedKeys: [], toolsCheck: nil
         ).text
         #expect(!text.contains("slipway-packages") && text.contains("\n      MaxStartups 200:30:1000\n"))
     }
@@ -185,7 +185,7 @@ struct TagsTests {
 
     @Test func `Names fit where AWS has little room for them`() {
         let names = AWSNames(cluster: ClusterIdentity(name: String(repeating: "n", count: 40), uid: "0011aabb"))
-        for suffix in AWSInventory.suffixes { #expect(names.balancer(suffix).count <= 32) }
+        for suffix in AWSInventory.suffixes { #expect(names.loadBalancer(suffix).count <= 32) }
         for role in MachineRole.allCases { #expect(names.profile(role).count <= 64 && names.group(role).count <= 255) }
     }
 }

@@ -125,7 +125,7 @@ struct MadeAddon: CustomStringConvertible, Sendable {
     // MARK: Load balancers
 
     /// The machines' range may be chosen after the plan was made, so only what is applied names it.
-    @Test func balancersGetTheEndOfTheMachinesRange() throws {
+    @Test func loadBalancersGetTheEndOfTheMachinesRange() throws {
         func addresses(_ range: String?) throws -> String? {
             var input = try input("1.36.3")
             input.machineRange = range.map { Fixtures.cidr($0) }

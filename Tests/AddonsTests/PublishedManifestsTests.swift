@@ -7,7 +7,7 @@ import Testing
 @Suite struct PublishedManifestsTests {
     private let network = NetworkSpec(podCIDR: Fixtures.cidr("10.1.0.0/16"), serviceCIDR: SpecDefaults.serviceCIDR)
 
-    /// The lines are the publishers'.
+    /// The lines are the upstreams'.
     @Test(arguments: [
         (
             "calico",
@@ -52,7 +52,7 @@ import Testing
         #expect(try PublishedManifests.text(published, of: name, for: network) == ours)
     }
 
-    /// A network with a range that only its publisher knows would be worse than none.
+    /// A network with a range that only its upstream knows would be worse than none.
     @Test func otherFilesAreNotTaken() {
         #expect(throws: SlipwayError.self) { try PublishedManifests.text("kind: DaemonSet", of: "calico", for: network) }
     }

@@ -60,7 +60,7 @@ import Testing
 
     static func good(_ request: LoopbackServer.Request) -> LoopbackServer.Answer { .file(body, tag: tag, to: request) }
 
-    /// The true limit is 2 GiB, above what any publisher has.
+    /// The true limit is 2 GiB, above what any upstream has.
     @Test func aFileThatDoesNotEndIsLeft() async throws {
         try await serving(Self.good, largest: Self.body.count - 1) { (mirror, server, _) async throws -> Void in
             let error = await failure { try await mirror.binary(.kubelet, version: Sample.version) }
@@ -149,7 +149,7 @@ import Testing
     }
 
     /// The file was replaced by the right one while it was downloaded.
-    @Test(arguments: [true, false]) func aFileThatChangedMeanwhileIsTakenAnew(_ heedsIfRange: Bool) async throws {
+    @Test(arguments: [true, false]) func aFileThatChangedMeanwhileIsTakenAgain(_ heedsIfRange: Bool) async throws {
         let old = Self.body.map { $0 ^ 1 }
         let changing: Misbehaviour = { request in
             if request.count == 1 { return LoopbackServer.Answer.file(old, tag: "\"old\"", to: request).cut(after: 1_000_000) }
@@ -338,7 +338,7 @@ import Testing
         }
     }
 
-    @Test func theNextRunGoesOnFromWhatAFailedOneLeft() async throws {
+    @Test func theNextRunContinuesFromWhatAFailedOneLeft() async throws {
         let cut: Misbehaviour = { request in
             request.count <= 4 ? Self.good(request).cut(after: request.count == 1 ? 900_000 : 0) : Self.good(request)
         }

@@ -104,32 +104,32 @@ import Testing
         #expect(own.registry(of: ContainerImage(registry: "quay.io", "a/b", tag: "1")) == "http://10.0.0.1:5000")
     }
 
-    /// In each publisher's own layout.
+    /// In each upstream's own layout.
     @Test(arguments: Architecture.allCases) func programsComeOutOfArchives(_ architecture: Architecture) async throws {
         let arch = architecture.rawValue
-        let wanted: [(NodeProgram, String, String)] = [
-            (NodeProgram(.etcd, "3.4.45", "etcdctl"), "etcd-v3.4.45-linux-\(arch)/etcdctl", "etcd-v3.4.45-linux-\(arch).tar.gz"),
-            (NodeProgram(.containerd, "1.6.39", "ctr"), "bin/ctr", "containerd-1.6.39-linux-\(arch).tar.gz"),
-            (NodeProgram(.cniPlugins, "1.1.1", "bridge"), "./bridge", "cni-plugins-linux-\(arch)-v1.1.1.tgz"),
-            (NodeProgram(.crictl, "1.20.0", "crictl"), "crictl", "crictl-v1.20.0-linux-\(arch).tar.gz"),
+        let wanted: [(NodeBinary, String, String)] = [
+            (NodeBinary(.etcd, "3.4.45", "etcdctl"), "etcd-v3.4.45-linux-\(arch)/etcdctl", "etcd-v3.4.45-linux-\(arch).tar.gz"),
+            (NodeBinary(.containerd, "1.6.39", "ctr"), "bin/ctr", "containerd-1.6.39-linux-\(arch).tar.gz"),
+            (NodeBinary(.cniPlugins, "1.1.1", "bridge"), "./bridge", "cni-plugins-linux-\(arch)-v1.1.1.tgz"),
+            (NodeBinary(.crictl, "1.20.0", "crictl"), "crictl", "crictl-v1.20.0-linux-\(arch).tar.gz"),
         ]
         try await serving({ _ in nil }, architecture) { (source, server) async throws -> Void in
-            for (program, path, archive) in wanted {
-                let content = ReleaseServer.program(path, in: archive)
-                let file = try await source.program(program)
-                #expect(file.sha256 == ReleaseServer.digest(content) && file.size == content.count, "\(program)")
+            for (binary, path, archive) in wanted {
+                let content = ReleaseServer.binary(path, in: archive)
+                let file = try await source.binary(binary)
+                #expect(file.sha256 == ReleaseServer.digest(content) && file.size == content.count, "\(binary)")
                 #expect(try [UInt8](Data(contentsOf: URL(fileURLWithPath: file.path))) == content)
             }
-            let runc = try await source.program(NodeProgram(.runc, "1.3.0", "runc"))
+            let runc = try await source.binary(NodeBinary(.runc, "1.3.0", "runc"))
             #expect(runc.sha256 == ReleaseServer.digest(ReleaseServer.content("runc.\(arch)")))
-            let error = await failure { try await source.program(NodeProgram(.crictl, "1.20.0", "critest")) }
+            let error = await failure { try await source.binary(NodeBinary(.crictl, "1.20.0", "critest")) }
             #expect(error?.code == .failed && error?.cause == "the archive holds no critest")
             // What was damaged in the cache is unpacked again by the next process.
-            let ctr = try await source.program(wanted[1].0)
+            let ctr = try await source.binary(wanted[1].0)
             try Data("changed".utf8).write(to: URL(fileURLWithPath: ctr.path))
             let next = try self.source(server, architecture)
-            #expect(try await next.program(wanted[1].0) == ctr)
-            #expect(try [UInt8](Data(contentsOf: URL(fileURLWithPath: ctr.path))) == ReleaseServer.program("bin/ctr", in: wanted[1].2))
+            #expect(try await next.binary(wanted[1].0) == ctr)
+            #expect(try [UInt8](Data(contentsOf: URL(fileURLWithPath: ctr.path))) == ReleaseServer.binary("bin/ctr", in: wanted[1].2))
             await next.close()
         }
     }
@@ -142,9 +142,8 @@ import Testing
             }
             let mirror = DirectoryMirror(path: folder.path, architecture: .amd64, cache: AssetCache(root: cache.path))
             #expect(try await mirror.newestVersion() == Self.version)
-            for program in [NodeProgram(.kubelet, Self.version), NodeProgram(.etcd, "3.4.45", "etcd"), NodeProgram(.runc, "1.3.0", "runc")]
-            {
-                #expect(try await mirror.program(program).sha256 == source.program(program).sha256, "\(program)")
+            for binary in [NodeBinary(.kubelet, Self.version), NodeBinary(.etcd, "3.4.45", "etcd"), NodeBinary(.runc, "1.3.0", "runc")] {
+                #expect(try await mirror.binary(binary).sha256 == source.binary(binary).sha256, "\(binary)")
             }
             let image = try await source.pauseImage(named: "slipway.dev/pause:1", for: Self.version)
             #expect(try await mirror.pauseImage(named: "slipway.dev/pause:1", for: Self.version).sha256 == image.sha256)
@@ -159,7 +158,7 @@ import Testing
     }
 
     /// A layer that a killed run has brought, or another image has, is not brought again.
-    @Test func anImageGoesOnWhereItBrokeOff() async throws {
+    @Test func anImageContinuesWhereItBrokeOff() async throws {
         let asked = Mutex(0)
         let broken: @Sendable (LoopbackServer.Request) -> LoopbackServer.Answer? = { request in
             guard request.path.contains("/blobs/") else { return nil }
@@ -181,7 +180,7 @@ import Testing
         let folder = try TemporaryFolder()
         var releases = ReleaseServer()
         try releases.addCompanions(etcd: "3.6.14", containerd: "2.3.8", runc: "1.4.3", plugins: "1.9.1", crictl: "1.36.0")
-        let program = NodeProgram(.containerd, "2.3.8", "ctr")
+        let binary = NodeBinary(.containerd, "2.3.8", "ctr")
         let archive = "containerd-2.3.8-linux-amd64.tar.gz"
         func add(_ archive: String) throws {
             for name in [archive, "\(archive).sha256sum"] {
@@ -196,9 +195,9 @@ import Testing
         let local = DirectoryMirror(path: folder.path, architecture: .amd64, cache: AssetCache(root: cache.path))
         let remote = HTTPMirror(url: server.url, cache: AssetCache(root: "\(cache.path)/other"), context: .hurried)
         for source in [local, remote] as [any ClosableAssetSource] {
-            #expect(try await source.program(program).sha256 == ReleaseServer.digest(ReleaseServer.program("bin/ctr", in: archive)))
+            #expect(try await source.binary(binary).sha256 == ReleaseServer.digest(ReleaseServer.binary("bin/ctr", in: archive)))
             // Another release than those that it has.
-            let error = await failure { try await source.program(NodeProgram(.containerd, "2.3.9", "ctr")) }
+            let error = await failure { try await source.binary(NodeBinary(.containerd, "2.3.9", "ctr")) }
             #expect(error?.code == .unreachable && error?.cause.contains("containerd-static-2.3.9") == true, "\(error?.cause ?? "")")
             #expect(error?.hint?.contains("slipway get assets --assets official") == true, "\(error?.hint ?? "")")
         }
@@ -206,15 +205,15 @@ import Testing
         let better = "containerd-static-2.3.8-linux-amd64.tar.gz"
         try add(better)
         let next = DirectoryMirror(path: folder.path, architecture: .amd64, cache: AssetCache(root: cache.path))
-        #expect(try await next.program(program).sha256 == ReleaseServer.digest(ReleaseServer.program("bin/ctr", in: better)))
+        #expect(try await next.binary(binary).sha256 == ReleaseServer.digest(ReleaseServer.binary("bin/ctr", in: better)))
     }
 
     @Test func whatADeadProcessHasHalfUnpackedGoes() async throws {
         try await serving { (source, _) async throws -> Void in
-            let crictl = NodeProgram(.crictl, "1.20.0", "crictl")
+            let crictl = NodeBinary(.crictl, "1.20.0", "crictl")
             let archive = try await source.file(ReleaseFile.holding(crictl, .amd64))
             try cache.write("half", to: "programs/.new-\(archive.sha256)/files/half")
-            _ = try await source.program(crictl)
+            _ = try await source.binary(crictl)
             #expect(cache.names(in: "programs") == [archive.sha256])
             #expect(cache.names(in: "programs/\(archive.sha256)").contains("half") == false)
         }

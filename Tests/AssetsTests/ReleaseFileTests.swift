@@ -5,8 +5,8 @@ import Testing
 @testable import Assets
 
 @Suite struct ReleaseFileTests {
-    /// The publishers' layouts, written out.
-    @Test func filesAreWhereTheirPublishersHaveThem() throws {
+    /// The upstreams' layouts, written out.
+    @Test func filesAreWhereTheirUpstreamsHaveThem() throws {
         let source = try AssetSources.resolve("official", architecture: .arm64, cacheRoot: "/nonexistent", environment: [:])
         let version = KubernetesVersion(major: 1, minor: 30, patch: 14)
         let found = try source.assets(for: version, companions: true).map(\.location)
@@ -37,11 +37,11 @@ import Testing
     /// The archive whose programs ask nothing of a host's C library.
     @Test func containerdIsTheStaticOne() throws {
         let file = try #require(
-            try ReleaseFile.companions(of: SupportedVersions.example, .amd64).first { $0.publisher == .containerd })
+            try ReleaseFile.companions(of: SupportedVersions.example, .amd64).first { $0.upstream == .containerd })
         #expect(file.path == "v2.3.8/containerd-static-2.3.8-linux-amd64.tar.gz" && file.checksums == "\(file.path).sha256sum")
     }
 
-    @Test func aVariableReplacesAPublisher() throws {
+    @Test func aVariableReplacesAUpstream() throws {
         let addresses = try Addresses.official(environment: ["SLIPWAY_ETCD_URL": "https://mirror.example/etcd/", "SLIPWAY_RUNC_URL": ""])
         #expect(addresses[.etcd] == "https://mirror.example/etcd")
         #expect(addresses[.runc] == "https://github.com/opencontainers/runc/releases/download")

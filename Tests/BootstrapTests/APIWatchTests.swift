@@ -104,7 +104,7 @@ import Testing
     }
 
     /// The certificate for its connections to itself is made when it starts, for 365 days, and is never renewed.
-    @Test func eachStartsAnewBeforeItsOwnCertificateEnds() throws {
+    @Test func eachStartsAgainBeforeItsOwnCertificateEnds() throws {
         defer { folder.remove() }
         let unit = try NodeContent.render(Fixture.input()).text(at: "\(NodePaths.units)/kube-apiserver.service")
         func days(_ name: String) throws -> Int {

@@ -124,9 +124,9 @@ import Testing
     }
 
     @Test func onlyMachinesThatShareTheAddressNeedKeepalived() {
-        let shared = RequiredPrograms.all(for: .controlPlane).map(\.program)
-        let led = RequiredPrograms.all(for: .controlPlane, sharesAPIAddress: false).map(\.program)
+        let shared = RequiredTools.all(for: .controlPlane).map(\.program)
+        let led = RequiredTools.all(for: .controlPlane, sharesAPIAddress: false).map(\.program)
         #expect(Set(shared).subtracting(led) == ["keepalived"] && Set(led).isSubset(of: shared))
-        #expect(RequiredPrograms.check(for: .worker) == RequiredPrograms.check(for: .worker, sharesAPIAddress: false))
+        #expect(RequiredTools.check(for: .worker) == RequiredTools.check(for: .worker, sharesAPIAddress: false))
     }
 }

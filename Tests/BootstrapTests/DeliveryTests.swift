@@ -263,15 +263,15 @@ import Testing
 
     @Test func missingProgramsAreNamedWithTheirPackages() async throws {
         defer { folder.remove() }
-        let script = RequiredPrograms.check(for: .controlPlane)
+        let script = RequiredTools.check(for: .controlPlane)
         let none = try await Shell.run("PATH=\(folder.path)\n" + script.replacing("PATH=$PATH", with: "PATH=$PATH:\(folder.path) #"))
         #expect(none.status == 1)
-        let missing = RequiredPrograms.missing(in: none.output)
+        let missing = RequiredTools.missing(in: none.output)
         #expect(missing.contains(.init(program: "etcdctl", package: "etcd-client")))
         #expect(missing.contains(.init(program: "conntrack", package: "conntrack")))
-        #expect(!RequiredPrograms.check(for: .worker).contains("etcd"))
+        #expect(!RequiredTools.check(for: .worker).contains("etcd"))
         try folder.write("#!/bin/sh\n", to: "socat", mode: 0o755)
         let some = try await Shell.run("PATH=\(folder.path)\n" + script.replacing("PATH=$PATH", with: "PATH=$PATH:\(folder.path) #"))
-        #expect(!RequiredPrograms.missing(in: some.output).contains(.init(program: "socat", package: "socat")))
+        #expect(!RequiredTools.missing(in: some.output).contains(.init(program: "socat", package: "socat")))
     }
 }

@@ -50,14 +50,14 @@ import Testing
         defer { folder.remove() }
         let old = ["20991222T110000Z-5", "20991222T120000Z-6", "20991222T130000Z-4", "20200101T000000Z-9", "00000000T000000Z-999999999999"]
         for name in old { try folder.write("", to: "lib/etcd-backups/\(name).db.gz") }
-        let made = try await run(EtcdBackup.makeScript(keep: 3))
+        let made = try await run(EtcdBackup.snapshotScript(keep: 3))
         #expect(made.status == 0, "\(made.errors)")
         let name = made.output.trimmingCharacters(in: .newlines)
         #expect(name.hasSuffix("Z-7"))
         #expect(files("lib/etcd-backups") == ["20200101T000000Z-9", name, "20991222T120000Z-6"].map { "\($0).db.gz" })
         // Also where all others are newer.
         try setRevision(1)
-        let last = try await run(EtcdBackup.makeScript(keep: 1)).output.trimmingCharacters(in: .newlines)
+        let last = try await run(EtcdBackup.snapshotScript(keep: 1)).output.trimmingCharacters(in: .newlines)
         #expect(files("lib/etcd-backups") == ["\(last).db.gz"])
         #expect(files("lib") == ["etcd-backup.lock", "etcd-backups", "etcd-raised"])
     }
@@ -77,7 +77,7 @@ import Testing
             esac
 
             """, to: "bin/stat", mode: 0o755)
-        let made = try await run(EtcdBackup.makeScript(keep: 24))
+        let made = try await run(EtcdBackup.snapshotScript(keep: 24))
         #expect(made.status == 0 && made.errors.contains("removing 20261222T110000Z-1.db.gz: only 200000000 bytes are free"))
         let kept = files("lib/etcd-backups")
         #expect(kept.count == 5 && kept.first == "20261222T110000Z-2.db.gz" && kept.last?.hasSuffix("Z-7.db.gz") == true)
@@ -85,10 +85,10 @@ import Testing
         // The newest stays, also where that does not help; and where etcd does not serve, each of them may be needed.
         try folder.write("#!/bin/sh\necho 1\n", to: "bin/stat", mode: 0o755)
         try folder.write("", to: "silent")
-        #expect(try await run(EtcdBackup.makeScript(keep: 24, atRest: true)).status == 1)
+        #expect(try await run(EtcdBackup.snapshotScript(keep: 24, atRest: true)).status == 1)
         #expect(files("lib/etcd-backups") == kept)
         try FileManager.default.removeItem(atPath: "\(folder.path)/silent")
-        let none = try await run(EtcdBackup.makeScript(keep: 24))
+        let none = try await run(EtcdBackup.snapshotScript(keep: 24))
         #expect(none.status == 1 && none.errors.contains("no copy: 1 bytes are free"))
         #expect(files("lib/etcd-backups") == kept.suffix(1))
     }
@@ -98,7 +98,7 @@ import Testing
         defer { folder.remove() }
         try await makeCopies(5, size: 10_000_000)
         try folder.write("#!/bin/sh\ncase \"$*\" in *%b*) echo 700000000 ;; *) echo 8 ;; esac\n", to: "bin/stat", mode: 0o755)
-        let made = try await run(EtcdBackup.makeScript(keep: 24))
+        let made = try await run(EtcdBackup.snapshotScript(keep: 24))
         #expect(made.status == 1 && files("lib/etcd-backups").count == 5)
         #expect(made.errors.contains("12G /var/lib/containerd\nno copy: 8 bytes are free"), "\(made.errors)")
     }
@@ -113,16 +113,16 @@ import Testing
         defer { folder.remove() }
         for name in ["20260101T000000Z-5000", "20260102T000000Z-6000"] { try folder.write("", to: "lib/etcd-backups/\(name).db.gz") }
         // Without a leader the member may only not have heard of all yet.
-        #expect(try await run(EtcdBackup.makeScript(keep: 9)).output.hasSuffix("Z-7\n"))
+        #expect(try await run(EtcdBackup.snapshotScript(keep: 9)).output.hasSuffix("Z-7\n"))
         try folder.write(#"[{"Status":{"header":{"member_id":1,"revision":7},"leader":1}}]"# + "\n", to: "status")
-        #expect(try await run(EtcdBackup.makeScript(keep: 9)).output.hasSuffix("Z-1000000007\n"))
+        #expect(try await run(EtcdBackup.snapshotScript(keep: 9)).output.hasSuffix("Z-1000000007\n"))
     }
 
     @Test func aMemberThatDoesNotAnswerIsCopiedWhenAsked() async throws {
         defer { folder.remove() }
         try folder.write("", to: "silent")
-        #expect(try await run(EtcdBackup.makeScript(keep: 3)).status == 1)
-        let made = try await run(EtcdBackup.makeScript(keep: 3, atRest: true))
+        #expect(try await run(EtcdBackup.snapshotScript(keep: 3)).status == 1)
+        let made = try await run(EtcdBackup.snapshotScript(keep: 3, atRest: true))
         #expect(made.status == 0 && made.output.hasSuffix("Z-7\n"), "\(made.errors)")
         let copy = "\(folder.path)/lib/etcd-backups/\(made.output.trimmingCharacters(in: .newlines)).db.gz"
         // Etcd takes a copy only with its checksum behind.
@@ -173,7 +173,7 @@ import Testing
         #expect(folder.read("data/before-one/\(again)/member/snap/db") == "newer data")
     }
 
-    @Test func revisionsGoOnAboveAllThatWasSeen() async throws {
+    @Test func revisionsContinueAboveAllThatWasSeen() async throws {
         defer { folder.remove() }
         try folder.write("the copy", to: "lib/etcd-backups/A-7.db.gz")
         try setRevision(1000)

@@ -15,25 +15,25 @@ import Testing
         let facts = try Facts(minor: minor)
         #expect(facts.minor == "1.\(minor)")
         #expect(facts.source.contains("v0.\(minor).0"))
-        for program in KubernetesBinary.allCases.map(\.rawValue) {
-            #expect((facts.flags[program]?.count ?? 0) > 40, "\(program)")
+        for binary in KubernetesBinary.allCases.map(\.rawValue) {
+            #expect((facts.flags[binary]?.count ?? 0) > 40, "\(binary)")
         }
     }
 
     @Test(arguments: MachineRole.ofNodes, Facts.minors) func everyFlagIsKnown(role: MachineRole, minor: Int) throws {
         let (content, facts) = (try content(role, minor: minor), try Facts(minor: minor))
         let version = KubernetesVersion(major: 1, minor: minor, patch: 0)
-        for program in try NodePrograms.all(for: role, version).filter({ $0.publisher == .kubernetes }).map(\.name) {
-            let unit = content.text(at: "\(NodePaths.units)/\(program).service")
-            #expect(unit.contains("\(NodePaths.binaries)/\(program) \\\n    --"))
-            #expect(Facts.unknownFlags(in: unit, known: try #require(facts.flags[program])) == [], "\(program)")
+        for binary in try NodeBinaries.all(for: role, version).filter({ $0.upstream == .kubernetes }).map(\.name) {
+            let unit = content.text(at: "\(NodePaths.units)/\(binary).service")
+            #expect(unit.contains("\(NodePaths.binaries)/\(binary) \\\n    --"))
+            #expect(Facts.unknownFlags(in: unit, known: try #require(facts.flags[binary])) == [], "\(binary)")
         }
     }
 
     /// Flags of etcd are those that `etcd --help` prints. Its release is the distribution's until it comes with Kubernetes.
     @Test(arguments: Facts.minors) func everyFlagOfEtcdIsKnown(minor: Int) throws {
         let version = KubernetesVersion(major: 1, minor: minor, patch: 0)
-        let release = try NodePrograms.companions(for: .controlPlane, version).first { $0.hasPrefix("etcd ") }?.dropFirst(5).prefix(3)
+        let release = try NodeBinaries.companions(for: .controlPlane, version).first { $0.hasPrefix("etcd ") }?.dropFirst(5).prefix(3)
         let known = Set(
             try String(contentsOf: Facts.url("etcd-\(release ?? "3.4").txt"), encoding: .utf8).split(separator: "\n").map(String.init))
         let unit = try content(.controlPlane, minor: minor).text(at: "\(NodePaths.units)/etcd.service")

@@ -8,7 +8,8 @@ enum Fixture {
     static let cluster = ClusterIdentity(name: "demo", uid: "0a1b2c3d")
 
     static let late = LateValues(
-        address: "100.96.8.10", providerID: "local://0a1b2c3d/demo-control-plane-a-1", apiAddress: "100.96.8.2", networkCIDR: "100.96.8.0/24")
+        address: "100.96.8.10", providerID: "local://0a1b2c3d/demo-control-plane-a-1", apiAddress: "100.96.8.2",
+        networkCIDR: "100.96.8.0/24")
 
     static func cidr(_ text: String) -> IPv4CIDR { IPv4CIDR(text) ?? IPv4CIDR(base: IPv4Address(rawValue: 0), prefix: 0).unsafelyUnwrapped }
 

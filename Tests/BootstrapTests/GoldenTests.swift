@@ -3,7 +3,7 @@ import ClusterModel
 import Foundation
 import Testing
 
-/// What nodes get, held by files. `SLIPWAY_REFRESH_GOLDEN=1` writes them anew, for a person to read the difference.
+/// What nodes get, held by files. `SLIPWAY_REFRESH_GOLDEN=1` writes them again, for a person to read the difference.
 @Suite struct GoldenTests {
     /// Releases whose gated files are held whole; what changes between them is in `changes.txt`.
     static let versions = ["1.20.2", "1.24.0", "1.28.0", "1.32.0", "1.36.3"]

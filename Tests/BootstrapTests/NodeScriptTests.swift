@@ -129,7 +129,7 @@ import Testing
     }
 
     /// The rule of an earlier release would be the first that fits, and go on to count.
-    @Test func aNewRuleForTheWayOutReplacesTheOldOne() async throws {
+    @Test func aNewRuleForEgressReplacesTheOldOne() async throws {
         defer { folder.remove() }
         try folder.write("one", to: "kubelet-client-initial.pem")
         let tool = """
@@ -185,7 +185,7 @@ import Testing
         #expect(try linked() == "kubelet-client-initial.pem")
     }
 
-    @Test func aLinkThatLeadsNowhereIsMended() async throws {
+    @Test func aLinkThatLeadsNowhereIsFixed() async throws {
         defer { folder.remove() }
         try folder.write("one", to: "kubelet-client-initial.pem")
         try FileManager.default.createSymbolicLink(

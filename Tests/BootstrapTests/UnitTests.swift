@@ -13,9 +13,9 @@ import Testing
         for file in content.files {
             try root.write(content.text(at: file.path), to: file.path, mode: Int(file.mode))
         }
-        let programs = try NodePrograms.all(for: .controlPlane, #require(KubernetesVersion(version))).map(\.path)
-        for program in programs + ["/usr/bin/containerd", "/usr/bin/etcd", "/sbin/modprobe", "/bin/sh"] {
-            try root.write("#!/bin/sh\n", to: program, mode: 0o755)
+        let binaries = try NodeBinaries.all(for: .controlPlane, #require(KubernetesVersion(version))).map(\.path)
+        for binary in binaries + ["/usr/bin/containerd", "/usr/bin/etcd", "/sbin/modprobe", "/bin/sh"] {
+            try root.write("#!/bin/sh\n", to: binary, mode: 0o755)
         }
         for unit in ["basic.target", "sysinit.target", "shutdown.target", "network-online.target", "network.target", "multi-user.target"] {
             try root.write("[Unit]\n", to: "/usr/lib/systemd/system/\(unit)")
@@ -25,7 +25,7 @@ import Testing
         }
         let units = content.files.map(\.path).filter { $0.hasPrefix(NodePaths.units) }.map { root.path + $0 }
         #expect(units.count >= content.services.count)
-        let result = try await Shell.program("systemd-analyze", ["--root=\(root.path)", "--man=no", "verify"] + units)
+        let result = try await Shell.binary("systemd-analyze", ["--root=\(root.path)", "--man=no", "verify"] + units)
         #expect(result.errors == "")
         #expect(result.output == "")
         #expect(result.status == 0)

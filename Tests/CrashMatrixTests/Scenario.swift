@@ -42,7 +42,7 @@ struct Scenario: Sendable, CustomStringConvertible {
         return copy
     }
 
-    /// A cluster without a majority comes back from its backup.
+    /// A cluster without a quorum comes back from its backup.
     static let restored: [Scenario] = [1, 3].compactMap { controlPlane in
         guard var scenario = all(controlPlane: controlPlane).first(where: { $0.wish == .delete }) else { return nil }
         scenario.description = "restore, \(controlPlane == 1 ? "no control plane node" : "1 of 3 control plane nodes") left"

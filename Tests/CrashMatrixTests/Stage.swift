@@ -6,7 +6,7 @@ import SimulatedCloud
 import StateStore
 import TestSupport
 
-/// A store in a folder, a world in memory, and the operations on both, as one process after the other would carry them out.
+/// A store in a folder, a world in memory, and the operations on both, as one process after the other would apply them.
 struct Stage: Sendable {
     let folder: String
     let world: SimulatedWorld

@@ -188,7 +188,7 @@ import Testing
         store.pods.withLock { $0 = [pod] }
     }
 
-    /// Every time that it fails it is made anew, and gets its image again.
+    /// Every time that it fails it is re-created, and gets its image again.
     @Test func aPodThatPullsAndFailsInTurnsIsNotWaitedForWithoutEnd() async throws {
         let looks = Mutex(0)
         store.watch { [self] store, title in

@@ -59,7 +59,7 @@ import Testing
         #expect(await noticed(Answers([nil])) == nil)
     }
 
-    /// As while a machine starts itself anew.
+    /// As while a machine starts itself again.
     @Test func onceIsNotEnough() async {
         #expect(await noticed(Answers([.running, .stopped, .running])) == nil)
     }

@@ -87,7 +87,7 @@ import Testing
             answers.sharesAPIAddress = sharesAPIAddress
             answers.tagNetwork = { _, _ in }
             answers.createMachine = { request in
-                handed.withLock { $0 = request.programsCheck }
+                handed.withLock { $0 = request.toolsCheck }
                 return record(request.name)
             }
         }

@@ -161,7 +161,7 @@ import Testing
         #expect(scene.nodes.worker?.taints == [])
     }
 
-    @Test func aNodeWithoutStorageIsWaitedForBrieflyAndThenGoesOn() async throws {
+    @Test func aNodeWithoutStorageIsWaitedForBrieflyAndThenContinues() async throws {
         let scene = Scene([ClusterDriverTests.registered()])
         scene.hosts.on("ping -c 1")
         let start = scene.bench.clock.now
@@ -464,7 +464,7 @@ import Testing
         var all: [String] { list.withLock { $0 } }
     }
 
-    @Test func itIsMadeOnceAndAnewForAnotherAddress() async throws {
+    @Test func itIsMadeOnceAndAgainForAnotherAddress() async throws {
         let urls = Urls()
         let log = CallLog()
         let connection = try connection(urls, log: log)
@@ -483,7 +483,7 @@ import Testing
     }
 
     /// A run of many machines takes longer than a certificate lives.
-    @Test func itIsMadeAnewBeforeItsCertificateEnds() async throws {
+    @Test func itIsMadeAgainBeforeItsCertificateEnds() async throws {
         let (urls, log, clock) = (Urls(), CallLog(), TestClock(start: Sample.start))
         let connection = try connection(urls, log: log, clock: clock)
         let state = Fixtures.state([])

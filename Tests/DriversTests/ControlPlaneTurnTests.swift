@@ -43,7 +43,7 @@ import Testing
         #expect(error.cause.contains("kube-apiserver on \(Self.names[2]) is not healthy"), "\(error)")
     }
 
-    /// What it is given may mend it, as long as etcd keeps its quorum.
+    /// What it is given may fix it, as long as etcd keeps its quorum.
     @Test func oneThatIsBrokenItselfOnlyNeedsTheQuorum() async throws {
         let others = try Scene(sick: [Self.names[0]: [.apiserver], Self.names[2]: [.apiserver]])
         try await others.turn.begin(others.bench.context)

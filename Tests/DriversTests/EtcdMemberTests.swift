@@ -77,8 +77,8 @@ import Testing
         #expect(!scene.ran("member remove"))
     }
 
-    /// Of the two that would be left only one is healthy: that is no majority of two.
-    @Test func nobodyLeavesAMajorityThatIsNone() async throws {
+    /// Of the two that would be left only one is healthy: that is no quorum of two.
+    @Test func nobodyLeavesAQuorumThatIsNone() async throws {
         let scene = Scene(members: try all(), healthy: [Self.names[0], Self.names[1]])
         let error = try await expectError(.refused) { _ = try await scene.perform(.etcd(.leaveEtcd), on: Self.names[0]) }
         #expect(error.cause.contains("1 are healthy"))
@@ -96,7 +96,7 @@ import Testing
     }
 
     /// A member that pauses still counts: of three, both others must be healthy.
-    @Test func noMemberPausesThatTheMajorityNeeds() async throws {
+    @Test func noMemberPausesThatTheQuorumNeeds() async throws {
         let scene = Scene(members: try all(), healthy: Array(Self.names.prefix(2)))
         let error = await #expect(throws: SlipwayError.self) { try await scene.perform(.etcd(.handOverEtcd), on: Self.names[0]) }
         #expect(error?.code == .refused && error?.cause.contains("1 are healthy") == true)

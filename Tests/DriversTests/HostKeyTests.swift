@@ -84,7 +84,7 @@ import Testing
         #expect(called(bench) == [Script.check])
     }
 
-    @Test func whatWasCutShortGoesOnWithTheKeyThatWasNoted() async throws {
+    @Test func whatWasInterruptedContinuesWithTheKeyThatWasNoted() async throws {
         let bench = try bench(hostKey: Self.key)
         let hosts = hosts(bench.log)
         try await connect(bench, hosts)
@@ -93,7 +93,7 @@ import Testing
         #expect(bench.state.machines[Sample.worker]?.hostKeyFingerprint == Self.own.fingerprint)
     }
 
-    @Test func aKeyThatIsNoLongerThereIsMadeAnew() async throws {
+    @Test func aKeyThatIsNoLongerThereIsMadeAgain() async throws {
         let bench = try bench(hostKey: SSHKeyPair().authorizedKey(comment: ""))
         let hosts = FakeHosts(log: bench.log)
         hosts.on(Script.activate, times: 1, status: HostKeyRenewal.isMissing)

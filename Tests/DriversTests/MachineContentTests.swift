@@ -145,7 +145,7 @@ import Testing
         #expect(scene.hosts.calls.count == 4, "nothing changed, so nothing is restarted")
     }
 
-    @Test func certificatesWithLessThanNinetyDaysAreIssuedAnew() async throws {
+    @Test func certificatesWithLessThanNinetyDaysAreIssuedAgain() async throws {
         for (days, isKept) in [(89, false), (91, true)] {
             let scene = try Scene()
             scene.facts(digest: scene.content.specDigest, until: Int(Sample.start.timeIntervalSince1970) + 89 * 86_400)
@@ -157,7 +157,7 @@ import Testing
         }
     }
 
-    @Test func aDamagedOrMissingCertificateIsIssuedAnewAndOnlyThatOne() async throws {
+    @Test func aDamagedOrMissingCertificateIsIssuedAgainAndOnlyThatOne() async throws {
         let whole = try Scene()
         let victim = try #require(whole.content.certificates.first { $0.paths.contains { whole.content.file(at: $0)?.inDigest == true } })
         let others = whole.content.certificates.filter { $0.name != victim.name }

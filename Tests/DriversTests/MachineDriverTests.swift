@@ -229,7 +229,7 @@ import Testing
             cloud: FakeCloud { $0.provider = .aws }, watchesBoots: false)
     }
 
-    @Test func aMachineWithAWayOutFetchesItsPrograms() async throws {
+    @Test func aMachineWithEgressFetchesItsPrograms() async throws {
         let hosts = FakeHosts()
         hosts.on("cat /opt/slipway/bin/.version")
         hosts.on("sha256sum /opt", says: "\(FakeAssets.digest("1.20.2/kubelet")) */opt/slipway/bin/kubelet\n")
@@ -245,7 +245,7 @@ import Testing
         let hosts = FakeHosts()
         hosts.on("cat /opt/slipway/bin/.version")
         hosts.on("sha256sum /opt")
-        hosts.on("https://releases.example/1.20.2/kube-proxy", status: ProgramFetch.isOutOfReach)
+        hosts.on("https://releases.example/1.20.2/kube-proxy", status: BinaryFetch.isOutOfReach)
         hosts.allowUploads()
         _ = try await fetching(hosts).perform(install, in: bench().context)
         #expect(hosts.uploads.map(\.path) == ["kube-proxy", "kubelet", ".version"].map { "/opt/slipway/bin/\($0)" })

@@ -58,7 +58,7 @@ extension EndToEndTests {
         try check(lines == ["failed"] || lines == ["inactive"], "etcd on \(control.name): \(found)")
     }
 
-    /// Number and time of birth of etcd's first files: others when it is formed anew.
+    /// Number and time of birth of etcd's first files: others when it is formed again.
     static func etcdFiles(_ cluster: String, _ store: Store) async throws -> String {
         try await store.on(
             "\(cluster)-control-plane-a-1", of: cluster, "stat --format '%n %i %w' /var/lib/etcd/member /var/lib/etcd/member/wal")

@@ -133,7 +133,7 @@ struct HighAvailabilityTests {
                 }
                 cluster.bench.say("\(what) on \(holder)")
                 try check(probe.longestGap < Self.longestGap, "\(what): the API was away for \(probe.longestGap) s")
-                try await cluster.mend()
+                try await cluster.fix()
             }
         }
     }
@@ -151,7 +151,7 @@ struct HighAvailabilityTests {
                 try await cluster.store.expectProblem(Self.name, at: "machine/\(holder)")
             }
             try check(probe.longestGap < Self.longestGap, "the API was away for \(probe.longestGap) s")
-            let coming = try await APIProbe.during(Self.name, on: cluster.bench) { try await cluster.mend() }
+            let coming = try await APIProbe.during(Self.name, on: cluster.bench) { try await cluster.fix() }
             try check(
                 coming.longestGap < Self.longestGap, "while the control plane node came back the API was away for \(coming.longestGap) s")
         }
@@ -235,7 +235,7 @@ struct HighAvailabilityTests {
                 try await workload.nodes().spread.first { $0 != place }
             }
             cluster.bench.say("the pod of \(place) ran on \(next) after \(text(seconds(since: began)))")
-            try await cluster.mend()
+            try await cluster.fix()
         }
     }
 

@@ -94,7 +94,7 @@ struct RecoveryTests {
             let before = try await lost.looks()
             let host = try await HostMachines(lost.name, of: lost.store)
             try lost.loseStore()
-            // Its only member is off: nothing is begun anew, neither beside it nor in its place.
+            // Its only member is off: nothing is begun again, neither beside it nor in its place.
             let controlPlaneNode = try unwrap(host.leaders().first { $0.key.contains("control-plane") }, "no control plane node runs")
             kill(controlPlaneNode.value, SIGKILL)
             _ = try await until("\(controlPlaneNode.key) has ended") {

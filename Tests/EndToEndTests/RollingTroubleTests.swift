@@ -58,7 +58,7 @@ struct RollingTroubleTests {
             try await expectStopped(try await roll("keep"))
             let kept = try await rough.store.machines(Rough.name).filter { $0.role == "worker" && !old.contains($0.name) }
             try check(kept.map(\.status) == ["stopped"], "the new machine was not kept: \(kept)")
-            try image.mend()
+            try image.fix()
             try await roll("keep").expect(0)
             let new = try await rough.workers()
             try check(new == kept.map(\.name), "the pool is now \(new)")

@@ -10,7 +10,7 @@ import Testing
     private func withFolder(_ body: (String) async throws -> Void) async throws {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-files-\(UUID().uuidString)").path
         defer { try? FileManager.default.removeItem(atPath: folder) }
-        try files.makeFolder(folder)
+        try files.createFolder(folder)
         try await body(folder)
     }
 
@@ -38,7 +38,7 @@ import Testing
     /// Modes are exact whatever the process' mask is.
     @Test func modesAreThoseAskedFor() async throws {
         try await withFolder { root in
-            try files.makeFolder("\(root)/open/deep", mode: 0o777)
+            try files.createFolder("\(root)/open/deep", mode: 0o777)
             try files.create("\(root)/open/file", [1], mode: 0o666)
             #expect(files.status("\(root)/open/deep")?.mode == 0o777)
             #expect(files.status("\(root)/open/file")?.mode == 0o666)
@@ -51,7 +51,7 @@ import Testing
             #expect(try files.list("\(root)/none") == [])
             #expect(files.status("\(root)/none") == nil)
             try files.remove("\(root)/none")
-            let error = #expect(throws: SlipwayError.self) { try files.makeFolder("/proc/none") }
+            let error = #expect(throws: SlipwayError.self) { try files.createFolder("/proc/none") }
             #expect(error?.doing.contains("/proc/none") == true)
         }
     }
@@ -59,7 +59,7 @@ import Testing
     @Test func newFilesAreForTheirOwnerAlone() async throws {
         try await withFolder { root in
             let path = "\(root)/deep/er/file"
-            try files.makeFolder("\(root)/deep/er")
+            try files.createFolder("\(root)/deep/er")
             try files.replace(path, [1])
             #expect(files.status(path)?.mode == 0o600)
             #expect(files.status("\(root)/deep")?.mode == 0o700)
@@ -70,7 +70,7 @@ import Testing
     @Test func lockOfAFolderThatWasRemovedIsNotTaken() async throws {
         try await withFolder { root in
             let folder = "\(root)/locked"
-            try files.makeFolder(folder)
+            try files.createFolder(folder)
             let (entered, enter) = AsyncStream.makeStream(of: Void.self)
             let (released, release) = AsyncStream.makeStream(of: Void.self)
             async let holder: Void = FolderLock.with(folder) {

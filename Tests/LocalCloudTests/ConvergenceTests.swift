@@ -18,7 +18,7 @@ extension MachineTests {
 
                 // Killed after the network's record, before the network; then with half of it.
                 let request = try world.networkRequest(cluster)
-                try disk.makeFolder(cloud.records.cluster(cluster.uid))
+                try disk.createFolder(cloud.records.cluster(cluster.uid))
                 let file = NetworkFile(
                     identity: cluster, cidr: try cidr("100.97.77.0/24"), podCIDR: request.podCIDR,
                     serviceCIDR: request.serviceCIDR, tags: request.tags)
@@ -32,7 +32,7 @@ extension MachineTests {
 
                 // Killed while the disk was laid out.
                 let machineRequest = try await world.request(cluster, "a")
-                try disk.makeFolder("\(cloud.records.machines(cluster.uid))/.new-a/root/upper/etc")
+                try disk.createFolder("\(cloud.records.machines(cluster.uid))/.new-a/root/upper/etc")
                 #expect(try await cloud.observe(cluster).machines == [])
 
                 // Killed when the machine was recorded, before anything of it ran.
@@ -86,7 +86,7 @@ extension MachineTests {
                 #expect(try await world.status(cluster, "a") == nil)
 
                 // Killed after the folder was put aside: the network's end sweeps it.
-                try disk.makeFolder("\(cloud.records.machines(cluster.uid))/.gone-c/root/upper")
+                try disk.createFolder("\(cloud.records.machines(cluster.uid))/.gone-c/root/upper")
                 // Records removed by hand while a machine runs.
                 try await Tool.remove(cloud.records.root)
                 #expect(try await cloud.observe(cluster) == CloudObservation())
@@ -115,7 +115,7 @@ extension MachineTests {
                 #expect(error?.address == Address(.machine, "a"))
                 #expect(error?.log.contains { $0.contains("mount") } == true, "\(String(describing: error?.log))")
                 #expect(try await world.status(cluster, "a") == .stopped)
-                try disk.makeFolder(work)
+                try disk.createFolder(work)
                 #expect(try await cloud.createMachine(request).status == .running)
             }
         }

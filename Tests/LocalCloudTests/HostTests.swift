@@ -38,7 +38,7 @@ import Testing
     @Test func othersCannotReachImages() async throws {
         try await withFolder { folder in
             let images = "\(folder)/cache/images"
-            try disk.makeFolder("\(images)/\(LocalImage.recipeDigest)/root", mode: 0o755)
+            try disk.createFolder("\(images)/\(LocalImage.recipeDigest)/root", mode: 0o755)
             let image = try await LocalImage.ensure(cacheRoot: "\(folder)/cache", progress: { _ in })
             #expect(image.root.hasPrefix(images))
             #expect(disk.status(images)?.mode == 0o700, "also where an earlier Slipway made it")
@@ -83,7 +83,7 @@ import Testing
             // One that is there already is not kept from its updates.
             let identity = ClusterIdentity(name: wanted.name, uid: "0011aabb")
             let (pods, services) = (wanted.spec.network.podCIDR, wanted.spec.network.serviceCIDR)
-            try disk.makeFolder(host.records.cluster(identity.uid))
+            try disk.createFolder(host.records.cluster(identity.uid))
             try host.records.write(
                 NetworkFile(identity: identity, cidr: try cidr("10.9.0.0/24"), podCIDR: pods, serviceCIDR: services, tags: [:]))
             let later = await #expect(throws: SlipwayError.self) { try await host.preflight(wanted) }

@@ -40,7 +40,7 @@ import Testing
                 try await world.ssh(cluster, a, "cat /etc/machine-id") != world.ssh(cluster, b, "cat /etc/machine-id"))
             #expect(try await !world.cloud.consoleTail(cluster, name: a.name, lines: 5).isEmpty)
 
-            // Asked again, nothing is made anew.
+            // Asked again, nothing is re-created.
             let leader = try world.processes(cluster, a.name).leader?.pid
             #expect(try await world.create(cluster, a.name) == a)
             #expect(try world.processes(cluster, a.name).leader?.pid == leader)
@@ -307,7 +307,7 @@ import Testing
         try await expectHostUnchanged(since: before)
     }
 
-    @Test func networkIsMendedUnderRunningMachines() async throws {
+    @Test func networkIsFixedUnderRunningMachines() async throws {
         try await World.with { world in
             let cluster = world.cluster()
             let network = try await world.network(cluster)

@@ -51,7 +51,7 @@ import Testing
     @Test func formatOneIsReadAndWritten() async throws {
         try await withFolder { root in
             let records = Records(root: root)
-            try disk.makeFolder(records.machine("0123abcd", "demo-nodes-a-1"))
+            try disk.createFolder(records.machine("0123abcd", "demo-nodes-a-1"))
             try disk.create(records.networkPath("0123abcd"), Array(Self.network.utf8))
             try disk.create("\(records.machine("0123abcd", "demo-nodes-a-1"))/machine.json", Array(Self.machine.utf8))
             let network = try #require(try records.network("0123abcd"))
@@ -67,7 +67,7 @@ import Testing
             #expect(try records.machine("0123abcd", named: machine.name)?.record(.running).status == .terminated)
             #expect(try records.networks() == [network])
             // Another cluster's damage is its own affair.
-            try disk.makeFolder(records.cluster("feedbeef"))
+            try disk.createFolder(records.cluster("feedbeef"))
             try disk.create(records.networkPath("feedbeef"), Array("{".utf8))
             #expect(try records.networks() == [network])
             #expect(throws: SlipwayError.self) { try records.network("feedbeef") }
@@ -77,7 +77,7 @@ import Testing
     @Test func newerAndDamagedRecordsAreNamed() async throws {
         try await withFolder { root in
             let records = Records(root: root)
-            try disk.makeFolder(records.cluster("a"))
+            try disk.createFolder(records.cluster("a"))
             try disk.create(records.networkPath("a"), Array(#"{"formatVersion": 2}"#.utf8))
             #expect(#expect(throws: SlipwayError.self) { try records.network("a") }?.cause.contains("newer") == true)
             try disk.create(records.networkPath("a"), Array("{".utf8))
@@ -90,7 +90,7 @@ import Testing
 /// Gives the body a folder of its own, and removes it afterwards.
 func withFolder<Result>(_ body: (String) async throws -> Result) async throws -> Result {
     let folder = "/var/tmp/slipway-test-\(UUID().uuidString.prefix(8).lowercased())"
-    try disk.makeFolder(folder)
+    try disk.createFolder(folder)
     do {
         let result = try await body(folder)
         try await Tool.remove(folder)

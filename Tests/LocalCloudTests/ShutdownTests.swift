@@ -102,7 +102,7 @@ extension MachineTests {
         let before = try await HostSnapshot.settled()
         try await World.with { world in
             let root = world.cloud.records.root
-            try disk.makeFolder(root)
+            try disk.createFolder(root)
             try await Tool.output("mount", ["-n", "-t", "tmpfs", "-o", "size=256m", "slipway-test", root], doing: "making a small disk")
             defer { umount2(root, Int32(MNT_DETACH)) }
             let cluster = world.cluster()

@@ -39,7 +39,7 @@ import Testing
         }
     }
 
-    @Test func aCopyThatWasCutShortIsMadeAnew() async throws {
+    @Test func aCopyThatWasInterruptedIsMadeAgain() async throws {
         try await withFolder { folder in
             let file = try source(folder)
             _ = try await WantedFiles([path: file], cacheRoot: "\(folder)/cache")

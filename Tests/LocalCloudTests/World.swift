@@ -86,7 +86,9 @@ final class World: Sendable {
         let key = hostKey(cluster, name)
         if !disk.exists(key) { try await Self.keygen(key) }
         return MachineRequest(
-cluster: cluster, design: Fixtures.design(name: name, zone: zone, role: .worker, instanceType: type), token: token, tags: [Tag.clusterUID: cluster.uid, Tag.token: token], hostKey: Secret(try #require(try disk.read(key))), authorizedKeys: [try #require(try disk.text("\(login).pub"))], programsCheck: "")
+            cluster: cluster, design: Fixtures.design(name: name, zone: zone, role: .worker, instanceType: type), token: token,
+            tags: [Tag.clusterUID: cluster.uid, Tag.token: token], hostKey: Secret(try #require(try disk.read(key))),
+            authorizedKeys: [try #require(try disk.text("\(login).pub"))], toolsCheck: "")
     }
 
     func create(_ cluster: ClusterIdentity, _ name: String, zone: String = "local-a") async throws -> MachineRecord {

@@ -464,7 +464,9 @@ import Testing
         try await withShop { bench in
             var cluster = try await bench.state().desired
             for (named, left) in [(["shop", ""], ["default", "shop"]), (["default"], ["default"]), (["shop"], ["shop"])] {
-                let content = named.map { "{apiVersion: v1, kind: ConfigMap, metadata: {name: web\($0.isEmpty ? "" : ", namespace: \($0)")}}\n" }
+                let content = named.map {
+                    "{apiVersion: v1, kind: ConfigMap, metadata: {name: web\($0.isEmpty ? "" : ", namespace: \($0)")}}\n"
+                }
                 cluster.spec.manifests = [ManifestSpec(name: "shop", content: content.joined(separator: "---\n"))]
                 try await bench.update(cluster)
                 let there = try await objects(bench).keys.filter { $0.hasSuffix("/web") }.sorted()

@@ -17,7 +17,7 @@ import Testing
     }
 
     /// Whatever stops it: the same command goes on, and once all is done there is nothing to do.
-    @Test(arguments: [1, 4, 9, 14]) func whatWasCutShortGoesOn(stop: Int) async throws {
+    @Test(arguments: [1, 4, 9, 14]) func whatWasInterruptedContinues(stop: Int) async throws {
         try await Bench.withCluster { bench in
             let file = try await ApplyPlan(bench.context).plan("demo", spec: Self.larger)
             let count = Mutex(0)

@@ -23,9 +23,9 @@ import Testing
         }
         func has(_ image: ContainerImage) async throws -> Bool { try await good.has(image) }
         func image(_ image: ContainerImage) async throws -> AssetFile { try await good.image(image) }
-        func program(_ program: NodeProgram) async throws -> AssetFile {
-            if program.name == bad.rawValue { throw error }
-            return try await good.program(program)
+        func binary(_ binary: NodeBinary) async throws -> AssetFile {
+            if binary.name == bad.rawValue { throw error }
+            return try await good.binary(binary)
         }
     }
 
@@ -69,7 +69,7 @@ import Testing
         func pauseImage(named name: String, for version: KubernetesVersion) async throws -> AssetFile { try await wait() }
         func has(_ image: ContainerImage) async throws -> Bool { false }
         func image(_ image: ContainerImage) async throws -> AssetFile { try await wait() }
-        func program(_ program: NodeProgram) async throws -> AssetFile { try await wait() }
+        func binary(_ binary: NodeBinary) async throws -> AssetFile { try await wait() }
     }
 
     @Test(.timeLimit(.minutes(30))) func anInterruptEndsADownload() async throws {
@@ -108,9 +108,9 @@ import Testing
         #expect(try await uploads(.local, "/mirror").isEmpty, "machines are on this host")
     }
 
-    // MARK: Without the publishers
+    // MARK: Without the upstreams
 
-    /// The release and the source of a spec that names neither, where the publishers are out of reach and the host has these mirrors.
+    /// The release and the source of a spec that names neither, where the upstreams are out of reach and the host has these mirrors.
     private func chosen(_ mirrors: [String]) async throws -> (release: KubernetesVersion?, source: String) {
         let known = Dictionary(
             uniqueKeysWithValues: mirrors.compactMap { text in KubernetesVersion(text).map { ($0, "/mirrors/\(text)") } })

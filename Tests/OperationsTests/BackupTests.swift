@@ -10,7 +10,7 @@ import Testing
 
 /// A cluster's objects are copied, and come back.
 @Suite struct BackupTests {
-    private static let three = MadeCluster(
+    private static let three = CreatedCluster(
         {
             var cluster = Fixtures.cluster(zones: ["local-a", "local-b", "local-c"])
             cluster.spec.controlPlane.count = 3
@@ -153,7 +153,7 @@ import Testing
             #expect(asked.cause.hasPrefix("a copy of demo would be created from backup "))
             try await expectError(.usage) { try await copy("No Name") }
 
-            // The second time as after a kill: it goes on with the same cluster.
+            // The second time as after a kill: it continues with the same cluster.
             for _ in 1...2 { try await copy("copy") }
             let made = try #require(try await bench.store.readState("copy"))
             #expect(made.machines.keys.sorted() == ["copy-control-plane-a-1", "copy-nodes-a-1"])

@@ -20,7 +20,7 @@ import Testing
         return cluster
     }
 
-    private static let made = MadeCluster(spec(), provider: .aws)
+    private static let made = CreatedCluster(spec(), provider: .aws)
     private static let bastion = "demo-bastion-a-1"
 
     private final class Shown: Sendable {
@@ -119,7 +119,7 @@ import Testing
         }
     }
 
-    /// A run that was cut short between the two.
+    /// A run that was interrupted between the two.
     @Test func ofTwoTheOlderOneServesUntilAllElseIsDone() async throws {
         try await withCluster { bench in
             let options = RollCluster.Options(selection: .machine(Self.bastion))
@@ -227,7 +227,9 @@ import Testing
                 $0.metrics = #"apiserver_requested_deprecated_apis{group="",removed_release="1.20",resource="flows",version="v1"} 1"#
             }
             let options = UpgradeCluster.Options(version: KubernetesVersion(major: 1, minor: 20, patch: 3))
-            let error = try await expectError(.refused) { _ = try await UpgradeCluster(bench.context)("demo", options: options, yes: false) { _ in } }
+            let error = try await expectError(.refused) {
+                _ = try await UpgradeCluster(bench.context)("demo", options: options, yes: false) { _ in }
+            }
             #expect(error.cause.contains("v1 flows"), "\(error)")
         }
     }

@@ -20,7 +20,7 @@ import Testing
         return cluster
     }
 
-    private static let made = MadeCluster(spec(), provider: .aws)
+    private static let made = CreatedCluster(spec(), provider: .aws)
 
     private func withCluster<Result>(_ body: (Bench) async throws -> Result) async throws -> Result {
         try await Self.made.copy(movesTags: true, body)

@@ -36,7 +36,9 @@ import Testing
         try await Bench.withCluster { bench in
             let uid = try await bench.uid
             let stray = MachineRequest(
-cluster: ClusterIdentity(name: "demo", uid: uid), design: Fixtures.design(name: "demo-nodes-a-9", zone: "local-a", role: .worker, instanceType: "local.small"), token: "t", tags: [Tag.clusterUID: uid], hostKey: Secret(""), authorizedKeys: [], programsCheck: "")
+                cluster: ClusterIdentity(name: "demo", uid: uid),
+                design: Fixtures.design(name: "demo-nodes-a-9", zone: "local-a", role: .worker, instanceType: "local.small"), token: "t",
+                tags: [Tag.clusterUID: uid], hostKey: Secret(""), authorizedKeys: [], toolsCheck: "")
             _ = try await bench.world.createMachine(stray)
             _ = try await bench.delete()
             #expect(bench.world.isEmpty)
@@ -112,7 +114,7 @@ cluster: ClusterIdentity(name: "demo", uid: uid), design: Fixtures.design(name: 
         }
     }
 
-    @Test func aDeleteWithoutStateGoesOnAfterAFailure() async throws {
+    @Test func aDeleteWithoutStateContinuesAfterAFailure() async throws {
         try await Bench.with { bench in
             _ = try await bench.create()
             try loseState(bench)

@@ -10,11 +10,11 @@ import Testing
     private static let old = KubernetesVersion(major: 1, minor: 35, patch: 6)
     private static let new = KubernetesVersion(major: 1, minor: 36, patch: 3)
 
-    private static let made: MadeCluster = {
+    private static let made: CreatedCluster = {
         var cluster = Fixtures.cluster(workers: 3)
         cluster.spec.kubernetesVersion = old
         cluster.spec.network.podCIDR = Fixtures.cidr("10.244.0.0/22")
-        return MadeCluster(cluster, versions: [old, new])
+        return CreatedCluster(cluster, versions: [old, new])
     }()
 
     @Test func anUpgradeThatHasNoRoomStoresNoRelease() async throws {

@@ -21,7 +21,7 @@ import Testing
         /// Hears of each change once it was made.
         var damage: @Sendable (SimulatedWorld, _ change: String) -> Void
         /// As time would.
-        var mend: @Sendable (SimulatedWorld) -> Void = { _ in }
+        var fix: @Sendable (SimulatedWorld) -> Void = { _ in }
     }
 
     private static let node = Bench.controlPlaneNode
@@ -31,14 +31,14 @@ import Testing
             testDescription: "a machine that boots", action: .connect, says: "no answer from",
             damage: { world, change in
                 if change == "createMachine \(Bench.worker)" { world.machine(Bench.worker) { $0.hangs = true } }
-            }, mend: { $0.machine(Bench.worker) { $0.hangs = false } }),
+            }, fix: { $0.machine(Bench.worker) { $0.hangs = false } }),
         Wait(
             testDescription: "a service that is not healthy", action: .startServices, says: "waiting for kube-apiserver",
             damage: { world, change in
                 if change.contains("start --no-block"), change.contains("kube-apiserver") {
                     world.machine(node) { $0.healthyAt[.apiserver] = .distantFuture }
                 }
-            }, mend: { $0.machine(node) { $0.healthyAt = [:] } }),
+            }, fix: { $0.machine(node) { $0.healthyAt = [:] } }),
         Wait(
             testDescription: "a route", action: .admitNode, says: "does not reach its pods yet",
             damage: { world, change in
@@ -71,13 +71,13 @@ import Testing
             }),
     ]
 
-    @Test(arguments: waits) func aWaitEndsAtOnceAndTheSameCommandGoesOn(_ wait: Wait) async throws {
+    @Test(arguments: waits) func aWaitEndsAtOnceAndTheSameCommandContinues(_ wait: Wait) async throws {
         try await Bench.with(world: SimulatedWorld(provider: wait.provider, isIsolated: true)) { bench in
             var cluster = Fixtures.cluster()
             if wait.provider == .aws { cluster.spec.cloud = CloudSpec(provider: .aws, aws: AWSCloudSpec(region: "eu-central-1")) }
             cluster.spec.addons = wait.addons
-            bench.world.fail { [world = bench.world] change, isMade in
-                if isMade { wait.damage(world, change) }
+            bench.world.fail { [world = bench.world] change, isCreated in
+                if isCreated { wait.damage(world, change) }
                 return nil
             }
             bench.events.watch { [interrupt = bench.interrupt] event in
@@ -90,7 +90,7 @@ import Testing
             #expect(!events.contains { $0.kind == .stepFailed }, "\(events.filter { $0.kind == .stepFailed })")
             try await bench.expectUnlocked()
             bench.world.fail(nil)
-            wait.mend(bench.world)
+            wait.fix(bench.world)
             _ = try await CreateCluster(bench.uninterrupted)(cluster, yes: true) { _ in }
             #expect(try await bench.validate() == [:])
             #expect(try await UpdateCluster(bench.uninterrupted)("demo", yes: false) { _ in }.plan.isEmpty)

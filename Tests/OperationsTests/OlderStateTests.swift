@@ -14,12 +14,12 @@ import Testing
 @Suite struct OlderStateTests {
     private static let version = KubernetesVersion(major: 1, minor: 36, patch: 3)
     private static let operatorKey = SSHKeyPair()
-    private static let three: MadeCluster = {
+    private static let three: CreatedCluster = {
         var cluster = Fixtures.cluster(workers: 2)
         cluster.spec.kubernetesVersion = version
         cluster.spec.controlPlane.count = 3
         cluster.spec.access.sshPublicKeys = [operatorKey.authorizedKey(comment: "ann")]
-        return MadeCluster(cluster, versions: [version])
+        return CreatedCluster(cluster, versions: [version])
     }()
 
     private func routes(_ bench: Bench) async throws -> [String: String] {
@@ -101,7 +101,7 @@ import Testing
     }
 
     /// Nothing would be taken in any more.
-    @Test func aDeleteThatWasCutShortIsToBeEndedFromAnOlderCopyToo() async throws {
+    @Test func aDeleteThatWasInterruptedIsToBeEndedFromAnOlderCopyToo() async throws {
         try await Bench.withCluster { bench in
             let copy = try FolderCopy(of: bench.store.root)
             _ = try await bench.update(Fixtures.cluster(workers: 2))
@@ -132,7 +132,7 @@ import Testing
         }
     }
 
-    /// None of the machines that the copy knows is left: it is no lost majority.
+    /// None of the machines that the copy knows is left: it is no lost quorum.
     @Test func aClusterThatWasRolledSinceIsTakenIn() async throws {
         try await Self.three.copy { bench in
             let copy = try FolderCopy(of: bench.store.root)
@@ -201,7 +201,7 @@ import Testing
     }
 
     /// Some Secrets are written with the new key, and the copy is from before.
-    @Test func aRotationThatWasInterruptedGoesOn() async throws {
+    @Test func aRotationThatWasInterruptedContinues() async throws {
         try await Self.three.copy { bench in
             let copy = try FolderCopy(of: bench.store.root)
             bench.world.network(try await bench.uid) {

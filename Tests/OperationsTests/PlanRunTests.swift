@@ -8,16 +8,16 @@ import Testing
 
 @testable import Operations
 
-/// What must hold whichever verb carries a plan out.
+/// What must hold whichever verb applies a plan.
 @Suite struct PlanRunTests {
     /// Three workers, and pods on each of them whose data would be lost in a drain.
-    private static let busy = MadeCluster(Fixtures.cluster(workers: 3)) { bench in
+    private static let busy = CreatedCluster(Fixtures.cluster(workers: 3)) { bench in
         bench.world.network(try await bench.uid) { $0.deploy("cache", replicas: 9, usesEmptyDir: true) }
     }
 
     enum Verb: CaseIterable { case create, update, rollingUpdate, reconcile, apply }
 
-    private func carryOut(_ verb: Verb, _ spec: Cluster, on bench: Bench) async throws {
+    private func execute(_ verb: Verb, _ spec: Cluster, on bench: Bench) async throws {
         let context = bench.context
         switch verb {
         case .create: _ = try await CreateCluster(context)(spec, yes: true) { _ in }
@@ -33,7 +33,7 @@ import Testing
             let spec = Fixtures.cluster(workers: 2)
             _ = try await ReplaceSpec(bench.context)(spec)
             bench.world.changes.clear()
-            let error = try await expectError(.refused) { try await carryOut(verb, spec, on: bench) }
+            let error = try await expectError(.refused) { try await execute(verb, spec, on: bench) }
             #expect(error.cause.contains("default/cache-"), "\(error)")
             let hint = try #require(error.hint)
             #expect(hint.hasSuffix("--delete-emptydir-data"))

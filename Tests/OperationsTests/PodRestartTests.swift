@@ -7,7 +7,7 @@ import Testing
 
 @testable import Operations
 
-/// Pods of a machine that stays are started anew.
+/// Pods of a machine that stays are started again.
 @Suite struct PodRestartTests {
     private func pod(_ name: String, controller: String?) -> PodObservation {
         PodObservation(
@@ -16,7 +16,7 @@ import Testing
     }
 
     /// Also where somebody would give it up for a machine that goes.
-    @Test func whatNothingMakesAnewStaysAndIsNotWaitedFor() async throws {
+    @Test func whatNothingMakesAgainStaysAndIsNotWaitedFor() async throws {
         let evicted = Mutex<[String]>([])
         let api = FakeClusterAccess { answers in
             answers.podsOnNode = { _ in [pod("bare", controller: nil), pod("web-1", controller: "web")] }

@@ -25,7 +25,7 @@ import Testing
         return cluster
     }
 
-    private static let made = MadeCluster(spec())
+    private static let made = CreatedCluster(spec())
 
     private func withCluster<Result>(_ body: (Bench) async throws -> Result) async throws -> Result {
         try await Self.made.copy(movesTags: true, body)
@@ -155,7 +155,7 @@ import Testing
         }
     }
 
-    @Test func aCreateThatWasCutGoesOnWithoutItsState() async throws {
+    @Test func aCreateThatWasCutContinuesWithoutItsState() async throws {
         try await Bench.with { bench in
             bench.world.fail { what, _ in
                 what.hasPrefix("run on demo-control-plane-a-1") ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil
@@ -280,9 +280,9 @@ import Testing
         }
     }
 
-    // MARK: Never begun anew
+    // MARK: Never begun again
 
-    @Test func anInitialisedClusterWithoutReachableMemberIsNeverBegunAnew() async throws {
+    @Test func anInitialisedClusterWithoutReachableMemberIsNeverBegunAgain() async throws {
         for key in [nil, Self.operatorKey] {
             try await withCluster { bench in
                 for number in 1...3 { bench.world.machine("demo-control-plane-a-\(number)") { $0.hangs = true } }

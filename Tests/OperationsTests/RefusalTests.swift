@@ -62,7 +62,7 @@ import Testing
     }
 
     /// New secrets would lock out every machine, and make the old etcd unreadable.
-    @Test func lostSecretsAreNotMadeAnew() async throws {
+    @Test func lostSecretsAreNotMadeAgain() async throws {
         try await Bench.withCluster { bench in
             try FileManager.default.removeItem(atPath: "\(bench.store.root)/demo/secrets.enc")
             bench.world.changes.clear()
@@ -74,7 +74,7 @@ import Testing
         }
     }
 
-    @Test func aLostKeyIsNotMadeAnew() async throws {
+    @Test func aLostKeyIsNotMadeAgain() async throws {
         try await Bench.withCluster { bench in
             try FileManager.default.removeItem(atPath: "\(bench.folder)/key")
             let error = try await expectError(.notFound) { _ = try await bench.update() }

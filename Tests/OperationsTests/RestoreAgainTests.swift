@@ -12,12 +12,12 @@ import Testing
 
 /// A restore happens once, however often its command is run, and begins with the newest data that there is.
 @Suite struct RestoreAgainTests {
-    private static func three(_ version: KubernetesVersion = Fixtures.version) -> MadeCluster {
+    private static func three(_ version: KubernetesVersion = Fixtures.version) -> CreatedCluster {
         var cluster = Fixtures.cluster(zones: ["local-a", "local-b", "local-c"])
         cluster.spec.controlPlane.count = 3
         cluster.spec.controlPlane.zones = ["local-a", "local-b", "local-c"]
         cluster.spec.kubernetesVersion = version
-        return MadeCluster(cluster, versions: [version])
+        return CreatedCluster(cluster, versions: [version])
     }
     private static let old = three()
     private static let current = three(SupportedVersions.example)
@@ -63,7 +63,7 @@ import Testing
             "unpack a copy", "systemctl kill", "aside=before-", "put a copy of etcd's data in place", "systemctl enable", "del --prefix",
             "member add",
         ])
-    func aRestoreThatWasInterruptedGoesOn(_ place: String) async throws {
+    func aRestoreThatWasInterruptedContinues(_ place: String) async throws {
         try await Self.old.copy { bench in
             _ = try await BackupCluster(bench.context)("demo")
             failOnce(bench, after: place)
@@ -78,7 +78,7 @@ import Testing
         }
     }
 
-    /// What failed may be mended hours later, and an update finishes a restore as well.
+    /// What failed may be fixed hours later, and an update finishes a restore as well.
     @Test func whatWasWrittenSinceStaysWhenTheRestIsDoneLater() async throws {
         try await Self.current.copy { bench in
             let copy = try await BackupCluster(bench.context)("demo")

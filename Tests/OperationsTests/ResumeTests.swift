@@ -42,7 +42,7 @@ import Testing
 
     /// From the n-th change on the world is gone, as if the process were killed then: before it took effect, or after
     /// without an answer. The same command again ends in the same cluster.
-    @Test(arguments: [false, true]) func whereverItStopsTheSameCommandGoesOn(_ afterwards: Bool) async throws {
+    @Test(arguments: [false, true]) func whereverItStopsTheSameCommandContinues(_ afterwards: Bool) async throws {
         let whole = try await ResumeTests.total.value
         #expect(whole.changes > 25)
         // Every sixth, beginning elsewhere each time, keeps it quick; both passes together see every third one.
@@ -80,7 +80,7 @@ import Testing
         }
     }
 
-    @Test func aDeleteThatStopsGoesOn() async throws {
+    @Test func aDeleteThatStopsContinues() async throws {
         for stop in 1...4 {
             try await Bench.withCluster { bench in
                 let count = Mutex(0)

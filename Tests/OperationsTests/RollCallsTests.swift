@@ -8,7 +8,7 @@ import Testing
 
 /// What a roll asks of machines and of the API grows with the machines that it changes, not with their square.
 @Suite struct RollCallsTests {
-    private static let ten = MadeCluster(Fixtures.cluster(workers: 10))
+    private static let ten = CreatedCluster(Fixtures.cluster(workers: 10))
 
     /// Replacements validate the first machine, changes in place each one.
     @Test(arguments: [(UpdateStrategy.replace, 1, 227, 256), (.inPlace, 10, 133, 258)])

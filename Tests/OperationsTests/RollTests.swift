@@ -19,7 +19,7 @@ import Testing
         return cluster
     }
 
-    private static let made = MadeCluster(spec()) { bench in
+    private static let made = CreatedCluster(spec()) { bench in
         bench.world.network(try await bench.uid) { $0.deploy("web", replicas: 6, minAvailable: 5) }
     }
 
@@ -152,7 +152,7 @@ import Testing
     }
 
     /// The replacement of a machine is not healthy yet.
-    @Test(.timeLimit(.minutes(10))) func anInterruptedWaitForANewMachineGoesOn() async throws {
+    @Test(.timeLimit(.minutes(10))) func anInterruptedWaitForANewMachineContinues() async throws {
         try await withCluster { bench in
             bench.events.watch { [interrupt = bench.interrupt, world = bench.world] event in
                 guard event.action == .validateNode, let machine = event.address?.name else { return }
@@ -186,7 +186,7 @@ import Testing
     }
 
     /// What it has made already is not made once more.
-    @Test func aRollOfAllGoesOnWithWhatItBeganWith() async throws {
+    @Test func aRollOfAllContinuesWithWhatItBeganWith() async throws {
         try await withCluster { bench in
             let options = RollCluster.Options(selection: .all, drain: DrainOverrides(timeout: Seconds(30)))
             bench.world.network(try await bench.uid) { $0.budgets[0].minAvailable = 6 }
@@ -430,7 +430,7 @@ import Testing
     }
 
     /// Killed before or after any change, and run again: the same cluster in the end, and nothing left behind.
-    @Test(arguments: [false, true]) func whereverItStopsTheSameCommandGoesOn(_ afterwards: Bool) async throws {
+    @Test(arguments: [false, true]) func whereverItStopsTheSameCommandContinues(_ afterwards: Bool) async throws {
         let total = try await withCluster { bench in
             bench.world.changes.clear()
             try await roll(bench)

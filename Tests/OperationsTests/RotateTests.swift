@@ -13,10 +13,10 @@ import Testing
 /// A cluster gets new authorities and keys.
 @Suite struct RotateTests {
     private static let version = KubernetesVersion(major: 1, minor: 36, patch: 3)
-    private static let made: MadeCluster = {
+    private static let made: CreatedCluster = {
         var cluster = Fixtures.cluster(workers: 1)
         cluster.spec.kubernetesVersion = version
-        return MadeCluster(cluster, versions: [version])
+        return CreatedCluster(cluster, versions: [version])
     }()
 
     private func rotate(_ bench: Bench, _ kinds: Set<KeyRotation.Kind> = [], yes: Bool = true) async throws -> [OperationResult] {
@@ -130,7 +130,7 @@ import Testing
     }
 
     /// Pods trust for their life what they were started with, and the only control plane node is not replaced.
-    @Test func podsOnAMachineThatStaysAreStartedAnew() async throws {
+    @Test func podsOnAMachineThatStaysAreStartedAgain() async throws {
         try await Self.made.copy { bench in
             bench.world.network(try await bench.uid) { network in
                 network.deploy("web", replicas: 2, minAvailable: 1)
@@ -183,15 +183,15 @@ import Testing
             let error = try await expectError(.refused) { _ = try await rotate(bench, Set(KeyRotation.Kind.allCases)) }
             #expect(error.hint?.hasSuffix(command) == true)
             _ = try await rotate(bench, [.authorities])
-            #expect(try await secrets(bench).authoritiesUntil > bench.clock.now)
+            #expect(try await secrets(bench).caExpiry > bench.clock.now)
             #expect(trusted(bench) == [try await secrets(bench).apiAuthority])
             #expect(try await bench.validate() == [:])
             #expect(try await bench.update().plan.isEmpty)
         }
     }
 
-    /// Killed at any change, the same command ends what was begun, and begins nothing anew.
-    @Test func whereverItStopsItGoesOn() async throws {
+    /// Killed at any change, the same command ends what was begun, and begins nothing again.
+    @Test func whereverItStopsItContinues() async throws {
         let changes = try await Self.made.copy { bench in
             bench.world.changes.clear()
             _ = try await rotate(bench, Set(KeyRotation.Kind.allCases))

@@ -14,7 +14,7 @@ import Testing
 /// What a control plane sends to S3 by itself, with a role's permissions, can be read by whoever has the cluster's secrets.
 @Suite(.enabled(if: S3Server.python != nil, "$SLIPWAY_TEST_S3_PYTHON names a Python with the server")) struct SentBackupTests {
     private static let store = "s3://slipway-test/clusters"
-    private static let made = MadeCluster(
+    private static let made = CreatedCluster(
         {
             var cluster = Fixtures.cluster()
             cluster.spec.cloud = CloudSpec(provider: .aws, aws: AWSCloudSpec(region: "us-east-1"))

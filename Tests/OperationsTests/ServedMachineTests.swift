@@ -9,7 +9,7 @@ import Testing
 
 /// What a failed roll must not take for a machine that never served.
 @Suite struct ServedMachineTests {
-    private static let made = MadeCluster(Fixtures.cluster(workers: 2))
+    private static let made = CreatedCluster(Fixtures.cluster(workers: 2))
 
     @Test func aMachineWhoseNodeSomebodyDeletedStays() async throws {
         try await Self.made.copy { bench in

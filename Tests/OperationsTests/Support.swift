@@ -57,7 +57,7 @@ struct Bench: Sendable {
         try await made.copy(body)
     }
 
-    private static let made = MadeCluster()
+    private static let made = CreatedCluster()
 
     /// Another store on the same world.
     func other(store name: String) -> Bench { Bench(folder: folder, world: world, store: name) }

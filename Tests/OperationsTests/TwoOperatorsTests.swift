@@ -88,7 +88,7 @@ import Testing
         let releases = [KubernetesVersion(major: 1, minor: 35, patch: 6), KubernetesVersion(major: 1, minor: 35, patch: 7)]
         var cluster = Fixtures.cluster()
         cluster.spec.kubernetesVersion = releases[0]
-        try await MadeCluster(cluster, versions: releases).copy { bench in
+        try await CreatedCluster(cluster, versions: releases).copy { bench in
             let change: @Sendable (ClusterState) -> StateChange = { state in
                 var newer = state.desired
                 newer.spec.kubernetesVersion = KubernetesVersion(major: 1, minor: 35, patch: 8)

@@ -20,8 +20,8 @@ import Testing
         return cluster
     }
 
-    private static let one = MadeCluster(cluster(controlPlane: 1), versions: [old, new])
-    private static let three = MadeCluster(cluster(controlPlane: 3), versions: [old, new])
+    private static let one = CreatedCluster(cluster(controlPlane: 1), versions: [old, new])
+    private static let three = CreatedCluster(cluster(controlPlane: 3), versions: [old, new])
 
     private func upgrade(
         _ bench: Bench, _ options: UpgradeCluster.Options = UpgradeCluster.Options(), yes: Bool = true

@@ -63,7 +63,7 @@ import Testing
     }
 
     /// The cloud has nothing left, and the state still knows of it.
-    @Test(arguments: ["account one", nil]) func aDeleteThatWasCutShortAfterItsLastMachineEnds(_ account: String?) async throws {
+    @Test(arguments: ["account one", nil]) func aDeleteThatWasInterruptedAfterItsLastMachineEnds(_ account: String?) async throws {
         try await withTwoAccounts(account) { there, _ in
             there.world.fail { what, isAfter in
                 isAfter && what.hasPrefix("delete") ? SlipwayError(.failed, doing: "deleting", cause: "the answer was lost") : nil

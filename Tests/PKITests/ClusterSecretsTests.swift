@@ -38,8 +38,8 @@ import Testing
         let (mine, theirs) = (secrets.encoded(), other.encoded())
         for (name, part) in mine { #expect(part != theirs[name], "\(name)") }
         #expect(other.versionID != secrets.versionID)
-        #expect(Set(AuthorityName.allCases.map { secrets.authority($0).key.revealText() }).count == 3)
-        #expect(Set(AuthorityName.allCases.map { secrets.authority($0).certificatePEM }).count == 3)
+        #expect(Set(CAName.allCases.map { secrets.authority($0).key.revealText() }).count == 3)
+        #expect(Set(CAName.allCases.map { secrets.authority($0).certificatePEM }).count == 3)
         #expect(secrets.encryptionKey.reveal().count == 32)
         #expect(secrets.encryptionKey != secrets.hostKeySeed)
     }
@@ -77,7 +77,7 @@ import Testing
     }
 
     @Test func referencesGiveWhatFilesHold() async throws {
-        for name in AuthorityName.allCases {
+        for name in CAName.allCases {
             #expect(secrets.bytes(of: .authorityCertificate(name)).revealText() == secrets.authority(name).certificatePEM)
             #expect(secrets.bytes(of: .authorityKey(name)) == secrets.authority(name).key)
         }
@@ -96,7 +96,7 @@ import Testing
         let issued = try secrets.issue(request, now: someMoment)
         try await Folder.with { folder in
             try folder.write(issued.certificatePEM, to: "peer.crt")
-            for name in AuthorityName.allCases {
+            for name in CAName.allCases {
                 try folder.write(secrets.authority(name).certificatePEM, to: "ca.crt")
                 let result = try await Tool.run(
                     "openssl", "verify", "-no-CApath", "-attime", "1900000000", "-CAfile", "ca.crt", "peer.crt", in: folder)
@@ -181,7 +181,7 @@ import Testing
             CertificateRequest(name: "a", authority: .etcd, commonName: "a", usages: [.client]), now: someMoment)
         let endpoint = try secrets.adminEndpoint(url: "https://a", now: someMoment)
         let entry = KubeconfigEntry(identity: ClusterIdentity(name: "demo", uid: "0a1b2c3d"), endpoint: endpoint)
-        let keys = AuthorityName.allCases.map { secrets.authority($0).key } + [secrets.serviceAccountKey, issued.key, endpoint.key]
+        let keys = CAName.allCases.map { secrets.authority($0).key } + [secrets.serviceAccountKey, issued.key, endpoint.key]
         var hidden: [String] = []
         for key in keys {
             // The middle lines of the PEM, and the raw key in the usual spellings.

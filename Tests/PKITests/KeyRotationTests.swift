@@ -22,7 +22,7 @@ import Testing
         #expect(stages.map(\.rotation?.stage) == [nil, .introduced, .keysUsed, .authoritiesUsed, .ended, nil])
         for (here, there) in zip(stages, stages.dropFirst()) {
             for (user, judge) in [(here, there), (there, here)] {
-                for name in AuthorityName.allCases {
+                for name in CAName.allCases {
                     #expect(judge.bytes(of: .authorityCertificate(name)).revealText().contains(user.authority(name).certificatePEM))
                     #expect(user.bytes(of: .issuerCertificate(name)).revealText() == user.authority(name).certificatePEM)
                 }
@@ -36,7 +36,7 @@ import Testing
     @Test(arguments: kinds) func nothingOldIsLeftButForReading(_ kinds: Set<KeyRotation.Kind>) throws {
         let stages = try Self.stages(kinds)
         let (old, new) = (stages[0], stages[stages.count - 1])
-        for name in AuthorityName.allCases {
+        for name in CAName.allCases {
             #expect((new.authority(name) == old.authority(name)) == !kinds.contains(.authorities))
             #expect(new.trusted(name) == new.authority(name).certificatePEM)
         }
@@ -48,10 +48,10 @@ import Testing
         #expect(new.encoded().keys.allSatisfy { !$0.hasPrefix("other.") && $0 != "rotation" })
     }
 
-    /// The version decides whether a machine gets its content anew.
+    /// The version decides whether a machine gets its content again.
     @Test(arguments: kinds) func storedStagesAreTheSame(_ kinds: Set<KeyRotation.Kind>) throws {
         func delivered(_ secrets: ClusterSecrets) -> [Secret] {
-            AuthorityName.allCases.flatMap { [secrets.bytes(of: .authorityCertificate($0)), secrets.bytes(of: .issuerCertificate($0))] }
+            CAName.allCases.flatMap { [secrets.bytes(of: .authorityCertificate($0)), secrets.bytes(of: .issuerCertificate($0))] }
                 + [secrets.bytes(of: .serviceAccountKey), secrets.bytes(of: .serviceAccountPublicKey), secrets.bytes(of: .encryptionKeys)]
                 + [secrets.bytes(of: .sshPublicKey)]
         }
@@ -98,15 +98,15 @@ import Testing
     /// They issue nothing, so the new ones are used at once; the stages that follow change that no more.
     @Test func authoritiesThatHaveEndedAreLeftAtOnce() throws {
         let old = try ClusterSecrets.generate(clusterName: "demo", now: someMoment)
-        let later = old.authoritiesUntil.addingTimeInterval(60)
+        let later = old.caExpiry.addingTimeInterval(60)
         #expect(
-            try old.introducing([.authorities], clusterName: "demo", now: someMoment).leavingEndedAuthorities(now: someMoment).authorities
+            try old.introducing([.authorities], clusterName: "demo", now: someMoment).leavingEndedCAs(now: someMoment).authorities
                 == old.authorities)
-        var secrets = try old.introducing([.authorities], clusterName: "demo", now: later).leavingEndedAuthorities(now: later)
+        var secrets = try old.introducing([.authorities], clusterName: "demo", now: later).leavingEndedCAs(now: later)
         let new = secrets.authorities
-        #expect(new != old.authorities && secrets.hasLeftEndedAuthorities(now: later) && secrets.rotation?.stage == .introduced)
+        #expect(new != old.authorities && secrets.hasLeftEndedCAs(now: later) && secrets.rotation?.stage == .introduced)
         while secrets.rotation != nil {
-            #expect(secrets.authorities == new && secrets.leavingEndedAuthorities(now: later) == secrets)
+            #expect(secrets.authorities == new && secrets.leavingEndedCAs(now: later) == secrets)
             secrets = secrets.advanced(now: later)
         }
         #expect(secrets.trusted(.etcd) == new.etcd.certificatePEM)
@@ -117,7 +117,7 @@ import Testing
         let old = try ClusterSecrets.generate(clusterName: "demo", now: someMoment.addingTimeInterval(86_400))
         var secrets = try old.introducing([.authorities], clusterName: "demo", now: someMoment)
         while secrets.rotation != nil { secrets = secrets.advanced(now: someMoment) }
-        #expect(AuthorityName.allCases.allSatisfy { secrets.authority($0) != old.authority($0) })
+        #expect(CAName.allCases.allSatisfy { secrets.authority($0) != old.authority($0) })
     }
 
     /// A second time, with what the first one left.

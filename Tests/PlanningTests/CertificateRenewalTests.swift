@@ -20,16 +20,16 @@ import Testing
         let seen = Observation(
             cloud: CloudObservation(),
             hosts: ["a": .reached(HostFacts(specDigest: nil, services: [:], certificatesUntil: Int(until.timeIntervalSince1970)))])
-        let left = seen.withoutLastCertificates(authoritiesUntil: end, now: Self.now).hosts["a"]?.facts?.certificatesUntil
+        let left = seen.withoutLastCertificates(caExpiry: end, now: Self.now).hosts["a"]?.facts?.certificatesUntil
         #expect((CertificateRenewal.reason(left, now: Self.now) != nil) == isDue)
     }
 
     @Test func authoritiesAreNamedInTheirLastDays() {
-        #expect(CertificateRenewal.end(ofAuthorities: Self.day(91), of: "demo", now: Self.now) == nil)
-        let near = CertificateRenewal.end(ofAuthorities: Self.day(59.5), of: "demo", now: Self.now)
+        #expect(CertificateRenewal.end(ofCAs: Self.day(91), of: "demo", now: Self.now) == nil)
+        let near = CertificateRenewal.end(ofCAs: Self.day(59.5), of: "demo", now: Self.now)
         #expect(near?.cause == "the cluster's certificate authorities expire in 59 days, and all certificates with them")
         #expect(near?.command == "slipway rotate cluster demo --authorities --yes")
-        #expect(CertificateRenewal.end(ofAuthorities: Self.day(-1), of: "demo", now: Self.now)?.cause.contains("have expired") == true)
+        #expect(CertificateRenewal.end(ofCAs: Self.day(-1), of: "demo", now: Self.now)?.cause.contains("have expired") == true)
     }
 
     /// With certificates that have ended etcd's members do not reach each other, and none comes back alone.

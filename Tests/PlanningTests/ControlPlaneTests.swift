@@ -81,7 +81,7 @@ import Testing
         #expect(schedule.isFinished && delivered == [Self.controlPlane[0]])
     }
 
-    /// Its content may be what mends it, and nobody relies on it.
+    /// Its content may be what fixes it, and nobody relies on it.
     @Test func oneThatIsBrokenIsChangedBeforeThoseThatServe() throws {
         var world = try converged()
         for controlPlaneNode in Self.controlPlane { world.change(controlPlaneNode) { $0.specDigest = "another" } }
@@ -168,7 +168,7 @@ import Testing
             "\(plan.steps.map(\.id))")
     }
 
-    @Test func lostDataOfAMajorityIsRefused() throws {
+    @Test func lostDataOfAQuorumIsRefused() throws {
         var world = try converged()
         for controlPlaneNode in Self.controlPlane.prefix(2) { world.change(controlPlaneNode) { $0.hasEtcdData = false } }
         let error = #expect(throws: SlipwayError.self) { try world.plan() }
@@ -301,7 +301,7 @@ import Testing
         #expect(try world.plan().isEmpty)
     }
 
-    @Test func lostMachinesOfAMajorityAreRefused() throws {
+    @Test func lostMachinesOfAQuorumAreRefused() throws {
         var world = try converged()
         world.observation.cloud.machines.removeAll { Self.controlPlane.prefix(2).contains($0.name) }
         let error = #expect(throws: SlipwayError.self) { try world.plan() }

@@ -102,7 +102,7 @@ import Testing
                 world.state.apply(
                     .machineIntended(
                         MachineEntry(
-design, token: "token")))
+                            design, token: "token")))
                 break
             }
             world.perform(step)

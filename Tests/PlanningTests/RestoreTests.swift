@@ -57,7 +57,7 @@ import Testing
         #expect(try !steps().contains { $0.id == stop }, "nothing is stopped before it has to be")
     }
 
-    /// The API does not answer yet when the end of a restore is planned, by itself or by an update after it was cut short.
+    /// The API does not answer yet when the end of a restore is planned, by itself or by an update after it was interrupted.
     @Test(arguments: [Plan.Intent.restore, .update]) func theEndOfARestoreForgetsWhatTheBackupBroughtBack(intent: Plan.Intent) throws {
         var world = try converged()
         let gone = "demo-nodes-a-9"

@@ -156,7 +156,7 @@ struct World {
     private mutating func create(_ design: MachineDesign) {
         let address = Fixtures.cidr("100.96.8.0/24").address(at: 11 + observation.cloud.machines.count) ?? Fixtures.address("100.96.8.250")
         let entry = MachineEntry(
-design, make: desired.spec.cloud.settings.make, token: "token")
+            design, make: desired.spec.cloud.settings.make, token: "token")
         state.apply(.machineIntended(entry))
         state.apply(.machineMade(name: design.name, providerID: "local:///\(design.name)", address: address))
         observation.cloud.machines.append(

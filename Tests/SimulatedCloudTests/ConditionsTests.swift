@@ -17,7 +17,9 @@ import Testing
     private func machine(_ world: SimulatedWorld, _ name: String = "demo-nodes-a-1") async throws -> MachineRecord {
         try await world.createMachine(
             MachineRequest(
-cluster: cluster, design: Fixtures.design(name: name, zone: "a", role: .worker, instanceType: "local.small"), token: "token", tags: [Tag.hostKey: "SHA256:pinned"], hostKey: Secret([]), authorizedKeys: ["ssh-ed25519 \(Self.key)"], programsCheck: ""))
+                cluster: cluster, design: Fixtures.design(name: name, zone: "a", role: .worker, instanceType: "local.small"),
+                token: "token", tags: [Tag.hostKey: "SHA256:pinned"], hostKey: Secret([]), authorizedKeys: ["ssh-ed25519 \(Self.key)"],
+                toolsCheck: ""))
     }
 
     private static let key = Data("a public key".utf8).base64EncodedString()
@@ -117,11 +119,11 @@ cluster: cluster, design: Fixtures.design(name: name, zone: "a", role: .worker, 
     }
 
     @Test func afterAKillNothingReachesTheWorld() async throws {
-        for (last, isMade) in [(1, false), (2, true)] {
+        for (last, isCreated) in [(1, false), (2, true)] {
             let failpoints = Failpoints(last: last)
             let world = SimulatedWorld(failpoints: failpoints)
             await #expect(throws: Killed.self) { try await network(world) }
-            #expect(failpoints.isDead && world.isEmpty == !isMade)
+            #expect(failpoints.isDead && world.isEmpty == !isCreated)
             await #expect(throws: Killed.self) { _ = try await world.observe(cluster) }
             await #expect(throws: Killed.self) { try await world.tagNetwork(cluster, tags: [:]) }
             #expect(failpoints.names.count == last)

@@ -6,7 +6,7 @@ import Testing
 
 @testable import SimulatedCloud
 
-/// Etcd without a majority, as it is on real machines.
+/// Etcd without a quorum, as it is on real machines.
 @Suite struct SimulatedEtcdTests {
     private static let cluster = ClusterIdentity(name: "demo", uid: "0011aabb")
     private static let names = ["a", "b", "c"]
@@ -19,7 +19,8 @@ import Testing
         for name in Self.names {
             let record = try await world.createMachine(
                 MachineRequest(
-cluster: Self.cluster, design: Fixtures.design(name: name, zone: "a", role: .controlPlane, instanceType: "local.small"), token: name, tags: [Tag.hostKey: "SHA256:pinned"], hostKey: Secret([]), authorizedKeys: [], programsCheck: ""))
+                    cluster: Self.cluster, design: Fixtures.design(name: name, zone: "a", role: .controlPlane, instanceType: "local.small"),
+                    token: name, tags: [Tag.hostKey: "SHA256:pinned"], hostKey: Secret([]), authorizedKeys: [], toolsCheck: ""))
             let url = "https://\(record.address):2380"
             world.with { contents in
                 contents.machines[name]?.files[NodePaths.authorizedKeys] = nil
@@ -58,7 +59,7 @@ cluster: Self.cluster, design: Fixtures.design(name: name, zone: "a", role: .con
         let world = try await formed()
         for name in ["b", "c"] { try await stop(name, in: world) }
         #expect(try await works(Etcdctl.runsScript, on: "a", in: world))
-        #expect(try await works(EtcdBackup.makeScript(keep: 2), on: "a", in: world), "what it has can be copied")
+        #expect(try await works(EtcdBackup.snapshotScript(keep: 2), on: "a", in: world), "what it has can be copied")
         for script in [Etcdctl.healthScript, Etcdctl.membersScript, Etcdctl.addLearner("d", peerURL: "https://10.0.0.9:2380")] {
             #expect(try await !works(script, on: "a", in: world), "\(script)")
         }
@@ -66,14 +67,14 @@ cluster: Self.cluster, design: Fixtures.design(name: name, zone: "a", role: .con
         #expect(facts.services[.etcd] == "active" && facts.etcd?.leader == nil && facts.etcd?.members == [])
     }
 
-    @Test func whoStartsAloneAnswersNobodyUntilThereIsAMajority() async throws {
+    @Test func whoStartsAloneAnswersNobodyUntilThereIsAQuorum() async throws {
         let world = try await formed()
         for name in Self.names { try await stop(name, in: world) }
         try await start("a", in: world)
-        for script in [Etcdctl.runsScript, Etcdctl.healthScript, EtcdBackup.makeScript(keep: 2)] {
+        for script in [Etcdctl.runsScript, Etcdctl.healthScript, EtcdBackup.snapshotScript(keep: 2)] {
             #expect(try await !works(script, on: "a", in: world), "\(script)")
         }
-        #expect(try await works(EtcdBackup.makeScript(keep: 2, atRest: true), on: "a", in: world))
+        #expect(try await works(EtcdBackup.snapshotScript(keep: 2, atRest: true), on: "a", in: world))
         let alone = try await facts("a", in: world)
         #expect(alone.services[.etcd] == "activating" && alone.etcd == nil)
         try await start("b", in: world)

@@ -10,7 +10,9 @@ import Testing
     private func make(_ world: SimulatedWorld, token: String, instanceType: String = "local.small") async throws -> MachineRecord {
         try await world.createMachine(
             MachineRequest(
-cluster: Self.cluster, design: Fixtures.design(name: "demo-nodes-a-1", zone: "a", role: .worker, instanceType: instanceType), token: token, tags: [:], hostKey: Secret([]), authorizedKeys: [], programsCheck: ""))
+                cluster: Self.cluster,
+                design: Fixtures.design(name: "demo-nodes-a-1", zone: "a", role: .worker, instanceType: instanceType), token: token,
+                tags: [:], hostKey: Secret([]), authorizedKeys: [], toolsCheck: ""))
     }
 
     @Test func aTokenStandsForOneRequest() async throws {

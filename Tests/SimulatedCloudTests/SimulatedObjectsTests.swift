@@ -16,7 +16,9 @@ import Testing
     @Test func aNamespaceComesBeforeItsObjectsAndTakesThemAlong() throws {
         var network = empty
         #expect(throws: SlipwayError.self) { try network.store(object("Secret", "login", in: "shop")) }
-        for one in [object("Namespace", "shop"), object("Secret", "login", in: "shop"), object("Secret", "login")] { try network.store(one) }
+        for one in [object("Namespace", "shop"), object("Secret", "login", in: "shop"), object("Secret", "login")] {
+            try network.store(one)
+        }
         #expect(network.objects.keys.sorted() == ["Namespace/shop", "Secret/default/login", "Secret/shop/login"])
         network.remove(object("Namespace", "shop"))
         #expect(network.objects.keys.sorted() == ["Secret/default/login"])

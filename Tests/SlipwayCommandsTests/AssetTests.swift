@@ -7,7 +7,7 @@ import Testing
 
 @testable import SlipwayCommands
 
-/// `get assets` over a loopback server that plays all publishers.
+/// `get assets` over a loopback server that plays all upstreams.
 @Suite(.timeLimit(.minutes(30))) struct AssetTests {
     static let releases: ReleaseServer = {
         var releases = ReleaseServer()

@@ -15,7 +15,7 @@ import Testing
 
     private static let roll = ["rolling-update", "cluster", "demo", "--yes", "--interactive"]
 
-    @Test func aYesGoesOnAndANoLeavesTheMachineAsItIs() async throws {
+    @Test func aYesContinuesAndANoLeavesTheMachineAsItIs() async throws {
         try await outdated { shell in
             shell.answers = ["n"]
             let no = await shell.run(Self.roll)

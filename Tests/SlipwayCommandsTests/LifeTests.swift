@@ -58,7 +58,7 @@ import Testing
         }
     }
 
-    @Test func aRunThatFailsSaysWhatAndGoesOnTheNextTime() async throws {
+    @Test func aRunThatFailsSaysWhatAndContinuesTheNextTime() async throws {
         try await Shell.with { shell in
             shell.world.fail { what, _ in
                 what == "createMachine demo-nodes-a-1"

@@ -15,7 +15,7 @@ import Testing
         "create --yes -o json > /dev/full 2>&1",
         "create --yes >&- 2>&-",
     ])
-    func aRunGoesOnToItsEnd(_ script: String) async throws {
+    func aRunContinuesToItsEnd(_ script: String) async throws {
         try await Program.with { program in
             let run = try await program.run(script)
             #expect(run.code == 0, "\(run.messages)")

@@ -56,7 +56,7 @@ import Testing
             for spec in Self.clouds {
                 let run = try await Shell.with { shell in
                     var shell = shell
-                    // What publishers have is not fetched here.
+                    // What upstreams have is not fetched here.
                     shell.environment["HTTPS_PROXY"] = "http://127.0.0.1:9"
                     #expect(await shell.run("create", "cluster", "demo", "-f", "-", input: spec).code == 0)
                     return await shell.run(["set", "cluster", "demo"] + assignments)

@@ -72,7 +72,7 @@ import Testing
             let server = S3Server.python == nil ? nil : try S3Server()
             defer { withExtendedLifetime(server) {} }
             if let server {
-                let key = try server.makeKMSKey()
+                let key = try server.createKMSKey()
                 let accessKey = "kXv2mQ8rTz5wLb9nPc4hJd7g"
                 shell.environment.merge(server.environment) { $1 }
                 shell.environment.merge(["AWS_ENDPOINT_URL_KMS": server.url, "AWS_SECRET_ACCESS_KEY": accessKey]) { $1 }

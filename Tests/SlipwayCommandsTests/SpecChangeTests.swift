@@ -174,7 +174,7 @@ import Testing
         }
     }
 
-    @Test func aMistakeIsMendedInTheSameFile() async throws {
+    @Test func aMistakeIsFixedInTheSameFile() async throws {
         try await withSpec { shell in
             let script = "if grep -q three \"$1\"; then sed -i 's/three/5/' \"$1\"; else sed -i 's/count: 3/count: three/' \"$1\"; fi\n"
             let run = try await edit(shell, script, answers: [""])

@@ -89,7 +89,7 @@ import Testing
         }
     }
 
-    @Test func aMoveThatWasCutShortIsEndedOrTakenBack() async throws {
+    @Test func aMoveThatWasInterruptedIsEndedOrTakenBack() async throws {
         try await Shell.withCluster { shell in
             let other = "\(shell.folder)/elsewhere"
             let store = FileStateStore(root: "\(shell.folder)/state", keyFile: KeyFile(path: "\(shell.folder)/key"))
@@ -217,8 +217,8 @@ import Testing
     func aKMSKeySealsTheSecretsOfAStoreOnS3() async throws {
         let server = try S3Server()
         defer { withExtendedLifetime(server) {} }
-        let first = try server.makeKMSKey(alias: "alias/slipway")
-        let second = try server.makeKMSKey()
+        let first = try server.createKMSKey(alias: "alias/slipway")
+        let second = try server.createKMSKey()
         try await Shell.with { original in
             var shell = original
             shell.environment.merge(server.environment) { $1 }

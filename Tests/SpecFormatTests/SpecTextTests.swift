@@ -73,7 +73,7 @@ import Testing
         #expect(Specs.findings(Specs.text("controlPlane: {zones: [&z local-a]}\npools:") + pools).filter { $0.severity == .error }.isEmpty)
     }
 
-    /// Anchors may be made anew under the same name; each one multiplies.
+    /// Anchors may be re-created under the same name; each one multiplies.
     @Test func boundsShadowedAliases() {
         var text = "a: &a [x, x]\n"
         for _ in 0..<30 { text += "a: &a [*a, *a]\n" }

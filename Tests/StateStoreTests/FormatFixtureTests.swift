@@ -12,7 +12,7 @@ import Testing
     private static let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("Fixtures")
     private static let isRefreshing = ProcessInfo.processInfo.environment["SLIPWAY_REFRESH_GOLDEN"] == "1"
 
-    /// Writes the fixture when there is none. One that is there is never written anew: it has to stay readable for ever.
+    /// Writes the fixture when there is none. One that is there is never written again: it has to stay readable for ever.
     private static func fixture(_ name: String, _ bytes: () throws -> [UInt8]) throws -> [UInt8] {
         let file = folder.appendingPathComponent(name)
         if isRefreshing, !FileManager.default.fileExists(atPath: file.path) {

@@ -166,8 +166,8 @@ import Testing
     func aServerOpensWhatItSealed() async throws {
         let server = try S3Server()
         let environment = server.environment.merging(["AWS_ENDPOINT_URL": server.url]) { $1 }
-        let arn = try server.makeKMSKey(alias: "alias/slipway")
-        let other = try server.makeKMSKey()
+        let arn = try server.createKMSKey(alias: "alias/slipway")
+        let other = try server.createKMSKey()
         @Sendable func kms(_ name: String) throws -> KMSKey { try KMSKey(name, environment: environment) }
         try await Fixture.with { fixture in
             try await create(fixture, key(fixture, nil))

@@ -31,7 +31,7 @@ import Testing
         }
     }
 
-    @Test func whatWasFoundIsTheStateAgainAndSerialsGoOn() async throws {
+    @Test func whatWasFoundIsTheStateAgainAndSerialsContinue() async throws {
         try await Fixture.with { fixture in
             try await lost(fixture)
             let session = try await fixture.lock()

@@ -122,10 +122,10 @@ import Testing
             // What the hint says to do.
             _ = try await fixture.objects.put(fixture.keys.secrets, copy, if: .none)
             #expect(try await fixture.store.readSecrets("demo") == ["a": Secret("c")])
-            // The next save mends the copy.
+            // The next save fixes the copy.
             try await fixture.store.withLock("demo", as: Sample.owner("test")) { _ = try await $0.saveSecrets(["a": Secret("d")]) }
-            let mended = try await fixture.objects.get(fixture.keys.secretsCopy)?.bytes
-            #expect(try await fixture.objects.get(fixture.keys.secrets)?.bytes == mended)
+            let fixed = try await fixture.objects.get(fixture.keys.secretsCopy)?.bytes
+            #expect(try await fixture.objects.get(fixture.keys.secrets)?.bytes == fixed)
         }
     }
 

@@ -121,7 +121,7 @@ import Testing
     }
 
     /// A laptop that slept, and nobody took the lock.
-    @Test func aLockThatNobodyTookGoesOn() async throws {
+    @Test func aLockThatNobodyTookContinues() async throws {
         try await with { fixture, _ in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())
@@ -207,7 +207,7 @@ import Testing
         }
     }
 
-    /// A release ends the renewals, also one that the service has carried out but not answered.
+    /// A release ends the renewals, also one that the service has applied but not answered.
     @Test func aRenewalThatTheReleaseCutsOffKeepsNobodyWaiting() async throws {
         try await with { fixture, objects in
             let session = try await fixture.lock()

@@ -133,7 +133,7 @@ import Testing
         }
     }
 
-    @Test func aRemovalThatWasCutShortIsCompleted() async throws {
+    @Test func aRemovalThatWasInterruptedIsCompleted() async throws {
         let objects = MemoryObjects()
         try await S3Fixture.with(objects: objects) { fixture in
             let session = try await fixture.lock()

@@ -8,7 +8,7 @@ import Testing
 @Suite struct SessionTests {
     @Test func aFolderWithoutHardLinksIsAStore() async throws {
         var files = FileSystem()
-        files.makeLink = { _, _ in
+        files.createLink = { _, _ in
             errno = EPERM
             return -1
         }

@@ -16,7 +16,7 @@ struct WebIdentityCredentials: CredentialSource {
             tokens: tokens)
     }
 
-    /// Read anew each time: whoever gives the token replaces it.
+    /// Read again each time: whoever gives the token replaces it.
     static func exchange(_ file: String, for role: AssumedRole, tokens: SecurityTokens) async throws -> AWSCredentials {
         guard let text = try? String(contentsOfFile: file, encoding: .utf8) else {
             throw CredentialChain.error("the web identity token in \(file) cannot be read", hint: "is the file there, and readable?")

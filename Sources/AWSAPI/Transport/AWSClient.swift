@@ -74,7 +74,7 @@ final class AWSClient: Sendable {
     ) async throws -> Value {
         var attempt = 1
         var paid: Int?
-        var mended = Mended()
+        var fixed = Fixed()
         while true {
             let asked: Duration?
             let timedOut: Bool
@@ -93,7 +93,7 @@ final class AWSClient: Sendable {
                 }
                 let error = AWSError(answer)
                 rate?.record(throttled: RetryTable.isThrottling(error), at: context.now())
-                if await mend(error, answer, signed: time, by: credentials, &mended) { continue }
+                if await fix(error, answer, signed: time, by: credentials, &fixed) { continue }
                 guard RetryTable.isTransient(error), !once || RetryTable.isThrottling(error) else { throw error }
                 (asked, timedOut, failure) = (Self.retryAfter(answer), false, error)
             } catch let error as TransportFailure {
@@ -108,25 +108,25 @@ final class AWSClient: Sendable {
         }
     }
 
-    /// What was mended for one request; each can be once.
-    private struct Mended {
+    /// What was fixed for one request; each can be once.
+    private struct Fixed {
         var clock = false
         var credentials = false
     }
 
-    /// True when what was wrong with the signature is mended, so that the same can be asked at once.
-    private func mend(
-        _ error: AWSError, _ answer: HTTPAnswer, signed time: Date, by credentials: AWSCredentials?, _ mended: inout Mended
+    /// True when what was wrong with the signature is fixed, so that the same can be asked at once.
+    private func fix(
+        _ error: AWSError, _ answer: HTTPAnswer, signed time: Date, by credentials: AWSCredentials?, _ fixed: inout Fixed
     ) async -> Bool {
-        if !mended.clock, let correction = ClockSkew.correction(error, answer, signed: time, now: context.now()) {
-            mended.clock = true
+        if !fixed.clock, let correction = ClockSkew.correction(error, answer, signed: time, now: context.now()) {
+            fixed.clock = true
             skew.withLock { $0 = correction }
             return true
         }
         guard RetryTable.isExpired(error), let chain, let credentials else { return false }
         await chain.forget(credentials)
-        defer { mended.credentials = true }
-        return !mended.credentials
+        defer { fixed.credentials = true }
+        return !fixed.credentials
     }
 
     private func signed(_ request: AWSRequest, by credentials: AWSCredentials?, at time: Date) -> HTTPMessage {

@@ -1,7 +1,7 @@
 import Foundation
 
 /// What a service's clock says of this machine's. Signatures hold for a few minutes, so a clock that is wrong makes every
-/// request wrong; the service's own date mends it.
+/// request wrong; the service's own date fixes it.
 enum ClockSkew {
     /// Said of nothing but times.
     private static let certain: Set<String> = ["RequestTimeTooSkewed", "RequestExpired", "RequestInTheFuture"]

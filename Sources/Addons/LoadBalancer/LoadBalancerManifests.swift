@@ -47,7 +47,9 @@ struct LoadBalancerManifests {
 
     /// Known once the network is there.
     private var addresses: String {
-        guard let range = input.machineRange, let addresses = LocalCloudSpec.balancerAddresses(in: range) else { return "of the machines" }
+        guard let range = input.machineRange, let addresses = LocalCloudSpec.loadBalancerAddresses(in: range) else {
+            return "of the machines"
+        }
         return "\(addresses.first)-\(addresses.last)"
     }
 

@@ -11,7 +11,7 @@ extension Addon {
         manifests: { NetworkPoliciesManifests($0).text })
 }
 
-/// The objects have the names and the selector of the publisher's own: so nobody gets two that judge the same packets, and the published
+/// The objects have the names and the selector of the upstream's own: so nobody gets two that judge the same packets, and the published
 /// manifests can hand theirs over.
 struct NetworkPoliciesManifests {
     private let input: AddonInput

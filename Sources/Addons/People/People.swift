@@ -1,13 +1,13 @@
 import ClusterModel
 
 extension Addon {
-    static let peopleName = "people"
+    static let usersName = "people"
 
     /// What the people of the spec may do. Whoever leaves the spec has no rights from then on, whatever their certificates and tokens say.
     static func people(_ access: AccessSpec) -> Addon? {
         let bindings = (access.people ?? []).map { binding(of: $0, byIssuer: access.oidc != nil) } + bindings(ofGroups: access.groups ?? [])
         return bindings.isEmpty
-            ? nil : Addon(name: peopleName, images: { _ in [] }) { _ in bindings.joined(separator: "---\n") }
+            ? nil : Addon(name: usersName, images: { _ in [] }) { _ in bindings.joined(separator: "---\n") }
     }
 
     private static func binding(of person: PersonSpec, byIssuer: Bool) -> String {

@@ -59,7 +59,7 @@ enum AuditPolicy {
                 ]
             ],
         ],
-        // The cluster's own parts only carry out what others wrote.
+        // The cluster's own parts only apply what others wrote.
         ["level": "Metadata", "userGroups": ["system:nodes", "system:serviceaccounts:kube-system"]],
         ["level": "Metadata", "users": ["system:kube-controller-manager", "system:kube-scheduler", "system:apiserver"]],
         // Who may do what, and who stands between: with what came of it.

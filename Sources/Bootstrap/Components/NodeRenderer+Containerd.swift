@@ -5,17 +5,17 @@ extension NodeRenderer {
     mutating func addContainerd() throws {
         let source = "/etc/containerd/config.toml"
         let target = "/run/slipway/containerd.toml"
-        let programs = companions.map { NodeProgram.folder(.containerd, $0.containerd) }
-        if let programs, let companions {
-            addShortcut("ctr", to: "\(programs)/ctr")
-            addShortcut("crictl", to: "\(NodeProgram.folder(.crictl, companions.crictl))/crictl")
+        let binaries = companions.map { NodeBinary.folder(.containerd, $0.containerd) }
+        if let binaries, let companions {
+            addShortcut("ctr", to: "\(binaries)/ctr")
+            addShortcut("crictl", to: "\(NodeBinary.folder(.crictl, companions.crictl))/crictl")
             add(
                 NodeFile(
                     "/etc/crictl.yaml", mode: 0o644, content: .text("runtime-endpoint: unix://\(NodePaths.containerdSocket)\n"),
                     effect: .nothing, part: .pool))
         }
         // 2.1 and later warn of `bin_dir`, 2.4 does not know it, and no release takes both. A machine's own package may be older.
-        let plugins = companions == nil ? "bin_dir = \"\(cniPrograms)\"" : "bin_dirs = [\"\(cniPrograms)\"]"
+        let plugins = companions == nil ? "bin_dir = \"\(cniBinaries)\"" : "bin_dirs = [\"\(cniBinaries)\"]"
         addConfiguration(source, Containerd.configuration(plugins: plugins), part: .pool, effect: .restart([.containerd]))
         addScript("slipway-containerd-config", NodeTemplates.containerdConfigScript, effect: .restart([.containerd]))
         for registry in input.registries { addRegistry(registry) }
@@ -27,7 +27,7 @@ extension NodeRenderer {
                 values: [
                     "facts": NodePaths.machineFacts, "config": target,
                     "prepare": CommandText(NodePaths.script("slipway-containerd-config"), source, target).text,
-                    "program": "\(programs ?? "/usr/bin")/containerd",
+                    "program": "\(binaries ?? "/usr/bin")/containerd",
                     "path": UnitQuoting.assignment("PATH", searchPath),
                 ]))
     }
@@ -84,7 +84,7 @@ extension NodeRenderer {
 
     /// The folders of the release's own runtime come before the system's, which may have another.
     private var searchPath: String {
-        let own = companions.map { [NodeProgram.folder(.containerd, $0.containerd), NodeProgram.folder(.runc, $0.runc)] } ?? []
+        let own = companions.map { [NodeBinary.folder(.containerd, $0.containerd), NodeBinary.folder(.runc, $0.runc)] } ?? []
         return (own + ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"]).joined(separator: ":")
     }
 }
@@ -145,5 +145,5 @@ extension NodePaths {
     /// Where Debian's containernetworking-plugins puts them.
     static let cniPlugins = "/usr/lib/cni"
     /// Where networks that users install put theirs.
-    static let sharedCNIPrograms = "/opt/cni/bin"
+    static let sharedCNIBinaries = "/opt/cni/bin"
 }

@@ -8,9 +8,9 @@ extension NodeRenderer {
         let peer = "\(NodePaths.etcdPKI)/peer"
         let address = input.late.address
 
-        let programs = companions.map { NodeProgram.folder(.etcd, $0.etcd) }
-        if let programs { for tool in ["etcdctl", "etcdutl"] { addShortcut(tool, to: "\(programs)/\(tool)") } }
-        var command = CommandText(NodePaths.script("slipway-etcd-start"), "\(programs ?? "/usr/bin")/etcd")
+        let binaries = companions.map { NodeBinary.folder(.etcd, $0.etcd) }
+        if let binaries { for tool in ["etcdctl", "etcdutl"] { addShortcut(tool, to: "\(binaries)/\(tool)") } }
+        var command = CommandText(NodePaths.script("slipway-etcd-start"), "\(binaries ?? "/usr/bin")/etcd")
         command.flag("name", input.machine)
         command.flag("data-dir", NodePaths.etcdData)
         command.flag("listen-client-urls", "https://127.0.0.1:\(NodePorts.etcdClient),https://\(address):\(NodePorts.etcdClient)")

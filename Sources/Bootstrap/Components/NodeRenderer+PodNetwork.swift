@@ -15,9 +15,9 @@ enum PodBridge {
 
 extension NodeRenderer {
     /// Where containerd looks for the programs that connect pods.
-    var cniPrograms: String { input.network.connectsPods ? ownCNIPrograms : NodePaths.sharedCNIPrograms }
+    var cniBinaries: String { input.network.connectsPods ? ownCNIBinaries : NodePaths.sharedCNIBinaries }
 
-    private var ownCNIPrograms: String { companions.map { NodeProgram.folder(.cniPlugins, $0.cniPlugins) } ?? NodePaths.cniPlugins }
+    private var ownCNIBinaries: String { companions.map { NodeBinary.folder(.cniPlugins, $0.cniPlugins) } ?? NodePaths.cniPlugins }
 
     mutating func addPodNetwork() throws {
         let isOwn = input.network.connectsPods
@@ -32,7 +32,7 @@ extension NodeRenderer {
                 NodeTemplates.podBridgeUnit,
                 values: [
                     "environment": environment(
-                        isOwn ? bridge : [("CNI_PROGRAMS", ownCNIPrograms), ("CNI_SHARED", NodePaths.sharedCNIPrograms)]),
+                        isOwn ? bridge : [("CNI_PROGRAMS", ownCNIBinaries), ("CNI_SHARED", NodePaths.sharedCNIBinaries)]),
                     "command": UnitQuoting.argument(NodePaths.script("slipway-pod-bridge")),
                 ]))
         folders.append(NodeFolder("/etc/cni/net.d", mode: 0o755))

@@ -6,7 +6,7 @@ import Templates
 /// Gives a machine a host key of its own in the place of the one that it was made with, which others may know.
 ///
 /// The new key is made on the machine and never leaves it. It lies ready until its public half is noted, and only then takes the
-/// old one's place: whoever is cut short knows both.
+/// old one's place: whoever is interrupted knows both.
 public enum HostKeyRenewal {
     /// Prints the public half of a key that lies ready, made unless there is one. Waits for the end of the first boot.
     public static func stageScript(root: String = "") -> String { environment(root: root) + NodeTemplates.hostKeyStageScript }

@@ -16,7 +16,7 @@ public struct PresentCertificate: Sendable, Equatable {
     }
 }
 
-/// Reads which certificates a machine has, so that only those are issued anew that are missing, about to expire or no longer
+/// Reads which certificates a machine has, so that only those are issued again that are missing, about to expire or no longer
 /// as requested. A new certificate means a new file and a restart of what uses it.
 public enum PresentCertificates {
     /// Prints the certificates and the checksums of their files, no keys.

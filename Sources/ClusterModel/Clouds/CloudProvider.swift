@@ -41,7 +41,7 @@ public struct CloudTraits: Sendable {
     public var hostKeysAreSeeds: Bool
     /// Whether machines are parts of this host. Then the kernel's settings are not theirs to change, and volumes can be folders here.
     public var sharesHost: Bool
-    /// Whether the network is always made with a way out.
+    /// Whether the network is always made with egress.
     public var alwaysHasEgress: Bool
     public var hasSpotInstances: Bool
     /// Whether machines can be permitted to use other services of the cloud.

@@ -27,7 +27,7 @@ public struct HostFacts: Codable, Sendable, Equatable {
     public var damagedFiles: [String]
     /// Version of the Kubernetes binaries that were installed whole.
     public var binaries: KubernetesVersion?
-    /// What came with them from other publishers, for example `etcd 3.6.14`; nil where nothing does.
+    /// What came with them from other upstreams, for example `etcd 3.6.14`; nil where nothing does.
     public var companions: [String]?
     /// `active`, `inactive`, `failed`, ... by service; a service whose unit does not exist is absent.
     public var services: [NodeService: String]
@@ -100,7 +100,7 @@ public struct EtcdFacts: Codable, Sendable, Equatable {
     /// Alarms and other complaints, as etcd words them, and what there is to say before it is full.
     public var errors: [String]
 
-    /// Its list of members counts: a majority is behind it.
+    /// Its list of members counts: a quorum is behind it.
     public var knowsMembers: Bool { leader != nil && !members.isEmpty }
 
     public init(id: UInt64, leader: UInt64?, members: [Member], errors: [String] = []) {

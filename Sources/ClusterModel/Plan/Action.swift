@@ -1,4 +1,4 @@
-/// All that a step can do, by the driver that carries it out: a driver switches over its own without a default. In JSON an action
+/// All that a step can do, by the driver that applies it: a driver switches over its own without a default. In JSON an action
 /// stands alone, with its values by label.
 public enum Action: Codable, Sendable, Equatable {
     case cloud(CloudAction)
@@ -48,7 +48,7 @@ public enum Action: Codable, Sendable, Equatable {
         case forgetCluster = "forget-cluster"
     }
 
-    /// Which driver carries it out; limits on concurrency are per kind.
+    /// Which driver applies it; limits on concurrency are per kind.
     public enum Kind: String, Codable, Sendable, CaseIterable {
         case cloud, machine, etcd, cluster, record
     }
@@ -191,7 +191,7 @@ public enum EtcdAction: Codable, Sendable, Equatable {
     case joinEtcd
     /// Takes this machine out of etcd's members, moves leadership off it first, and wipes its data where it can be reached.
     case leaveEtcd
-    /// Moves leadership off this machine's etcd, which is about to be stopped, once the others have a majority without it.
+    /// Moves leadership off this machine's etcd, which is about to be stopped, once the others have a quorum without it.
     case handOverEtcd
     /// Puts a copy of etcd's data in the place of all that the members have: on one machine, whose member is then the only one.
     case restoreEtcd(backup: String, machine: String, members: [String])

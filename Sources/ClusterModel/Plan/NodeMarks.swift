@@ -37,7 +37,7 @@ extension NodeObservation {
             taints: taints.filter { !ownTaints.contains($0.description) && !Self.isOfKubernetes(taint: $0.key) })
     }
 
-    /// Kubelet and the controllers of clouds write these anew on each node, and they say what that node is.
+    /// Kubelet and the controllers of clouds write these again on each node, and they say what that node is.
     private static func isOfKubernetes(label: String) -> Bool {
         if label.hasPrefix("topology.") || label.hasPrefix("failure-domain.beta.kubernetes.io/") { return true }
         return ["kubernetes.io", "beta.kubernetes.io", "node.kubernetes.io"].contains { domain in

@@ -1,4 +1,4 @@
-/// What is to be done, as data: printable, storable, comparable. The engine carries it out; nothing else acts.
+/// What is to be done, as data: printable, storable, comparable. The engine applies it; nothing else acts.
 public struct Plan: Codable, Sendable, Equatable {
     public static let currentFormatVersion = 1
 
@@ -152,6 +152,6 @@ public enum Guard: Codable, Sendable, Hashable {
     case neverInitialised
     /// So many other nodes of the pool are ready to take pods.
     case poolAvailable(pool: String, least: Int)
-    /// The members that remain have their majority, all of it healthy.
+    /// The members that remain have their quorum, all of it healthy.
     case etcdQuorum
 }

@@ -1,4 +1,4 @@
-/// Where the programs of nodes come from: the official releases, or a mirror of their layouts.
+/// Where the binaries of nodes come from: the official releases, or a mirror of their layouts.
 public protocol AssetSource: Sendable {
     /// As the user named it.
     var name: String { get }
@@ -6,11 +6,11 @@ public protocol AssetSource: Sendable {
     func newestVersion() async throws -> KubernetesVersion
     /// The newest patch of a minor release of Kubernetes 1; nil when the source has none.
     func newestVersion(ofMinor minor: Int) async throws -> KubernetesVersion?
-    /// A file of this machine that holds the program, checked against the source's checksum.
+    /// A file of this machine that holds the binary, checked against the source's checksum.
     /// Throws `.unreachable` when the source cannot be asked or lacks it, `.failed` when the checksum does not match.
-    func program(_ program: NodeProgram) async throws -> AssetFile
-    /// Where machines can fetch the program themselves; nil where only this machine has it. Throws as `program` does.
-    func origin(of program: NodeProgram) async throws -> ProgramOrigin?
+    func binary(_ binary: NodeBinary) async throws -> AssetFile
+    /// Where machines can fetch the binary themselves; nil where only this machine has it. Throws as `program` does.
+    func origin(of binary: NodeBinary) async throws -> BinaryOrigin?
     /// A `docker save`-style archive with the pod sandbox's image that goes with the release, named `name`.
     func pauseImage(named name: String, for version: KubernetesVersion) async throws -> AssetFile
     /// Whether it has the image, as far as that can be said without bringing it.
@@ -21,12 +21,12 @@ public protocol AssetSource: Sendable {
     func isPublished(_ image: ContainerImage) -> Bool
 }
 
-/// A file of a publisher that is a program, or an archive that holds it.
-public struct ProgramOrigin: Sendable, Hashable {
+/// A file of an upstream that is a binary, or an archive that holds it.
+public struct BinaryOrigin: Sendable, Hashable {
     public var url: String
     /// Of the file.
     public var sha256: String
-    /// The program's path in the archive; nil where the file is the program.
+    /// The program's path in the archive; nil where the file is the binary.
     public var member: String?
 
     public init(url: String, sha256: String, member: String?) {
@@ -37,7 +37,7 @@ public struct ProgramOrigin: Sendable, Hashable {
 }
 
 extension AssetSource {
-    public func origin(of program: NodeProgram) async throws -> ProgramOrigin? { nil }
+    public func origin(of binary: NodeBinary) async throws -> BinaryOrigin? { nil }
     public func isPublished(_ image: ContainerImage) -> Bool { false }
 
     /// Of a source with one release.
@@ -48,7 +48,7 @@ extension AssetSource {
 
     /// As `program`, for one of Kubernetes' own.
     public func binary(_ binary: KubernetesBinary, version: KubernetesVersion) async throws -> AssetFile {
-        try await program(NodeProgram(binary, version))
+        try await self.binary(NodeBinary(binary, version))
     }
 }
 

@@ -67,7 +67,7 @@ public protocol Cloud: Sendable {
     /// `targets` tells when nobody is led to it any more. Does nothing where the machines share the address among themselves.
     func leaveEndpoint(_ cluster: ClusterIdentity, machine: String) async throws
     /// Whether the API's endpoint leads new connections to the machine; always, where the machines share the address among themselves.
-    func endpointLeads(_ cluster: ClusterIdentity, to machine: String) async throws -> Bool
+    func endpointRoutes(_ cluster: ClusterIdentity, to machine: String) async throws -> Bool
 
     /// The machines that load balancers of this cloud have as targets, by name: for the API, and for Services, whose load balancers
     /// controllers in the cluster make. None where a load balancer takes a machine in, and lets go of it, at once.
@@ -106,7 +106,7 @@ extension Cloud {
         return observed.machines.first { $0.name == machine }?.tags
     }
 
-    public func endpointLeads(_ cluster: ClusterIdentity, to machine: String) async throws -> Bool {
+    public func endpointRoutes(_ cluster: ClusterIdentity, to machine: String) async throws -> Bool {
         try await observe(cluster).endpointMachines?.contains(machine) ?? true
     }
 }
@@ -217,7 +217,7 @@ public struct MachineRequest: Sendable {
     /// A shell script that ends with 0 when a machine has every program that its system has to bring, and otherwise prints a line
     /// for each that is missing: the program, and the Debian package that brings it. It is what the machine is checked with
     /// later; a cloud whose images may lack some installs by it. Nil for a machine that needs none besides.
-    public var programsCheck: String?
+    public var toolsCheck: String?
     /// Where a machine has the program that installs what it lacks, if its cloud's images may lack some. Arguments: packages.
     public static let packageInstaller = "/usr/local/sbin/slipway-packages"
     /// Files that the machine is going to need and that this host has, by their path in the machine. A cloud that can puts
@@ -227,7 +227,8 @@ public struct MachineRequest: Sendable {
     public var cloud: CloudSpec?
 
     public init(
-        cluster: ClusterIdentity, design: MachineDesign, token: String, tags: [String: String], hostKey: Secret, authorizedKeys: [String], programsCheck: String?,
+        cluster: ClusterIdentity, design: MachineDesign, token: String, tags: [String: String], hostKey: Secret, authorizedKeys: [String],
+        toolsCheck: String?,
         wantedFiles: [String: AssetFile] = [:], cloud: CloudSpec? = nil
     ) {
         self.cluster = cluster
@@ -236,7 +237,7 @@ public struct MachineRequest: Sendable {
         self.tags = tags
         self.hostKey = hostKey
         self.authorizedKeys = authorizedKeys
-        self.programsCheck = programsCheck
+        self.toolsCheck = toolsCheck
         self.wantedFiles = wantedFiles
         self.cloud = cloud
     }

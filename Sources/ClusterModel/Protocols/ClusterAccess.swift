@@ -32,7 +32,7 @@ public protocol ClusterAccess: Sendable {
     func boundVolumes(among nodes: [NodeObservation]) async throws -> [BoundVolume]
     /// Deletes an object, which is named as for `apply`; with its `metadata.uid` no other one. No such object is not an error.
     func delete(_ object: JSONValue) async throws
-    /// Has the API write an object to etcd anew, as it is. No such object is not an error.
+    /// Has the API write an object to etcd again, as it is. No such object is not an error.
     func rewrite(path: String) async throws
     /// Any object by its API path, nil when it does not exist.
     func get(path: String) async throws -> JSONValue?
@@ -184,7 +184,7 @@ public struct PodObservation: Codable, Sendable, Equatable {
     public var isReady: Bool
     public var podIP: String?
     public var labels: [String: String]
-    /// What makes it anew when it is gone.
+    /// What makes it again when it is gone.
     public var controller: Controller?
     /// The API's image of a pod that kubelet runs from a file.
     public var isMirror: Bool

@@ -1,4 +1,4 @@
-/// Carries out the actions of one kind. Each action is check, act, verify: running it twice is the same as once.
+/// Applies the actions of one kind. Each action is check, act, verify: running it twice is the same as once.
 public protocol Driver: Sendable {
     /// Throws `SlipwayError`; a transient one makes the engine try again.
     func perform(_ step: Step, in context: StepContext) async throws -> StepOutcome
@@ -11,7 +11,7 @@ public enum StepOutcome: String, Codable, Sendable {
     case unchanged
 }
 
-/// What a driver may use while it carries out a step.
+/// What a driver may use while it applies a step.
 public struct StepContext: Sendable {
     public var run: RunContext
     /// The state as it is now, changes of concurrent steps included.

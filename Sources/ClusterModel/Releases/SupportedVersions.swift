@@ -7,7 +7,7 @@ public enum SupportedVersions {
         public let minor: Int
         /// The patch release that was booted.
         public let booted: KubernetesVersion
-        /// The last day on which upstream mends it, for example `2027-06-28`.
+        /// The last day on which upstream fixes it, for example `2027-06-28`.
         public let supportedUntil: String
 
         init(_ minor: Int, patch: Int, until: String) {
@@ -40,7 +40,7 @@ public enum SupportedVersions {
     }
 
     /// Whether a cluster can get from one release to another, as it passes through every minor release between them.
-    public static func leads(from old: KubernetesVersion, to new: KubernetesVersion) -> Bool {
+    public static func canUpgrade(from old: KubernetesVersion, to new: KubernetesVersion) -> Bool {
         old.major == new.major && old.minor <= new.minor
             && (old.minor...new.minor).allSatisfy { minor in releases.contains { $0.minor == minor } }
     }

@@ -187,7 +187,7 @@ public struct AccessSpec: Codable, Sendable, Equatable {
 }
 
 public struct ControlPlaneSpec: Codable, Sendable, Equatable {
-    /// Odd, so that a majority always exists.
+    /// Odd, so that a quorum always exists.
     public var count: Int
     public var zones: [String]
     public var instanceType: String

@@ -28,7 +28,7 @@ public struct ClusterState: Codable, Sendable, Equatable {
     public var rolling: [String: Int]?
     /// The restore that was begun last, until the cluster is what its spec says again.
     public var restoring: RestoreNote?
-    /// Digest of the plan file that was begun last: it may be gone on with.
+    /// Digest of the plan file that was begun last: it may be resumed.
     public var begunPlan: String?
 
     public init(lineage: String, uid: String, desired: Cluster) {
@@ -83,7 +83,7 @@ public struct RestoreNote: Codable, Sendable, Equatable {
 public enum EtcdMark: Codable, Sendable, Equatable {
     case none
     /// These members, under this token, may start with a new cluster state. Until the next mark their data may be
-    /// wiped and formed anew.
+    /// wiped and formed again.
     case initialising(token: String, members: [String])
     /// All members were healthy once: no etcd of this cluster ever starts with a new cluster state again.
     case initialised(token: String)
@@ -126,7 +126,7 @@ public enum StateChange: Codable, Sendable, Equatable {
     case rolling([String: Int]?)
     /// A restore begins, or its data is in place. Nil: it is done.
     case restoring(RestoreNote?)
-    /// The plan file of this digest is about to be carried out.
+    /// The plan file of this digest is about to be applied.
     case planBegun(String)
 }
 

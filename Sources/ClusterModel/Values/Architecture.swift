@@ -1,4 +1,4 @@
-/// The processors that all publishers build for.
+/// The processors that all upstreams build for.
 public enum Architecture: String, Codable, Sendable, CaseIterable {
     case amd64, arm64
 

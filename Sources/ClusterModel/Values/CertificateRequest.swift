@@ -1,5 +1,5 @@
 /// The cluster's certificate authorities. Each signs for one purpose and is trusted for no other.
-public enum AuthorityName: String, Codable, Sendable, CaseIterable {
+public enum CAName: String, Codable, Sendable, CaseIterable {
     case kubernetes, etcd
     case frontProxy = "front-proxy"
 }
@@ -12,7 +12,7 @@ public struct CertificateRequest: Codable, Sendable, Equatable {
 
     /// Names the certificate on its machine, as `apiserver`.
     public var name: String
-    public var authority: AuthorityName
+    public var authority: CAName
     public var commonName: String
     public var organizations: [String]
     public var dnsNames: [String]
@@ -20,7 +20,7 @@ public struct CertificateRequest: Codable, Sendable, Equatable {
     public var usages: [Usage]
 
     public init(
-        name: String, authority: AuthorityName, commonName: String, organizations: [String] = [], dnsNames: [String] = [],
+        name: String, authority: CAName, commonName: String, organizations: [String] = [], dnsNames: [String] = [],
         addresses: [IPv4Address] = [], usages: [Usage]
     ) {
         self.name = name
@@ -36,11 +36,11 @@ public struct CertificateRequest: Codable, Sendable, Equatable {
 /// A secret of the cluster, by name. Content refers to secrets so; only the driver that delivers it sees their bytes.
 public enum SecretReference: Codable, Sendable, Hashable {
     /// PEM of the certificates that are trusted as this authority (public, but they come from the same place): two while it is exchanged.
-    case authorityCertificate(AuthorityName)
+    case authorityCertificate(CAName)
     /// PEM of the one that it issues with.
-    case issuerCertificate(AuthorityName)
+    case issuerCertificate(CAName)
     /// PEM of an authority's private key.
-    case authorityKey(AuthorityName)
+    case authorityKey(CAName)
     /// PEM of the key that signs service account tokens.
     case serviceAccountKey
     /// PEM of the public halves of those whose tokens are taken.

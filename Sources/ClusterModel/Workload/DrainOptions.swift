@@ -4,7 +4,7 @@ public struct DrainOptions: Codable, Sendable, Equatable {
     public var timeout: Seconds
     /// Evict pods with `emptyDir` volumes, whose content is lost.
     public var deletesEmptyDirData: Bool
-    /// Evict pods that nothing makes anew.
+    /// Evict pods that nothing makes again.
     public var deletesUnmanagedPods: Bool
     /// Volumes on the machine's own disk may go with it, or it keeps its disk. Nil: they may not.
     public var deletesVolumes: Bool?

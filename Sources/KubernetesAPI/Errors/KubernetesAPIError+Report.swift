@@ -8,7 +8,7 @@ extension KubernetesAPIError {
             retry: isTransient || isConflict ? .transient : .permanent)
     }
 
-    /// Somebody else changed the object since it was read. The same call cannot succeed; reading again and calling anew can.
+    /// Somebody else changed the object since it was read. The same call cannot succeed; reading again and calling again can.
     private var isConflict: Bool { if case .refused(let failure) = self { failure.status == 409 } else { false } }
 
     /// For a person to read, naming the server.

@@ -21,12 +21,13 @@ public struct BackupCluster: Sendable {
                 hint: "create it with: slipway update cluster \(name) --yes")
         }
         let machines = try await ControlPlaneMachines(state, secrets: secrets, context: context)
-        let copy = try await copy(machines)
+        let snapshot = try await snapshot(machines)
         let shelf = BackupShelf(name, in: context.store)
         let record = BackupRecord(
-            id: copy.id, cluster: state.identity, lineage: state.lineage, machine: copy.machine,
-            size: await machines.backups()[copy.id]?.first { $0.machine == copy.machine }?.size ?? 0, partSize: BackupShelf.partSize,
-            sha256: try await machines.digest(of: copy.id, on: copy.machine), desired: state.desired, highWater: state.highWater)
+            id: snapshot.id, cluster: state.identity, lineage: state.lineage, machine: snapshot.machine,
+            size: await machines.backups()[snapshot.id]?.first { $0.machine == snapshot.machine }?.size ?? 0,
+            partSize: BackupShelf.partSize,
+            sha256: try await machines.digest(of: snapshot.id, on: snapshot.machine), desired: state.desired, highWater: state.highWater)
         let key = BackupKey(try ClusterSecrets(decoding: secrets))
         try await shelf.save(record, secrets: sealed, key: key) { part in
             try await RunContext.waiting { try await machines.read(record.id, part: part, size: record.partSize, on: record.machine) }
@@ -42,15 +43,15 @@ public struct BackupCluster: Sendable {
     }
 
     /// Of what the leader has. Without one, of the newest that any machine has.
-    private func copy(_ machines: ControlPlaneMachines) async throws -> ControlPlaneMachines.Copy {
+    private func snapshot(_ machines: ControlPlaneMachines) async throws -> ControlPlaneMachines.Snapshot {
         let name = machines.state.name
         let facts = await machines.facts()
         if let leader = ControlPlaneMachines.leader(facts) {
-            return ControlPlaneMachines.Copy(id: try await machines.copy(on: leader, atRest: false), machine: leader)
+            return ControlPlaneMachines.Snapshot(id: try await machines.snapshot(on: leader, atRest: false), machine: leader)
         }
-        let (copies, failures) = try await machines.copies(onAllWithData: facts)
-        for failure in failures where !copies.isEmpty { context.say("\(failure)") }
-        guard let newest = copies.last else {
+        let (snapshots, failures) = try await machines.snapshots(onAllWithData: facts)
+        for failure in failures where !snapshots.isEmpty { context.say("\(failure)") }
+        guard let newest = snapshots.last else {
             if let failure = failures.first { throw failure }
             throw SlipwayError(
                 .unreachable, at: Address(.etcd, name), doing: "creating a backup", cause: "no machine with etcd's data answers",
@@ -90,8 +91,8 @@ extension Inspect {
             let sent = await SentBackups.all(of: state, context)
             for (id, size) in sent.sizes { add(id, size, [sent.url]) }
             let secrets = try await context.store.readSecrets(name)
-            for (id, copies) in try await ControlPlaneMachines(state, secrets: secrets, context: context).backups() {
-                add(id, copies.first?.size ?? 0, copies.map(\.machine))
+            for (id, snapshots) in try await ControlPlaneMachines(state, secrets: secrets, context: context).backups() {
+                add(id, snapshots.first?.size ?? 0, snapshots.map(\.machine))
             }
         } else if found.isEmpty {
             _ = try await context.recoveredState(of: name)

@@ -88,7 +88,7 @@ struct BackupShelf: Sendable {
 
     func remove(_ records: [BackupRecord]) async throws {
         for record in records {
-            // The record first: what is left of a removal that was cut short is no backup.
+            // The record first: what is left of a removal that was interrupted is no backup.
             try await files.remove([path(record.id, Self.recordName)])
             try await files.remove(try await files.list("\(cluster)/\(record.id)"))
         }

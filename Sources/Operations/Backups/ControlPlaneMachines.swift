@@ -63,18 +63,18 @@ struct ControlPlaneMachines: Sendable {
     func backups() async -> [String: [(machine: String, size: Int)]] {
         var found: [String: [(machine: String, size: Int)]] = [:]
         for (machine, output) in await answers(to: EtcdBackup.listScript).sorted(by: { $0.key < $1.key }) {
-            for copy in EtcdBackup.list(from: output) { found[copy.name, default: []].append((machine, copy.size)) }
+            for snapshot in EtcdBackup.list(from: output) { found[snapshot.name, default: []].append((machine, snapshot.size)) }
         }
         return found
     }
 
     /// Copies etcd's data on a machine, and gives the copy's name.
     /// - Parameter atRest: whether a member that does not answer is copied, too.
-    func copy(on machine: String, atRest: Bool) async throws -> String {
+    func snapshot(on machine: String, atRest: Bool) async throws -> String {
         let keep = (state.desired.spec.backups ?? BackupSpec()).keep
         do {
-            let made = try await run(EtcdBackup.makeScript(keep: keep, atRest: atRest), on: machine, timeout: .seconds(600)).text
-            guard let id = made.split(separator: "\n").last.map(String.init) else {
+            let created = try await run(EtcdBackup.snapshotScript(keep: keep, atRest: atRest), on: machine, timeout: .seconds(600)).text
+            guard let id = created.split(separator: "\n").last.map(String.init) else {
                 throw Failure(result: HostResult(exitStatus: 1, output: [], errorOutput: []))
             }
             return id
@@ -86,45 +86,45 @@ struct ControlPlaneMachines: Sendable {
         }
     }
 
-    struct Copy: Sendable {
+    struct Snapshot: Sendable {
         var id: String
         var machine: String
     }
 
     /// Copies all that is left of etcd's data, for a cluster without a leader. The newest is the last.
-    func copies(onAllWithData facts: [String: HostFacts]) async throws -> (copies: [Copy], failures: [SlipwayError]) {
-        let results = try await facts.filter(\.value.hasEtcdData).keys.sorted().concurrentMap { machine -> Result<Copy, SlipwayError> in
+    func snapshots(onAllWithData facts: [String: HostFacts]) async throws -> (snapshots: [Snapshot], failures: [SlipwayError]) {
+        let results = try await facts.filter(\.value.hasEtcdData).keys.sorted().concurrentMap { machine -> Result<Snapshot, SlipwayError> in
             do {
-                return .success(Copy(id: try await copy(on: machine, atRest: true), machine: machine))
+                return .success(Snapshot(id: try await snapshot(on: machine, atRest: true), machine: machine))
             } catch {
                 return .failure(SlipwayError(wrapping: error, doing: "copying etcd's data").at(Address(.host, machine)))
             }
         }
-        var (copies, failures): ([Copy], [SlipwayError]) = ([], [])
+        var (snapshots, failures): ([Snapshot], [SlipwayError]) = ([], [])
         for result in results {
             switch result {
-            case .success(let copy): copies.append(copy)
+            case .success(let snapshot): snapshots.append(snapshot)
             case .failure(let failure): failures.append(failure)
             }
         }
-        return (copies.sorted { BackupID.isOlder($0.id, than: $1.id) }, failures)
+        return (snapshots.sorted { BackupID.isOlder($0.id, than: $1.id) }, failures)
     }
 
-    func digest(of copy: String, on machine: String) async throws -> String {
-        String(try await run(EtcdBackup.digestScript(copy), on: machine, timeout: .seconds(600)).text.prefix { $0.isHexDigit })
+    func digest(of snapshot: String, on machine: String) async throws -> String {
+        String(try await run(EtcdBackup.digestScript(snapshot), on: machine, timeout: .seconds(600)).text.prefix { $0.isHexDigit })
     }
 
     /// A part of a copy, numbered from 0.
-    func read(_ copy: String, part: Int, size: Int, on machine: String) async throws -> [UInt8] {
-        try await run(EtcdBackup.readScript(copy, part: part, size: size), on: machine, timeout: .seconds(600)).output
+    func read(_ snapshot: String, part: Int, size: Int, on machine: String) async throws -> [UInt8] {
+        try await run(EtcdBackup.readScript(snapshot, part: part, size: size), on: machine, timeout: .seconds(600)).output
     }
 
     /// Brings a copy here.
-    func fetch(_ copy: String, from machine: String) async throws -> (hidden: HiddenFile, file: AssetFile) {
+    func fetch(_ snapshot: String, from machine: String) async throws -> (hidden: HiddenFile, file: AssetFile) {
         let hidden = try HiddenFile()
         var (hash, size, part) = (SHA256(), 0, 0)
         while true {
-            let bytes = try await read(copy, part: part, size: BackupShelf.partSize, on: machine)
+            let bytes = try await read(snapshot, part: part, size: BackupShelf.partSize, on: machine)
             hash.update(data: bytes)
             try hidden.append(bytes)
             size += bytes.count

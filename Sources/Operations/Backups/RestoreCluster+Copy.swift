@@ -50,7 +50,7 @@ extension RestoreCluster {
             context.say("\(dnsName) still points to \(original.record.cluster.name): the copy's API has no name yet")
         }
         _ = try SpecValidation.check(desired)
-        guard yes else { throw wouldBeMade(name, "a copy of \(original.record.cluster.name) would be created from", original.record) }
+        guard yes else { throw wouldBeCreated(name, "a copy of \(original.record.cluster.name) would be created from", original.record) }
         let secrets = try original.secrets.forCopy(named: name, now: context.run.now(), keepsTokens: desired.spec.hasEndlessTokens)
         var state = ClusterState(lineage: UUID().uuidString.lowercased(), uid: context.run.randomHex(8), desired: desired)
         state.restoring = RestoreNote(
@@ -72,7 +72,7 @@ extension RestoreCluster {
 }
 
 extension OperationContext {
-    /// Writes a copy's Secrets anew: from then on they cannot be read with the original's key.
+    /// Writes a copy's Secrets again: from then on they cannot be read with the original's key.
     func rewriteSecrets(in session: any StateSession) async throws {
         let state = try await session.known()
         let infrastructure = try self.infrastructure(state.desired.spec.cloud.place)

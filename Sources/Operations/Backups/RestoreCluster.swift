@@ -13,7 +13,7 @@ public struct RestoreCluster: Sendable {
 
     public init(_ context: OperationContext) { self.context = context }
 
-    /// Run again after an interruption or a failure it goes on with what is left to do. Once the cluster is what its spec says, the same
+    /// Run again after an interruption or a failure it continues with what is left to do. Once the cluster is what its spec says, the same
     /// command is another restore.
     /// - Parameters:
     ///   - source: another cluster, whose backup it is: this one becomes a copy of it.
@@ -25,7 +25,7 @@ public struct RestoreCluster: Sendable {
         let original: Original? = if let source { try await original(source, wanted) } else { try await begunOriginal(of: name, wanted) }
         let brought = try original == nil ? wanted.flatMap { BackupID.date($0) == nil ? try Self.file($0) : nil } : nil
         if context.recovery == nil, try await context.store.readState(name) == nil {
-            if let original { try await begin(name, as: original, yes: yes) } else { try await makeAgain(name, wanted, yes: yes) }
+            if let original { try await begin(name, as: original, yes: yes) } else { try await recreate(name, wanted, yes: yes) }
         }
         _ = try await context.recoveredState(of: name)
         return try await context.locked(name, "restore") { session in
@@ -55,7 +55,7 @@ public struct RestoreCluster: Sendable {
                     at: 0)
                 found = source
             }
-            let results = try await context.carryOut(run, in: session, yes: yes, preview: preview)
+            let results = try await context.execute(run, in: session, yes: yes, preview: preview)
             withExtendedLifetime(found) {}
             return results
         }
@@ -79,26 +79,28 @@ public struct RestoreCluster: Sendable {
         let shelf = BackupShelf(state.name, in: context.store)
         let records = try await shelf.records(uid: state.uid)
         let sent = await SentBackups.all(of: state, context)
-        var copies = await machines.backups()
+        var snapshots = await machines.backups()
         func known() -> [String] {
-            Set(records.map(\.id) + copies.keys + sent.sizes.keys).filter { BackupID.date($0) != nil }
+            Set(records.map(\.id) + snapshots.keys + sent.sizes.keys).filter { BackupID.date($0) != nil }
                 .sorted { BackupID.isOlder($0, than: $1) }
         }
         var chosen = wanted
         // A later copy shows that etcd has served since: then that restore was given up.
-        if case .begun(let note, _) = progress, copies[note.backup] != nil || known().contains(note.backup),
+        if case .begun(let note, _) = progress, snapshots[note.backup] != nil || known().contains(note.backup),
             !known().contains(where: { $0.prefix(16) > max(note.id.prefix(16), note.backup.prefix(16)) })
         {
             context.say("the restore of backup \(note.backup) was interrupted: resuming it")
             chosen = note.backup
-        } else if wanted == nil, let made = try await copyWhatIsLeft(machines, yes: yes) {
-            guard yes else { return made }
-            copies = await machines.backups()
+        } else if wanted == nil, let created = try await snapshotWhatIsLeft(machines, yes: yes) {
+            guard yes else { return created }
+            snapshots = await machines.backups()
         }
         let all = known()
-        guard let id = chosen ?? all.last, copies[id] != nil || all.contains(id) else { throw missing(chosen, of: state.name, known: all) }
+        guard let id = chosen ?? all.last, snapshots[id] != nil || all.contains(id) else {
+            throw missing(chosen, of: state.name, known: all)
+        }
         var found: Found
-        if let holders = copies[id]?.map(\.machine), let first = holders.first {
+        if let holders = snapshots[id]?.map(\.machine), let first = holders.first {
             // An older etcd joins no newer one: the data goes to a machine of the oldest release.
             func release(_ machine: String) -> KubernetesVersion? { state.machines[machine].flatMap { state.version(of: $0) } }
             let oldest = await machines.answers(to: "true").keys.compactMap(release).min()
@@ -121,7 +123,7 @@ public struct RestoreCluster: Sendable {
 
     /// Where no member leads, the machines may have what was written after the last backup: it is copied before anything else is done.
     /// - Returns: the newest copy, or without `yes` what stands for it; nil where there is nothing to copy, or no need to.
-    private func copyWhatIsLeft(_ machines: ControlPlaneMachines, yes: Bool) async throws -> Found? {
+    private func snapshotWhatIsLeft(_ machines: ControlPlaneMachines, yes: Bool) async throws -> Found? {
         let facts = await machines.facts()
         guard ControlPlaneMachines.leader(facts) == nil else { return nil }
         let name = machines.state.name
@@ -135,13 +137,13 @@ public struct RestoreCluster: Sendable {
         guard !left.isEmpty else { return nil }
         guard yes else { return Found(id: "taken now from what \(left.joined(separator: " or ")) has", machine: left[0]) }
         context.say("etcd has no leader: copying what \(left.joined(separator: " and ")) still \(left.count == 1 ? "has" : "have")")
-        let (copies, failures) = try await machines.copies(onAllWithData: facts)
+        let (snapshots, failures) = try await machines.snapshots(onAllWithData: facts)
         if var failure = failures.first {
             failure.hint =
                 "the machine may have what was written last; to do without it choose a backup with --backup: slipway get backups \(name)"
             throw failure
         }
-        return copies.last.map { Found(id: $0.id, machine: $0.machine) }
+        return snapshots.last.map { Found(id: $0.id, machine: $0.machine) }
     }
 
     func open(_ record: BackupRecord, on shelf: BackupShelf, key: BackupKey) async throws -> Found {
@@ -191,13 +193,13 @@ public struct RestoreCluster: Sendable {
     // MARK: A cluster that is no more
 
     /// Begins the cluster again as its backup has it: with its identity, secrets and spec, and without machines.
-    private func makeAgain(_ name: String, _ wanted: String?, yes: Bool) async throws {
+    private func recreate(_ name: String, _ wanted: String?, yes: Bool) async throws {
         let shelf = BackupShelf(name, in: context.store)
         let records = try await shelf.records(uid: nil)
         guard let record = records.chosen(wanted) else { return }
         let cloud = try context.infrastructure(record.desired.spec.cloud.place).cloud
         guard try await !cloud.clusters().contains(where: { $0.identity == record.cluster }) else { return }
-        guard yes else { throw wouldBeMade(name, "the cluster no longer exists: it would be re-created from", record) }
+        guard yes else { throw wouldBeCreated(name, "the cluster no longer exists: it would be re-created from", record) }
         guard let sealed = try await shelf.secrets(of: record) else { throw missing(record.id, of: name, known: []) }
         let secrets = try await context.store.openSecrets(sealed, cluster: name)
         var state = ClusterState(lineage: record.lineage, uid: record.cluster.uid, desired: record.desired)
@@ -220,11 +222,11 @@ public struct RestoreCluster: Sendable {
         }
         try await context.locked(state.name, "restore") { [state] session in
             guard await session.state == nil else { return }
-            context.sayIfMade(try await session.rebuild(state, secrets: secrets))
+            context.sayIfCreated(try await session.rebuild(state, secrets: secrets))
         }
     }
 
-    func wouldBeMade(_ name: String, _ how: String, _ record: BackupRecord) -> SlipwayError {
+    func wouldBeCreated(_ name: String, _ how: String, _ record: BackupRecord) -> SlipwayError {
         SlipwayError(
             .refused, at: Address(.cluster, name), doing: "planning the restore",
             cause: "\(how) backup \(record.id), with \(record.desired.spec.controlPlane.count) control plane machines and "

@@ -4,7 +4,7 @@ import Foundation
 import StateStore
 
 /// Archives of images in a cluster's store: a folder each, named after its digest, with numbered parts. The last of them is empty, so that
-/// one that was cut short is told from a whole one.
+/// one that was truncated is told from a whole one.
 struct ImageShelf: Sendable {
     private static let partSize = 8 << 20
 
@@ -69,7 +69,7 @@ struct ImageShelf: Sendable {
     /// Whether its last part is there.
     func has(_ digest: String) async throws -> Bool { try await files.sizes("\(cluster)/\(digest)").values.contains(0) }
 
-    /// Refuses a spec that names images anew whose archives are not here: once it is stored, no update works.
+    /// Refuses a spec that names images again whose archives are not here: once it is stored, no update works.
     func check(_ desired: Cluster, stored: Cluster? = nil) async throws {
         let known = Set((stored?.spec.images ?? []).map(\.sha256))
         for image in desired.spec.images ?? [] where !known.contains(image.sha256) {
@@ -123,11 +123,11 @@ struct SourceWithImages: AssetSource {
     var name: String { base.name }
     func newestVersion() async throws -> KubernetesVersion { try await base.newestVersion() }
     func newestVersion(ofMinor minor: Int) async throws -> KubernetesVersion? { try await base.newestVersion(ofMinor: minor) }
-    func program(_ program: NodeProgram) async throws -> AssetFile { try await base.program(program) }
+    func binary(_ binary: NodeBinary) async throws -> AssetFile { try await base.binary(binary) }
     func pauseImage(named name: String, for version: KubernetesVersion) async throws -> AssetFile {
         try await base.pauseImage(named: name, for: version)
     }
-    func origin(of program: NodeProgram) async throws -> ProgramOrigin? { try await base.origin(of: program) }
+    func origin(of binary: NodeBinary) async throws -> BinaryOrigin? { try await base.origin(of: binary) }
     func has(_ image: ContainerImage) async throws -> Bool { try await base.has(image) }
     func isPublished(_ image: ContainerImage) -> Bool { base.isPublished(image) }
     func image(_ image: ContainerImage) async throws -> AssetFile {

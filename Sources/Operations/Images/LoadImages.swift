@@ -39,7 +39,7 @@ public struct LoadImages: Sendable {
                 for archive in archives { try await shelf.save(archive.file) }
             }
             let earlier = replacing ? [] : (try await session.known().desired.spec.images ?? []).filter(isEarlier).map(\.name)
-            let result = try await context.carryOut(run, in: session, yes: yes) { plan in
+            let result = try await context.execute(run, in: session, yes: yes) { plan in
                 var plan = plan
                 if !earlier.isEmpty {
                     plan.warnings.append("machines keep \(earlier.joined(separator: ", ")), too; --replace lets go of other tags")

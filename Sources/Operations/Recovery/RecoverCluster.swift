@@ -115,7 +115,7 @@ public struct RecoverCluster: Sendable {
         var state = rebuilt.state
         // Its tags were found there.
         state.account = try await infrastructure.cloud.account()
-        context.sayIfMade(try await session.rebuild(state, secrets: secrets.encoded()))
+        context.sayIfCreated(try await session.rebuild(state, secrets: secrets.encoded()))
         var text = "rebuilt the state of cluster \(name): \(rebuilt.state.machines.count) machines by their tags"
         let taken = [isKitLater ? "the spec" : nil, stored?.versionID == secrets.versionID ? nil : "the secrets"].compactMap(\.self).joined(
             separator: " and ")
@@ -231,7 +231,7 @@ public struct RecoverCluster: Sendable {
                 cause: "the state is of another lineage than what its machines keep",
                 hint: "move state.json and journal.jsonl away and run the same again: the state is rebuilt, too")
         }
-        context.sayIfMade(try await session.saveSecrets(secrets.encoded()))
+        context.sayIfCreated(try await session.saveSecrets(secrets.encoded()))
         await say(["recovered the secrets of cluster \(state.name) from its control plane"], log: session)
     }
 

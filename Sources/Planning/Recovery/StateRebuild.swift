@@ -34,7 +34,11 @@ public struct StateRebuild: Sendable {
                 hint: "nothing is guessed: if it does not belong to the cluster, take the cluster's tags off it")
         }
         return MachineEntry(
-MachineDesign(name: record.name, pool: pool, zone: record.zone, role: record.role, ordinal: ordinal, instanceType: record.instanceType, market: record.market, podCIDR: podCIDR), make: MachineMake(tags: record.tags), token: record.tags[Tag.token] ?? "\(cluster.uid)-\(record.name)", hostKeyFingerprint: record.tags[Tag.hostKey], providerID: record.providerID, address: record.address, accessAddress: record.accessAddress)
+            MachineDesign(
+                name: record.name, pool: pool, zone: record.zone, role: record.role, ordinal: ordinal, instanceType: record.instanceType,
+                market: record.market, podCIDR: podCIDR), make: MachineMake(tags: record.tags),
+            token: record.tags[Tag.token] ?? "\(cluster.uid)-\(record.name)", hostKeyFingerprint: record.tags[Tag.hostKey],
+            providerID: record.providerID, address: record.address, accessAddress: record.accessAddress)
     }
 
     static func ordinal(_ name: String) -> Int? { name.split(separator: "-").last.flatMap { Int($0) } }
@@ -60,7 +64,11 @@ MachineDesign(name: record.name, pool: pool, zone: record.zone, role: record.rol
             }
             enter(
                 MachineEntry(
-MachineDesign(name: node.name, pool: pool, zone: zone, role: pool == MachineRole.controlPlanePool ? .controlPlane : .worker, ordinal: ordinal, instanceType: node.labels[NodeDesigns.instanceTypeLabel] ?? "", podCIDR: podCIDR), token: "\(state.uid)-\(node.name)", providerID: providerID, address: node.addresses.lazy.compactMap { IPv4Address($0) }.first))
+                    MachineDesign(
+                        name: node.name, pool: pool, zone: zone, role: pool == MachineRole.controlPlanePool ? .controlPlane : .worker,
+                        ordinal: ordinal, instanceType: node.labels[NodeDesigns.instanceTypeLabel] ?? "", podCIDR: podCIDR),
+                    token: "\(state.uid)-\(node.name)", providerID: providerID,
+                    address: node.addresses.lazy.compactMap { IPv4Address($0) }.first))
             lost.append(node.name)
         }
     }
@@ -73,7 +81,7 @@ MachineDesign(name: node.name, pool: pool, zone: zone, role: pool == MachineRole
         }
     }
 
-    /// Members of etcd whose machines, and nodes, are gone: they count against the majority until they leave.
+    /// Members of etcd whose machines, and nodes, are gone: they count against the quorum until they leave.
     public mutating func add(_ members: [EtcdFacts.Member]) {
         for member in members.sorted(by: { $0.name < $1.name }) where !member.name.isEmpty && state.machines[member.name] == nil {
             let pool = MachineRole.controlPlanePool
@@ -86,7 +94,10 @@ MachineDesign(name: node.name, pool: pool, zone: zone, role: pool == MachineRole
             let zone = zones.first { member.name.hasPrefix("\(prefix)\($0.split(separator: "-").last ?? "")-") } ?? zones.first ?? ""
             enter(
                 MachineEntry(
-MachineDesign(name: member.name, pool: pool, zone: zone, role: .controlPlane, ordinal: ordinal, instanceType: state.desired.spec.controlPlane.instanceType, podCIDR: podCIDR), token: "\(state.uid)-\(member.name)", providerID: "lost:\(member.name)"))
+                    MachineDesign(
+                        name: member.name, pool: pool, zone: zone, role: .controlPlane, ordinal: ordinal,
+                        instanceType: state.desired.spec.controlPlane.instanceType, podCIDR: podCIDR), token: "\(state.uid)-\(member.name)",
+                    providerID: "lost:\(member.name)"))
             lost.append(member.name)
         }
     }

@@ -27,20 +27,20 @@ struct ControlPlaneRoster: Equatable {
     ///   be changed in place, `.unreachable` when one to be changed in place does not answer.
     init(_ input: PlanningInput, scope: RosterScope, ranges: inout PodRanges) throws {
         let spec = input.desired.spec.controlPlane
-        let made = input.state.machines.values.filter { $0.role == .controlPlane }.sorted { $0.ordinal < $1.ordinal }
+        let created = input.state.machines.values.filter { $0.role == .controlPlane }.sorted { $0.ordinal < $1.ordinal }
         guard scope != .start else {
-            kept = made.filter { $0.providerID != nil && !ControlPlaneRules.isLost($0, input) }.map(\.design)
+            kept = created.filter { $0.providerID != nil && !ControlPlaneRules.isLost($0, input) }.map(\.design)
             return
         }
         func retirement(_ entry: MachineEntry, _ reason: Reason) -> Retirement {
             Retirement(MachineSituation(entry.design, input: input), entry, reason: reason, input: input)
         }
-        let lost = made.filter { ControlPlaneRules.isLost($0, input) }
+        let lost = created.filter { ControlPlaneRules.isLost($0, input) }
         dead = lost.map { retirement($0, Reason("control plane", old: "gone from its cloud")) }
-        var left = made.filter { !ControlPlaneRules.isLost($0, input) }
+        var left = created.filter { !ControlPlaneRules.isLost($0, input) }
 
         // Repair comes first, and never together with another change of etcd's members. One that is no member any more is
-        // only to be forgotten: its removal was cut short.
+        // only to be forgotten: its removal was interrupted.
         let members = ControlPlaneRules.memberNames(input)
         func isDead(_ machine: Retirement) -> Bool {
             let name = machine.entry.name
@@ -51,7 +51,7 @@ struct ControlPlaneRoster: Equatable {
         if scope.removes, !isRepaired {
             let dead = Set(left.filter { isDead(retirement($0, Reason("control plane"))) }.map(\.name))
             for victim in Self.surplus(of: left, dead: dead, spec: spec, scope: scope, input: input) {
-                // Without a majority nobody can leave: one that is only stopped may be what it lacks, and is started first.
+                // Without a quorum nobody can leave: one that is only stopped may be what it lacks, and is started first.
                 let isStopped = input.seen.machines[victim.name]?.status == .stopped
                 guard !isStopped || members != nil else { continue }
                 left.removeAll { $0.name == victim.name }
@@ -157,11 +157,11 @@ struct ControlPlaneRoster: Equatable {
         while left.count > max(1, spec.count) {
             let perZone = Dictionary(grouping: left, by: \.zone).mapValues(\.count)
             func rank(_ entry: MachineEntry) -> (Int, Int, Int, Int, Int) {
-                let isMade = entry.providerID != nil || input.seen.machines[entry.name] != nil
+                let isCreated = entry.providerID != nil || input.seen.machines[entry.name] != nil
                 let differs = scope.reason(entry, differs: Outdated.reason(entry, spec, input.desired.spec)) != nil
                 return (
                     dead.contains(entry.name) ? 0 : 1,
-                    Outdated.surplusRank(isMade: isMade, differs: differs, scope: scope), spec.zones.contains(entry.zone) ? 1 : 0,
+                    Outdated.surplusRank(isCreated: isCreated, differs: differs, scope: scope), spec.zones.contains(entry.zone) ? 1 : 0,
                     -(perZone[entry.zone] ?? 0), entry.ordinal
                 )
             }

@@ -114,7 +114,7 @@ extension Converge {
             }
         case .hung, .dead: break
         }
-        // A member that is only stopped still counts: of two, the other one would have no majority any more.
+        // A member that is only stopped still counts: of two, the other one would have no quorum any more.
         before = [leaveEtcd(name, after: before, reason: reason)]
         switch machine.condition {
         case .alive: before = [stopKubelet(of: machine, after: before)]

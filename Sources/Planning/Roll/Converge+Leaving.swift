@@ -5,7 +5,7 @@ extension Converge {
     mutating func planRosters() throws {
         for roster in rosters {
             let settled = (roster.kept + roster.added).filter { !isSick($0.name) }.compactMap { lastStep(of: $0.name) }
-            for machine in roster.lost + roster.leaving.filter({ !$0.isMade }) { retire(machine, roster: roster) }
+            for machine in roster.lost + roster.leaving.filter({ !$0.isCreated }) { retire(machine, roster: roster) }
             planSucceeded(roster, after: settled)
             planSwaps(roster, after: settled + controlPlaneChanged)
             try planResizes(roster, after: settled + controlPlaneChanged)
@@ -65,7 +65,7 @@ extension Converge {
         var arrived = rosters.flatMap(\.machines).filter { isArriving($0.name) }.compactMap { lastStep(of: $0.name) }
         for roster in rosters {
             let planned = Set(succeeded(roster).map(\.entry.name))
-            let leaving = roster.leaving.filter { $0.isMade && !planned.contains($0.entry.name) }
+            let leaving = roster.leaving.filter { $0.isCreated && !planned.contains($0.entry.name) }
             guard let first = leaving.first else { continue }
             var before = arrived + roster.machines.filter { !isSick($0.name) }.compactMap { lastStep(of: $0.name) }
             // All come after the first one: each after each new machine would be too much of a plan.

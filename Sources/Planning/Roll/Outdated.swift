@@ -45,11 +45,11 @@ struct Outdated: Equatable {
         entry.instanceType != spec.instanceType && lasting(entry, zones: spec.zones, market: nil, cluster) == nil
     }
 
-    /// Those with the lowest go first when machines are too many. A roll goes on with what it meant to make; anything else
+    /// Those with the lowest go first when machines are too many. A roll continues with what it meant to make; anything else
     /// rather leaves running machines alone.
-    static func surplusRank(isMade: Bool, differs: Bool, scope: RosterScope) -> Int {
-        if case .roll = scope { return differs ? (isMade ? 1 : 0) : 2 }
-        return isMade ? (differs ? 1 : 2) : 0
+    static func surplusRank(isCreated: Bool, differs: Bool, scope: RosterScope) -> Int {
+        if case .roll = scope { return differs ? (isCreated ? 1 : 0) : 2 }
+        return isCreated ? (differs ? 1 : 2) : 0
     }
 }
 

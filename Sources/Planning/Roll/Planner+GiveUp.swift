@@ -14,7 +14,7 @@ extension Planner {
             guard let entry = input.state.machines[name] else { continue }
             let reason = Reason("new machine", old: "the machine never served")
             let isRunning = input.observation.cloud.machines.first { $0.name == name }?.status == .running
-            // A member that only stops would count against the majority.
+            // A member that only stops would count against the quorum.
             let left =
                 entry.role == .controlPlane
                 ? builder.add(

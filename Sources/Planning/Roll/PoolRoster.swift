@@ -83,7 +83,7 @@ struct PoolRoster: Equatable {
                     ? Reason("spec.pools", old: "the pool is no longer in it")
                     : Reason("spec.pools[\(pool)].count", old: "\(entries.count)", new: "\(count)")
                 leaving.append(victim.retirement(scope.reason(victim.entry, differs: victim.outdated) ?? reason, input))
-                if !victim.isMade { ranges.handOn(victim.entry.podCIDR, by: .lost) }
+                if !victim.isCreated { ranges.handOn(victim.entry.podCIDR, by: .lost) }
             }
         }
         least = max(0, count - members.count { !$0.isHealthy })
@@ -178,7 +178,7 @@ struct PoolRoster: Equatable {
         let isRoll = if case .roll = scope { true } else { false }
         func rank(_ member: Member, inZoneOf size: Int) -> (Int, Int, Int, Int, Int, Int) {
             let order = Outdated.surplusRank(
-                isMade: member.isMade, differs: scope.reason(member.entry, differs: member.outdated) != nil, scope: scope)
+                isCreated: member.isCreated, differs: scope.reason(member.entry, differs: member.outdated) != nil, scope: scope)
             let volume = member.hasVolume ? 1 : 0
             return (
                 isRoll ? order : volume, isRoll ? volume : order, member.serves ? 1 : 0,
@@ -206,7 +206,7 @@ private struct Member {
     /// The field in which it differs from its pool and that cannot be changed in place.
     var outdated: Reason?
     /// False while there is only the intent to make it.
-    var isMade: Bool { entry.providerID != nil || situation.record != nil }
+    var isCreated: Bool { entry.providerID != nil || situation.record != nil }
     /// New pods come to it. One that does not serve costs nothing when it goes.
     var serves: Bool
     /// It serves when it stays.

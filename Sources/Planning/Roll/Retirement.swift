@@ -15,7 +15,7 @@ struct Retirement: Equatable {
     var reason: Reason
     var condition: Condition
     /// False while there is only the intent to make it.
-    var isMade: Bool
+    var isCreated: Bool
     /// Whether what runs on it can be stopped in order: somebody can log in.
     var isReached: Bool
     /// Whether its cloud stops it before its node goes, although its pods can be asked to go. A kubelet that is dead, or that nobody can
@@ -25,7 +25,7 @@ struct Retirement: Equatable {
     init(_ situation: MachineSituation, _ entry: MachineEntry, reason: Reason, input: PlanningInput) {
         self.entry = entry
         self.reason = reason
-        isMade = entry.providerID != nil || situation.record != nil
+        isCreated = entry.providerID != nil || situation.record != nil
         condition =
             if entry.providerID == nil || situation.record?.status != .running {
                 .dead

@@ -12,7 +12,7 @@ struct RollBudget: Equatable {
     /// - Parameters:
     ///   - unhealthy: machines that are not replaced and do not serve anyway; they count as missing already.
     /// - Throws: `.refused` when they use up all that may be missing and nothing may be made beyond the count. Not for what is
-    ///   changed in place: one that a change left half done is mended first, and each is only taken out while enough serve.
+    ///   changed in place: one that a change left half done is fixed first, and each is only taken out while enough serve.
     init(_ update: UpdateSpec, count: Int, unhealthy: Int, pool: String, cluster: String) throws {
         // Nothing is made beside what is changed in place.
         surge = update.strategy == .inPlace ? 0 : min(update.maxSurge.count(of: count, roundingUp: true), max(count, 1))

@@ -22,7 +22,7 @@ struct RollForecast {
         describeVolumes(fleet, input: input)
     }
 
-    /// Those that no machine can have any more once the plan is carried out.
+    /// Those that no machine can have any more once the plan is applied.
     private mutating func describeVolumes(_ fleet: Fleet, input: PlanningInput) {
         guard let workload = input.observation.cluster.workload, let volumes = workload.boundVolumes else { return }
         let control = fleet.controlPlaneRoster

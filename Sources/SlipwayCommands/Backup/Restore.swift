@@ -47,7 +47,7 @@ struct RestoreClusterCommand: AsyncParsableCommand {
                 try preview.finish(result)
             }
             guard run.yes else { return }
-            try await KubeconfigFile.current.exportMade(
+            try await KubeconfigFile.current.exportCreated(
                 name, ttl: AdminCertificate.defaultLifetime, context: context, console: Console.current)
         }
     }

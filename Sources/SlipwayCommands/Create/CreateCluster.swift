@@ -78,8 +78,8 @@ struct CreateClusterCommand: AsyncParsableCommand {
                 try preview.finish(result)
             } catch {
                 // The cluster is there. To find out why an application does not run takes kubectl.
-                let isMade = (error as? RunFailure)?.report.errors.allSatisfy { $0.address?.kind == .addon } ?? false
-                guard await early.hasServed() || isMade else { throw error }
+                let isCreated = (error as? RunFailure)?.report.errors.allSatisfy { $0.address?.kind == .addon } ?? false
+                guard await early.hasServed() || isCreated else { throw error }
                 do {
                     try await KubeconfigFile.current.export(cluster.name, ttl: adminTTL.duration, context: context, console: console)
                 } catch let other as SlipwayError {
@@ -89,7 +89,7 @@ struct CreateClusterCommand: AsyncParsableCommand {
             }
             guard run.yes else { return }
             _ = await early.hasServed()
-            try await KubeconfigFile.current.exportMade(cluster.name, ttl: adminTTL.duration, context: context, console: console)
+            try await KubeconfigFile.current.exportCreated(cluster.name, ttl: adminTTL.duration, context: context, console: console)
         }
     }
 

@@ -19,7 +19,8 @@ struct DeleteClusterCommand: AsyncParsableCommand {
             """)
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
-    @Option(help: ArgumentHelp("Where to look for a cluster whose state was lost: \(CloudProvider.offeredText).")) var cloud: String = CloudProvider.local.rawValue
+    @Option(help: ArgumentHelp("Where to look for a cluster whose state was lost: \(CloudProvider.offeredText).")) var cloud: String =
+        CloudProvider.local.rawValue
     @Option(help: ArgumentHelp("The uid of a cluster whose state was lost, as shown in the error message.", valueName: "uid")) var uid:
         String?
     @Flag(help: "Forget machines that the cloud does not show, though they may run in another account or on another host.")

@@ -26,7 +26,7 @@ struct ExclusiveEdit {
     private static let hint = "set $KUBECONFIG to another file"
 
     private func run(_ change: (String?) throws -> String?) throws {
-        try makeFolder()
+        try createFolder()
         let lock = try lock()
         defer {
             // While it is still ours: whoever waits for this very file sees that it is gone and makes another.
@@ -91,7 +91,7 @@ struct ExclusiveEdit {
 
     // MARK: File
 
-    private func makeFolder() throws {
+    private func createFolder() throws {
         let folder = (path as NSString).deletingLastPathComponent
         do {
             try FileManager.default.createDirectory(

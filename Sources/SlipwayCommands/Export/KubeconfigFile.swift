@@ -29,7 +29,7 @@ struct KubeconfigFile: Sendable {
     }
 
     /// The same for a cluster that was just made. What goes wrong here is not the cluster's.
-    func exportMade(_ cluster: String, ttl: Duration, context: OperationContext, console: Console) async throws {
+    func exportCreated(_ cluster: String, ttl: Duration, context: OperationContext, console: Console) async throws {
         do {
             try await export(cluster, ttl: ttl, context: context, console: console)
         } catch let error as SlipwayError {

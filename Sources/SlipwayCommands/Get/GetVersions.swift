@@ -16,7 +16,7 @@ struct GetVersions: AsyncParsableCommand {
     struct Item: Encodable, Sendable {
         var release: String
         var tested: String
-        /// What comes with it, by publisher. Empty: the machine's own packages serve.
+        /// What comes with it, by upstream. Empty: the machine's own packages serve.
         var companions: [String: String]
         var fixesUntil: String
         var getsFixes: Bool
@@ -29,10 +29,10 @@ struct GetVersions: AsyncParsableCommand {
 
     static func items(now: Date) throws -> [Item] {
         try SupportedVersions.releases.reversed().map { release in
-            let programs = try NodePrograms.all(for: .controlPlane, release.booted).filter { $0.publisher != .kubernetes }
+            let binaries = try NodeBinaries.all(for: .controlPlane, release.booted).filter { $0.upstream != .kubernetes }
             return Item(
                 release: release.title, tested: "\(release.booted)",
-                companions: Dictionary(programs.map { ($0.publisher.rawValue, $0.version) }, uniquingKeysWith: { first, _ in first }),
+                companions: Dictionary(binaries.map { ($0.upstream.rawValue, $0.version) }, uniquingKeysWith: { first, _ in first }),
                 fixesUntil: release.supportedUntil, getsFixes: release.getsFixes(on: now))
         }
     }

@@ -21,7 +21,7 @@ enum SlipwayExit {
     }
 
     /// A run with several failures exits with the gravest: a bug first, then a refusal, then plain failure; what a
-    /// second run may mend comes last.
+    /// second run may fix comes last.
     static func code(of failure: RunFailure) -> Int32 {
         let gravity: [SlipwayError.Code] = [
             .bug, .refused, .failed, .invalidSpec, .notFound, .exists, .unreachable, .no, .usage, .tryAgain,

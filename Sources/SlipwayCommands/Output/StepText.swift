@@ -58,7 +58,7 @@ enum StepText {
         }
     }
 
-    /// Why, in parentheses, where that says more than the step itself: something that exists and differs. What is made anew
+    /// Why, in parentheses, where that says more than the step itself: something that exists and differs. What is re-created
     /// speaks for itself. The whole reason is in the plan as JSON.
     static func note(_ step: Step) -> String? {
         guard let old = step.reason.old else { return nil }

@@ -68,20 +68,20 @@ enum CommandContext {
 /// The ways to each cloud, made once.
 private final class Ways: Sendable {
     private let make: @Sendable (CloudPlace) throws -> Infrastructure
-    private let made = Mutex<[CloudPlace: Infrastructure]>([:])
+    private let created = Mutex<[CloudPlace: Infrastructure]>([:])
 
     init(make: @escaping @Sendable (CloudPlace) throws -> Infrastructure) { self.make = make }
 
     func infrastructure(_ place: CloudPlace) throws -> Infrastructure {
-        try made.withLock { made in
-            if let known = made[place] { return known }
+        try created.withLock { created in
+            if let known = created[place] { return known }
             let infrastructure = try make(place)
-            made[place] = infrastructure
+            created[place] = infrastructure
             return infrastructure
         }
     }
 
     func close() async {
-        for infrastructure in made.withLock({ Array($0.values) }) { await infrastructure.hosts.close() }
+        for infrastructure in created.withLock({ Array($0.values) }) { await infrastructure.hosts.close() }
     }
 }

@@ -30,7 +30,7 @@ struct DrainLimits: ParsableArguments {
     }
 }
 
-/// The same for plans that are carried out at once.
+/// The same for plans that are applied at once.
 struct DrainArguments: ParsableArguments {
     @OptionGroup var limits: DrainLimits
 

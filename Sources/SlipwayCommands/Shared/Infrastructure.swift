@@ -47,16 +47,16 @@ private final class Sources: Sendable {
     }
 
     private let make: @Sendable (String, Architecture) throws -> any AssetSource
-    private let made = Mutex<[Name: any AssetSource]>([:])
+    private let created = Mutex<[Name: any AssetSource]>([:])
 
     init(make: @escaping @Sendable (String, Architecture) throws -> any AssetSource) { self.make = make }
 
     func source(_ text: String, _ architecture: Architecture) throws -> any AssetSource {
-        try made.withLock { made in
+        try created.withLock { created in
             let name = Name(text: text, architecture: architecture)
-            if let known = made[name] { return known }
+            if let known = created[name] { return known }
             let source = try make(text, architecture)
-            made[name] = source
+            created[name] = source
             return source
         }
     }

@@ -2,12 +2,12 @@ import ClusterModel
 import Engine
 import Operations
 
-/// Shows a plan before it is carried out, and says at the end what came of it.
+/// Shows a plan before it is applied, and says at the end what came of it.
 struct Preview: Sendable {
     let console: Console
     var output: OutputFormat
-    /// Whether it is carried out right after it was shown.
-    var isCarriedOut = false
+    /// Whether it is applied right after it was shown.
+    var isApplied = false
     var detailedExitCode: Bool
     /// Whether every step is shown.
     var isVerbose: Bool
@@ -21,13 +21,13 @@ struct Preview: Sendable {
 
     init(console: Console, options: RunOptions) {
         self.init(console: console, output: options.output, detailedExitCode: options.detailedExitCode, isVerbose: options.verbose)
-        isCarriedOut = options.yes
+        isApplied = options.yes
     }
 
     func show(_ plan: Plan) {
         do {
-            // A plan is data when it was asked for; while it is carried out it is talk.
-            let isTalk = isCarriedOut && output == .table
+            // A plan is data when it was asked for; while it is applied it is talk.
+            let isTalk = isApplied && output == .table
             let page = isTalk ? console.messages : console.output
             let text = try Render.text("Plan", plan, as: output) {
                 isVerbose ? PlanText(plan: plan, page: page).text : PlanOutline(plan: plan, page: page).text
@@ -38,12 +38,12 @@ struct Preview: Sendable {
         }
     }
 
-    /// - Parameter next: what carries the plan out.
+    /// - Parameter next: what applies the plan.
     /// - Throws: `Answer.no` for a preview with something to do, when that was asked for.
     func finish(_ result: OperationResult, next: String = "the same command with --yes") throws {
         if let report = result.report {
             console.say("finished: \(report.summary)")
-        } else if !result.plan.isEmpty, !isCarriedOut {
+        } else if !result.plan.isEmpty, !isApplied {
             console.say("This was a preview. To apply it, run \(next)")
             if detailedExitCode { throw Answer.no }
         }

@@ -102,7 +102,7 @@ struct LockOptions: ParsableArguments {
     var lockTimeout: Seconds = Seconds(0)
 }
 
-/// How a run is carried out and told.
+/// How a run is applied and told.
 struct RunOptions: ParsableArguments {
     @Flag(name: .long, help: "Apply the plan. Without --yes, only show it.")
     var yes = false

@@ -61,10 +61,10 @@ struct PlanClusterCommand: AsyncParsableCommand {
             ?? "slipway update cluster \(name)\(file.map { " -f \($0.shellWord)" } ?? "") --yes"
         try await CommandContext.with(store) { context in
             await StoredSpec.sayChanges(by: spec, context: context, console: console)
-            let made = try await ApplyPlan(context).plan(name, spec: spec, drain: drain.overrides)
-            if graph { console.print(PlanGraph.dot(made.plan)) } else { preview.show(made.plan) }
-            if let out { try write(made, to: out, console: console) }
-            try preview.finish(OperationResult(plan: made.plan, report: nil), next: next)
+            let created = try await ApplyPlan(context).plan(name, spec: spec, drain: drain.overrides)
+            if graph { console.print(PlanGraph.dot(created.plan)) } else { preview.show(created.plan) }
+            if let out { try write(created, to: out, console: console) }
+            try preview.finish(OperationResult(plan: created.plan, report: nil), next: next)
         }
     }
 

@@ -48,7 +48,7 @@ struct RotateClusterCommand: AsyncParsableCommand {
             let results = try await RotateCluster(context)(name, kinds, drain: drain.limits.overrides, yes: run.yes) { preview.show($0) }
             for result in results { try preview.finish(result) }
             guard run.yes else { return }
-            try await KubeconfigFile.current.exportMade(name, ttl: AdminCertificate.defaultLifetime, context: context, console: console)
+            try await KubeconfigFile.current.exportCreated(name, ttl: AdminCertificate.defaultLifetime, context: context, console: console)
         }
     }
 }

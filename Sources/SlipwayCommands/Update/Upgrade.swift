@@ -42,7 +42,7 @@ struct UpgradeClusterCommand: AsyncParsableCommand {
             guard results.isEmpty else { return }
             console.say("no changes: cluster \(name) has the newest release that it can get")
             if let version = try await Inspect(context).spec(name).spec.kubernetesVersion,
-                !SupportedVersions.leads(from: version, to: SupportedVersions.example)
+                !SupportedVersions.canUpgrade(from: version, to: SupportedVersions.example)
             {
                 console.say(
                     "there is no upgrade path from \(version) to \(SupportedVersions.example): create a new cluster and move your workloads"

@@ -47,7 +47,8 @@ extension FieldPath {
 // MARK: Clouds
 
 extension CloudSpec {
-    private static let providerField = SpecField<CloudSpec>("provider", \.provider, .cloud, required: "provider: local", "Where machines come from.")
+    private static let providerField = SpecField<CloudSpec>(
+        "provider", \.provider, .cloud, required: "provider: local", "Where machines come from.")
     fileprivate static let fields: [SpecField<CloudSpec>] = [providerField] + CloudProvider.offered.map { $0.format.field }
 }
 

@@ -2,7 +2,7 @@ import Addons
 import ClusterModel
 import Yams
 
-/// What the YAML parser could not read, said so that it can be found and mended.
+/// What the YAML parser could not read, said so that it can be found and fixed.
 enum YAMLSyntaxProblem {
     static func diagnostics(_ error: YamlError, source: SpecText, file: String) -> SpecDiagnostics {
         let known = fenceDiagnostics(source, file: file) + tabDiagnostics(error, source, file: file)

@@ -2,7 +2,7 @@ import ClusterModel
 
 /// Rules for who may reach the cluster.
 extension SpecRules {
-    private mutating func checkPeople() {
+    private mutating func checkUsers() {
         var seen: Set<String> = []
         for (index, person) in (spec.access.people ?? []).enumerated() {
             let path = FieldPath.people.index(index).field("name")
@@ -102,7 +102,7 @@ extension SpecRules {
                 warning(path, "the same key is given twice", "keep one of them")
             }
         }
-        checkPeople()
+        checkUsers()
         checkIssuer()
     }
 }

@@ -21,9 +21,9 @@ final class FileLock: Sendable {
 
     /// One try, which blocks on nothing. Nil when somebody else has it, also within this process.
     static func attempt(_ folder: ClusterFolder, as owner: LockInfo, _ files: FileSystem) throws -> FileLock? {
-        // A folder or lock file that is removed between the steps is made anew; that cannot go on for ever.
+        // A folder or lock file that is removed between the steps is re-created; that cannot go on for ever.
         for _ in 0..<100 {
-            try files.makeFolder(folder.path)
+            try files.createFolder(folder.path)
             guard let file = try files.open(folder.lock, O_RDWR | O_CREAT) else { continue }
             guard try files.tryLock(file) else { return nil }
             guard try files.isCurrent(file) else { continue }

@@ -81,7 +81,7 @@ extension FileStateSession {
         guard case .live(let document) = phase else { return }
         try checkLock()
         let bytes = try document.bytes()
-        try files.makeFolder(folder.backups)
+        try files.createFolder(folder.backups)
         try files.replace(folder.state, bytes) { try keepBackup() }
         foldedSequence = document.body.sequence
         documentSize = bytes.count

@@ -143,7 +143,7 @@ public actor FileStateSession: StateSession {
     public func runLog(_ id: String) throws -> any RunLog {
         if case .released = phase { throw misuse("opening the log of run \(id)") }
         try FileName.check(id, "run")
-        try files.makeFolder(folder.runs)
+        try files.createFolder(folder.runs)
         // Their names begin with the time.
         let logs = try files.list(folder.runs).filter { $0.hasSuffix(".jsonl") }
         for name in logs.dropLast(Self.keptLogs - 1) { try files.remove("\(folder.runs)/\(name)") }
@@ -166,7 +166,7 @@ public actor FileStateSession: StateSession {
         }
         // What it points to may be on another disk, where nothing can be moved to at once.
         if files.status(folder.path)?.kind == .link { return try removeInPlace() }
-        try files.makeFolder(store.graveyard)
+        try files.createFolder(store.graveyard)
         var grave = ClusterFolder(path: "\(store.graveyard)/\(cluster)-\(uid)")
         if files.exists(grave.path) { grave.path += "-\(owner.id)" }
         let foreign = try folder.content(files).foreign
@@ -191,7 +191,7 @@ public actor FileStateSession: StateSession {
         for file in foreign {
             let below = file.folder.map { "/\($0)" } ?? ""
             do {
-                try files.makeFolder(former.path + below)
+                try files.createFolder(former.path + below)
                 try files.move(file.name, from: grave.path + below, to: former.path + below)
             } catch {
                 failures.append(SlipwayError(wrapping: error, doing: "giving \(file.path) back"))
@@ -242,7 +242,7 @@ public actor FileStateSession: StateSession {
         lock.unlock()
     }
 
-    /// File systems of a network can lose a lock without a word, as when their server starts anew. Whoever has it since has put a name
+    /// File systems of a network can lose a lock without a word, as when their server starts again. Whoever has it since has put a name
     /// beside it.
     /// - Throws: `.failed` when the lock is another's. Nothing may be written then.
     func checkLock() throws {

@@ -95,7 +95,7 @@ extension FileStateStore {
     /// Makes the root and keeps it out of version control, unless it was there, gives it its id, and finishes removals that were interrupted. Blocks.
     private func prepareRoot() throws {
         if files.status(root, followsLinks: true) == nil {
-            try files.makeFolder(root)
+            try files.createFolder(root)
             _ = try files.createOnce("\(root)/.gitignore", Array(Self.gitignore.utf8))
         }
         if files.size(idFile) == nil { _ = try files.createOnce(idFile, Array("\(context.randomHex(16))\n".utf8)) }

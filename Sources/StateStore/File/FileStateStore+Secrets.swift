@@ -37,7 +37,7 @@ extension FileStateStore {
     func save(_ document: SecretsDocument, in folder: ClusterFolder) throws {
         let bytes = try document.bytes()
         try files.replace(folder.secrets, bytes)
-        try files.makeFolder(folder.backups)
+        try files.createFolder(folder.backups)
         try files.replace(folder.secretsCopy, bytes)
     }
 

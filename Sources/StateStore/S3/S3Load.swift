@@ -24,7 +24,7 @@ extension S3StateStore {
     /// State document and journal as they were together at one moment during the call.
     ///
     /// Needs no lock. The journal is listed first: what it held then is in the document that is read after it, or in segments
-    /// that are still there; one that is gone was folded meanwhile, and all is read anew.
+    /// that are still there; one that is gone was folded meanwhile, and all is read again.
     func load(_ keys: ClusterKeys, name: String) async throws -> S3Found {
         for attempt in 0..<100 {
             let listed = try await objects.list(keys.journal, delimiter: nil).entries.map(\.key).sorted()

@@ -63,7 +63,7 @@ extension S3StateStore {
         while true {
             try Task.checkCancellation()
             guard let found = try await objects.get(keys.lock) else {
-                try await makeLock(keys, cluster: cluster, as: owner)
+                try await createLock(keys, cluster: cluster, as: owner)
                 continue
             }
             let document = try LockDocument(found.bytes, cluster: cluster, key: url(keys.lock))
@@ -82,7 +82,7 @@ extension S3StateStore {
 
     /// Makes the lock's object, free for anyone.
     /// - Throws: `.refused` for a service that writes whatever the condition: there two runs would both have the lock.
-    private func makeLock(_ keys: ClusterKeys, cluster: String, as owner: LockInfo) async throws {
+    private func createLock(_ keys: ClusterKeys, cluster: String, as owner: LockInfo) async throws {
         var free = LockDocument(holder: owner, lease: lease).renewed(context)
         free.status = .free
         _ = try await objects.put(keys.lock, free.bytes(), if: .absent)

@@ -38,10 +38,10 @@ extension S3StateStore {
     func seal(for cluster: String, own: [UInt8]?) async throws -> SecretsKey.Seal {
         let document = try own.map { try SecretsDocument($0, cluster: cluster) }
         // Only a key that has to be made asks what the others need.
-        let isMade = try await BlockingWork.run { [key] in
+        let isCreated = try await BlockingWork.run { [key] in
             try document == nil && key.preferred == .keyFile && key.keyFile.load() == nil
         }
-        let needed = isMade ? try await anyKeyID() : nil
+        let needed = isCreated ? try await anyKeyID() : nil
         return try await BlockingWork.run { [key] in
             try key.seal(replacing: document, cluster: cluster, neededElsewhere: { needed })
         }

@@ -58,7 +58,7 @@ public final class KMSKey: Sendable {
     func knows(_ envelope: Envelope) -> Bool { known.withLock { $0.keys[envelope] != nil } }
 
     /// Whether this name can be that of the key which encrypted a data key. An alias says nothing: KMS knows.
-    func mayHaveMade(_ envelope: Envelope) -> Bool {
+    func mayHaveCreated(_ envelope: Envelope) -> Bool {
         if name.contains("alias/") { return true }
         guard name.hasPrefix("arn:") else { return envelope.kmsKey.hasSuffix(":key/\(name)") }
         return Self.isSame(name, envelope.kmsKey)
@@ -79,7 +79,7 @@ public final class KMSKey: Sendable {
     func key(_ envelope: Envelope, cluster: String) throws -> StoreKey {
         try known.withLock { known in
             if let key = known.keys[envelope] { return key }
-            guard mayHaveMade(envelope) else { throw wrongKey(envelope, cluster) }
+            guard mayHaveCreated(envelope) else { throw wrongKey(envelope, cluster) }
             guard let encrypted = Data(base64Encoded: envelope.dataKey) else { throw SecretsDocument.damaged(cluster) }
             let opened: DataKey
             do {

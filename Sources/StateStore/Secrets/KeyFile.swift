@@ -100,7 +100,7 @@ public struct KeyFile: Sendable, Equatable {
     func loadOrCreate(neededID: String?, _ files: FileSystem = .store) throws -> (key: StoreKey, created: Bool) {
         if let key = try load(files) { return (key, false) }
         if let neededID { throw missing(neededID) }
-        try files.makeFolder(URL(fileURLWithPath: path).deletingLastPathComponent().path)
+        try files.createFolder(URL(fileURLWithPath: path).deletingLastPathComponent().path)
         let text = Self.header + Data(Self.randomBytes()).base64EncodedString() + "\n"
         // Another process may do the same just now: the first one's key is everybody's.
         let created = try files.createOnce(path, Array(text.utf8))

@@ -108,7 +108,7 @@ public struct SecretsKey: Sendable {
         if let derivation = document.derivation { return try opener(of: document, derivation, cluster: cluster) }
         if let envelope = document.envelope { return try opener(of: envelope, cluster: cluster) }
         var found = try keyFile.loadAll(files).map { (key: $0, place: keyFile.path) }
-        // A rotation that was cut short has sealed some with what comes next.
+        // A rotation that was interrupted has sealed some with what comes next.
         if case .keyFile(let next) = successor { found += try next.loadAll(files).map { (key: $0, place: next.path) } }
         if let key = found.first(where: { $0.key.id == document.keyID }) { return key }
         guard let other = found.first else { throw keyFile.missing(document.keyID).at(Address(.secrets, cluster)) }
@@ -150,7 +150,7 @@ public struct SecretsKey: Sendable {
                 cause: "the KMS key \(envelope.kmsKey) encrypted them, and none is named",
                 hint: "if you trust that key, name it with --kms-key or $SLIPWAY_KMS_KEY; the permission kms:Decrypt on it is needed")
         }
-        // A rotation that was cut short has sealed some with what comes next. KMS is not asked while another one knows.
+        // A rotation that was interrupted has sealed some with what comes next. KMS is not asked while another one knows.
         candidates = candidates.filter { $0.knows(envelope) } + candidates.filter { !$0.knows(envelope) }
         var refusal: (any Error)?
         for candidate in candidates {

@@ -16,9 +16,9 @@ public struct FakeAssets: AssetSource {
         self.isPublic = isPublic
     }
 
-    public func origin(of program: NodeProgram) async throws -> ProgramOrigin? {
-        let name = "\(program.version)/\(program.name)"
-        return isPublic ? ProgramOrigin(url: "https://releases.example/\(name)", sha256: FakeAssets.digest(name), member: nil) : nil
+    public func origin(of binary: NodeBinary) async throws -> BinaryOrigin? {
+        let name = "\(binary.version)/\(binary.name)"
+        return isPublic ? BinaryOrigin(url: "https://releases.example/\(name)", sha256: FakeAssets.digest(name), member: nil) : nil
     }
 
     public func isPublished(_ image: ContainerImage) -> Bool { isPublic }
@@ -37,12 +37,12 @@ public struct FakeAssets: AssetSource {
         return newest
     }
 
-    public func program(_ program: NodeProgram) async throws -> AssetFile {
-        log.add("assets.binary \(program.name) \(program.version)")
-        guard program.publisher != .kubernetes || versions.contains(where: { "\($0)" == program.version }) else {
-            throw UnexpectedCall("assets.binary \(program.name) \(program.version)")
+    public func binary(_ binary: NodeBinary) async throws -> AssetFile {
+        log.add("assets.binary \(binary.name) \(binary.version)")
+        guard binary.upstream != .kubernetes || versions.contains(where: { "\($0)" == binary.version }) else {
+            throw UnexpectedCall("assets.binary \(binary.name) \(binary.version)")
         }
-        let name = "\(program.version)/\(program.name)"
+        let name = "\(binary.version)/\(binary.name)"
         return AssetFile(path: "/mirror/\(name)", sha256: FakeAssets.digest(name), size: 100_000_000)
     }
 

@@ -61,16 +61,20 @@ struct NetworkDesignTests {
         let with = try AWSNetworkDesign(spec)
         #expect(with.parts["record api.demo.example.com"] == "points to the API")
         #expect(with.summary == without.summary + ", record api.demo.example.com")
-        #expect(NetworkDifference.reasons(on: .aws, desired: without.parts, observed: with.parts).map(\.field) == ["record api.demo.example.com"])
+        #expect(
+            NetworkDifference.reasons(on: .aws, desired: without.parts, observed: with.parts).map(\.field) == [
+                "record api.demo.example.com"
+            ])
     }
 
-    @Test func `Only an API that faces the internet has a second load balancer`() throws {
-        #expect(try AWSNetworkDesign(spec(["eu-central-1a"])).balancers.map(\.suffix) == ["internal", "public"])
-        #expect(try AWSNetworkDesign(spec(["eu-central-1a"], exposure: .internal)).balancers.map(\.suffix) == ["internal"])
+    @Test func `Only an API that faces the internet has a second load loadBalancer`() throws {
+        #expect(try AWSNetworkDesign(spec(["eu-central-1a"])).loadBalancers.map(\.suffix) == ["internal", "public"])
+        #expect(try AWSNetworkDesign(spec(["eu-central-1a"], exposure: .internal)).loadBalancers.map(\.suffix) == ["internal"])
     }
 
     @Test func `Differences name what is missing, what is other and what is too much`() {
-        let reasons = NetworkDifference.reasons(on: .aws, desired: ["a": "1", "b": "2"], observed: ["b": "3", "rule c": "4", "subnet d": "5"])
+        let reasons = NetworkDifference.reasons(
+            on: .aws, desired: ["a": "1", "b": "2"], observed: ["b": "3", "rule c": "4", "subnet d": "5"])
         #expect(
             reasons == [
                 Reason("a", old: "missing", new: "1"), Reason("b", old: "3", new: "2"), Reason("rule c", old: "4", new: "removed"),

@@ -32,7 +32,7 @@ enum Accident: Sendable {
 }
 
 extension SimulatedWorld.Contents {
-    /// Whether the others have a majority of etcd's data without it.
+    /// Whether the others have a quorum of etcd's data without it.
     fileprivate func isDispensable(_ name: String) -> Bool {
         guard let machine = machines[name], machine.hasEtcdData, let etcd = networks[machine.cluster.uid]?.etcd else { return true }
         let left = Set(machines.values.filter { $0.hasEtcdData && $0.record.name != name }.compactMap(\.etcdID))

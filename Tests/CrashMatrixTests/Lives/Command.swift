@@ -21,7 +21,7 @@ enum Command: Sendable, Equatable {
 
     /// - Parameters:
     ///   - wanted: the spec that goes with it; nil for the one that is stored.
-    ///   - preview: sees every plan before it is carried out.
+    ///   - preview: sees every plan before it is applied.
     func perform(_ context: OperationContext, spec wanted: Cluster?, preview: @Sendable (Plan) -> Void) async throws {
         let name = "demo"
         switch self {

@@ -151,7 +151,7 @@ struct Life {
         if let backup = backups.last, let copy = copies[backup] { notes = Set(copy.objects.keys.filter { $0.contains("/note-") }) }
         guard deletes, state?.deleting != false else { return }
         notes = []
-        // The next one of the name counts its machines anew.
+        // The next one of the name counts its machines again.
         if stage.world.isEmpty { stage.world.with { $0.made = [] } }
     }
 

@@ -112,8 +112,8 @@ struct AWSCluster: Sendable {
         try Data(specification(type: "t3.large").utf8).write(to: URL(filePath: "\(bench.folder)/aws.yaml"))
         try await store.slipway("replace", "-f", "\(bench.folder)/aws.yaml").expect(0)
         var rolls: [ProgramResult] = []
-        let (all, fewest) = try await withBalancer { balancer in
-            try await traffic.during(balancer: balancer) {
+        let (all, fewest) = try await withLoadBalancer { loadBalancer in
+            try await traffic.during(loadBalancer: loadBalancer) {
                 rolls.append(
                     try await store.slipway(
                         "rolling-update", "cluster", Self.name, "--pool", "nodes", "--yes", "-o", "json"
@@ -132,7 +132,7 @@ struct AWSCluster: Sendable {
     }
 
     /// Gives `body` the address of a load balancer in front of the traffic's Service. It goes with the cluster.
-    private func withBalancer<Result>(_ body: (String) async throws -> Result) async throws -> Result {
+    private func withLoadBalancer<Result>(_ body: (String) async throws -> Result) async throws -> Result {
         var result: Result?
         try await world.run(
             try AWSWorld.python, ["-B", AWSWorld.serviceController, Self.name, "\(Traffic.nodePort)"],

@@ -129,7 +129,7 @@ final class AWSWorld: Sendable {
         }
     }
 
-    /// Waits until machines, networks and balancers are as the API was told.
+    /// Waits until machines, networks and load balancers are as the API was told.
     func settle() async throws { try await tell("settle") }
 
     private func curl(_ verb: String, _ arguments: [String]) async throws -> ProgramResult {

@@ -39,7 +39,7 @@ struct BrokenImage: Sendable {
     }
 
     /// From its next start on a machine boots as it should.
-    func mend() throws {
+    func fix() throws {
         for link in wants { try FileManager.default.removeItem(atPath: link) }
     }
 }

@@ -20,7 +20,7 @@ struct HA: Sendable {
             bench.say("\(text(created.seconds))  0  slipway create cluster \(name): three control plane nodes, three workers")
             _ = bench.uids
         }
-        try await cluster.mend()
+        try await cluster.fix()
         cluster.machines = try await store.machines(name)
         return cluster
     }
@@ -56,7 +56,7 @@ struct HA: Sendable {
     }
 
     /// Brings it back to health by `update`, when it is not.
-    func mend() async throws {
+    func fix() async throws {
         if try await store.validate(Self.name).isHealthy { return }
         try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
         try await store.expectHealthy(Self.name, wait: "8m")

@@ -51,7 +51,7 @@ struct SystemdHost: Sendable {
         leave
         """
 
-    /// Controllers of version 1 come read-only. Mounted anew they are the host's own.
+    /// Controllers of version 1 come read-only. Mounted again they are the host's own.
     private static let controllers = """
         grep ' cgroup ' /proc/mounts | while read -r _ folder _ options _; do
             case ,$options, in *,name=*) continue ;; esac

@@ -1,7 +1,7 @@
 import Foundation
 
 /// Asks the cluster's API at its address for one object, ten times a second, each time over a new connection and read
-/// through etcd's majority, and notes the longest time without an answer.
+/// through etcd's quorum, and notes the longest time without an answer.
 struct APIProbe: Decodable, Sendable {
     var answered: Int
     var failed: Int

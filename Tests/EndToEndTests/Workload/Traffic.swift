@@ -42,18 +42,18 @@ struct Traffic: Sendable {
 
     /// Asks from outside, through the port of a machine of the other pool, while `body` runs, and tells it how many pods the
     /// budget counts as available at least.
-    /// - Parameter balancer: the address of a load balancer of the Service, where a third client asks then. Each time over a new connection:
+    /// - Parameter load balancer: the address of a load balancer of the Service, where a third client asks then. Each time over a new connection:
     ///   one that is kept ends with the machine that it leads through.
     /// - Returns: all requests of these clients, in the order of their beginning.
     func during(
-        balancer: String? = nil, _ body: () async throws -> Void
+        loadBalancer: String? = nil, _ body: () async throws -> Void
     ) async throws -> (requests: [Request], fewestAvailable: Int) {
         let gate = try unwrap(
             try await store.machines(cluster).first { $0.name.contains("-other-") }, "the other pool has no machine")
         guard store.world == nil else {
             // From this host, which is outside of every network of the world.
             let address = try unwrap(gate.accessAddress, "\(gate.name) has no public address")
-            return try await during(["env"], gate: address, balancer: balancer, body)
+            return try await during(["env"], gate: address, loadBalancer: loadBalancer, body)
         }
         let space = Self.space(of: URL(filePath: bench.folder).lastPathComponent)
         let router = "slw-\(try await HostMachines(cluster, of: store).uid)"
@@ -65,11 +65,11 @@ struct Traffic: Sendable {
             "-n \(space) link set lo up", "-n \(space) route add default via 198.18.0.1",
         ] { try await bench.run("ip", arguments.split(separator: " ").map(String.init)).expect(0) }
         return try await during(
-            ["ip", "netns", "exec", space], gate: try unwrap(gate.address, "\(gate.name) has no address"), balancer: balancer, body)
+            ["ip", "netns", "exec", space], gate: try unwrap(gate.address, "\(gate.name) has no address"), loadBalancer: loadBalancer, body)
     }
 
     private func during(
-        _ prefix: [String], gate: String, balancer: String?, _ body: () async throws -> Void
+        _ prefix: [String], gate: String, loadBalancer: String?, _ body: () async throws -> Void
     ) async throws -> (requests: [Request], fewestAvailable: Int) {
         let fewest = Fewest()
         let watch = Task {
@@ -88,8 +88,8 @@ struct Traffic: Sendable {
         }
         var balanced = ""
         let outside = try await ask(gate, "\(Self.nodePort)", "8", "70") {
-            guard let balancer else { return try await body() }
-            balanced = try await ask(balancer, "80", "1", "20", meanwhile: body)
+            guard let loadBalancer else { return try await body() }
+            balanced = try await ask(loadBalancer, "80", "1", "20", meanwhile: body)
         }
         // A kubelet whose connection was to a control plane node that has just left finds out by its next request, and this may
         // be that one.

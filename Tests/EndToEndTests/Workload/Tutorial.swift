@@ -78,7 +78,7 @@ struct Tutorial: Sendable {
 
     // MARK: Images
 
-    /// One for the application, with the packages of its Dockerfile, and for a database that starts as the publisher's image does.
+    /// One for the application, with the packages of its Dockerfile, and for a database that starts as the upstream's image does.
     private func packImages(into archive: String) async throws {
         let (files, root, example) = (FileManager.default, "\(folder)/root", "\(folder)/examples/notes")
         for path in ["etc", "srv", "usr/bin"] { try files.createDirectory(atPath: "\(root)/\(path)", withIntermediateDirectories: true) }

@@ -23,8 +23,8 @@ import Testing
         }.reduce(0, +)
     }
 
-    /// Carries the plan out in any legal order.
-    private func carryOut(_ plan: Plan, _ world: inout World, seed: UInt64, atLeast least: Int) throws {
+    /// Applies the plan in any legal order.
+    private func execute(_ plan: Plan, _ world: inout World, seed: UInt64, atLeast least: Int) throws {
         var generator = SeededGenerator(seed: seed)
         var schedule = try Schedule(plan, limits: EngineLimits(parallelism: 256))
         var running: [Step] = []
@@ -42,7 +42,7 @@ import Testing
     @Test(arguments: 0..<8) func aRenamedPoolServesBeforeTheOldOneGoes(seed: UInt64) throws {
         var world = try Self.converged(4)
         world.desired.spec.pools[0].name = "workers"
-        try carryOut(world.plan(), &world, seed: seed, atLeast: 4)
+        try execute(world.plan(), &world, seed: seed, atLeast: 4)
         #expect(world.state.machines.values.count { $0.pool == "workers" } == 4 && world.state.machines.count == 5)
         #expect(try world.plan().isEmpty)
     }
@@ -52,7 +52,7 @@ import Testing
         var world = try Self.converged(4)
         world.desired.spec.pools[0].name = "workers"
         for step in try world.plan().steps where step.action.name == .createMachine { world.perform(step) }
-        try carryOut(world.plan(), &world, seed: seed, atLeast: 4)
+        try execute(world.plan(), &world, seed: seed, atLeast: 4)
         #expect(world.state.machines.values.count { $0.pool == "workers" } == 4 && world.state.machines.count == 5)
     }
 
@@ -60,7 +60,7 @@ import Testing
         var world = try Self.converged(4)
         world.desired.spec.pools.append(PoolSpec(name: "large", zones: ["local-a"], count: 2, instanceType: "local.medium"))
         world.desired.spec.pools[0].count = 0
-        try carryOut(world.plan(), &world, seed: seed, atLeast: 4)
+        try execute(world.plan(), &world, seed: seed, atLeast: 4)
         #expect(world.state.machines.values.filter { $0.role == .worker }.map(\.pool) == ["large", "large"])
     }
 
@@ -71,7 +71,7 @@ import Testing
         let update = try world.plan()
         #expect(update.isEmpty, "\(update.steps.map(\.id))")
         #expect(update.warnings.contains { $0.contains("keeps 3 machines more than its count") }, "\(update.warnings)")
-        try carryOut(Planner.roll(world.input, .differing), &world, seed: seed, atLeast: 6)
+        try execute(Planner.roll(world.input, .differing), &world, seed: seed, atLeast: 6)
         let pool = world.state.machines.values.filter { $0.role == .worker }
         #expect(pool.count == 3 && pool.allSatisfy { $0.instanceType == "local.medium" })
         #expect(try Planner.roll(world.input, .differing).isEmpty)

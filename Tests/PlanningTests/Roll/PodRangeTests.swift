@@ -22,8 +22,8 @@ import Testing
         UpdateSpec(maxSurge: .count(0), maxUnavailable: .count(2)),
     ]
 
-    /// Carries out as many steps in any legal order as there are before the run is killed.
-    private func carryOut(_ plan: Plan, _ world: inout World, steps: Int, _ generator: inout SeededGenerator) throws {
+    /// Applies as many steps in any legal order as there are before the run is killed.
+    private func execute(_ plan: Plan, _ world: inout World, steps: Int, _ generator: inout SeededGenerator) throws {
         var schedule = try Schedule(plan, limits: EngineLimits(parallelism: 256))
         var running: [Step] = []
         for _ in 0..<steps {
@@ -53,7 +53,7 @@ import Testing
         for _ in 0..<60 {
             let plan = try Planner.roll(world.input, .differing)
             guard !plan.isEmpty else { break }
-            try carryOut(plan, &world, steps: Int.random(in: 1...60, using: &generator), &generator)
+            try execute(plan, &world, steps: Int.random(in: 1...60, using: &generator), &generator)
         }
         #expect(try Planner.roll(world.input, .differing).isEmpty)
         let pool = world.state.machines.values.filter { $0.role == .worker }
@@ -66,7 +66,7 @@ import Testing
         world.desired.spec.controlPlane.instanceType = "local.medium"
         world.desired.spec.pools[0].instanceType = "local.medium"
         var generator = SeededGenerator(seed: 1)
-        try carryOut(try Planner.roll(world.input, .differing), &world, steps: .max, &generator)
+        try execute(try Planner.roll(world.input, .differing), &world, steps: .max, &generator)
         #expect(world.state.machines.count == 7 && world.state.machines.values.allSatisfy { $0.instanceType == "local.medium" })
     }
 
@@ -82,7 +82,7 @@ import Testing
         let create = try #require(plan.steps.first { $0.action.name == .createMachine })
         #expect(create.after.contains("machine/\(lost.name)#delete-machine"))
         var generator = SeededGenerator(seed: 1)
-        try carryOut(plan, &world, steps: .max, &generator)
+        try execute(plan, &world, steps: .max, &generator)
         #expect(try world.plan().isEmpty && world.observation.cloud.routes["\(new.podCIDR)"] == new.name)
     }
 

@@ -165,8 +165,8 @@ import Testing
         #expect(controlPlane(blind) == Self.controlPlane.suffix(3 - silent), "the oldest go")
     }
 
-    /// As after a run that was cut off between the stop of a machine and its leaving: nobody can leave without a majority.
-    @Test func oneThatIsStoppedAndThatTheMajorityLacksIsStartedBeforeItLeaves() throws {
+    /// As after a run that was cut off between the stop of a machine and its leaving: nobody can leave without a quorum.
+    @Test func oneThatIsStoppedAndThatTheQuorumLacksIsStartedBeforeItLeaves() throws {
         var world = try outdated()
         world.desired.spec.controlPlane.instanceType = "local.small"
         world.desired.spec.controlPlane.count = 1
@@ -181,7 +181,7 @@ import Testing
         #expect(!plan.steps.contains { $0.action.name == .leaveEtcd })
     }
 
-    /// A new one that never served leaves etcd before it is taken away: stopped, it would count against the majority.
+    /// A new one that never served leaves etcd before it is taken away: stopped, it would count against the quorum.
     @Test func whatNeverServedLeavesEtcdFirst() throws {
         var world = try outdated()
         for step in try Planner.roll(world.input, .differing).steps.prefix(6) { world.perform(step) }

@@ -85,7 +85,7 @@ import Testing
             world.node(victim.name) { $0.conditions = [.init(type: "Ready", status: "Unknown")] }
         }
 
-        mutating func mend() {
+        mutating func fix() {
             for name in broken { world.node(name) { $0.conditions = [.init(type: "Ready", status: "True")] } }
             broken = []
         }
@@ -127,9 +127,9 @@ import Testing
         let world = try RollTests.outdated(count, zones: ["local-a", "local-b"], update(&generator))
         var replay = try Replay(world, seed: seed)
         _ = try replay.run(try Planner.roll(world.input, .differing), failing: true)
-        // Mended, the same command goes on from the facts and ends as an undisturbed one.
+        // Fixed, the same command goes on from the facts and ends as an undisturbed one.
         for _ in 0..<3 {
-            replay.mend()
+            replay.fix()
             let plan = try Planner.roll(replay.world.input, .differing)
             if plan.isEmpty { break }
             _ = try replay.run(plan, failing: false)

@@ -81,7 +81,7 @@ extension Shell {
     /// The uid of the only cluster.
     var uid: String { get throws { try #require(world.with { $0.networks.keys.first }) } }
 
-    /// Runs a command that is cut short at the first change of this kind.
+    /// Runs a command that is interrupted at the first change of this kind.
     func cut(at fragment: String, _ command: String...) async {
         world.fail { what, _ in what.contains(fragment) ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil }
         let answer = await run(command)

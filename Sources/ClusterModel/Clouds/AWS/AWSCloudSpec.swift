@@ -8,7 +8,7 @@ public struct AWSCloudSpec: Codable, Sendable, Equatable {
     public var vpcCIDR: IPv4CIDR
     /// Subnets that are there and stay, by zone: machines are in these. Nil: the cluster has some of its own.
     public var subnets: [String: String]?
-    /// The same for what is before machines in private ones: the bastion, and the balancer that faces the internet.
+    /// The same for what is before machines in private ones: the bastion, and the load balancer that faces the internet.
     public var publicSubnets: [String: String]?
     /// Nil: `public`.
     public var topology: AWSTopology?
@@ -61,7 +61,7 @@ public enum AWSTopology: String, Codable, Sendable, CaseIterable {
 
 /// How many NAT gateways private subnets share.
 public enum AWSNATGateways: String, Codable, Sendable, CaseIterable {
-    /// One in each zone: the loss of a zone costs no other one its way out, and traffic stays in its zone.
+    /// One in each zone: the loss of a zone costs no other one its egress, and traffic stays in its zone.
     case perZone
     /// One for all, in the first zone.
     case one

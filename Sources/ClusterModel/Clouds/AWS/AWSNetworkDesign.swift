@@ -30,7 +30,7 @@ public struct AWSNetworkDesign: Sendable, Equatable {
     }
 
     /// A network load balancer in front of the control plane.
-    public struct Balancer: Sendable, Hashable {
+    public struct LoadBalancer: Sendable, Hashable {
         public var exposure: AWSAPIExposure
         /// Part of its name, which has at most 32 characters.
         public var suffix: String { exposure.suffix }
@@ -52,8 +52,8 @@ public struct AWSNetworkDesign: Sendable, Equatable {
     /// Of machines that there can be.
     public let roles: [MachineRole]
     /// The one inside of the VPC first: machines use it, so that none of their packets has to leave and come back.
-    public let balancers: [Balancer]
-    /// Zones with control plane machines, sorted: those that balancers are in.
+    public let loadBalancers: [LoadBalancer]
+    /// Zones with control plane machines, sorted: those that load balancers are in.
     public let controlPlaneZones: [String]
     public let exposure: AWSAPIExposure
     /// What the control plane's machines are permitted to ask AWS for: what these add-ons need, sorted, and last `backups` to a folder.
@@ -109,9 +109,9 @@ public struct AWSNetworkDesign: Sendable, Equatable {
             + (spec.backups?.folder.map { [Self.backups(to: $0)] } ?? [])
         dnsName = aws.dnsName
         hostedZone = aws.hostedZone
-        balancers =
+        loadBalancers =
             aws.apiExposure == .internal
-            ? [Balancer(exposure: .internal)] : [Balancer(exposure: .internal), Balancer(exposure: .internetFacing)]
+            ? [LoadBalancer(exposure: .internal)] : [LoadBalancer(exposure: .internal), LoadBalancer(exposure: .internetFacing)]
     }
 
     /// A zone's share is fixed by its letter: zones that come or go move no other's.
@@ -134,7 +134,9 @@ public struct AWSNetworkDesign: Sendable, Equatable {
     public var tables: [AWSRouteTable] { machineTables + (isPrivate && !sharesSubnets ? [.edge] : []) }
 
     /// Where a load balancer is.
-    public func use(by balancer: Balancer) -> AWSSubnetUse { isPrivate && balancer.exposure == .internetFacing ? .edge : .machines }
+    public func use(by loadBalancer: LoadBalancer) -> AWSSubnetUse {
+        isPrivate && loadBalancer.exposure == .internetFacing ? .edge : .machines
+    }
 
     /// What there has to be, by name.
     public var parts: [String: String] {
@@ -149,11 +151,11 @@ public struct AWSNetworkDesign: Sendable, Equatable {
         }
         parts[AWSNetworkPart.permissions] = AWSNetworkPart.permitted(permitted)
         for rule in rules { parts[rule.part] = rule.purpose }
-        for balancer in balancers {
-            parts[AWSNetworkPart.balancer(balancer.suffix)] = controlPlaneZones.joined(separator: ", ")
-            parts[AWSNetworkPart.listener(balancer.suffix)] = "tcp \(NodePorts.api)"
+        for loadBalancer in loadBalancers {
+            parts[AWSNetworkPart.loadBalancer(loadBalancer.suffix)] = controlPlaneZones.joined(separator: ", ")
+            parts[AWSNetworkPart.listener(loadBalancer.suffix)] = "tcp \(NodePorts.api)"
         }
-        if let dnsName { parts[AWSNetworkPart.record(dnsName)] = AWSNetworkPart.leadsToAPI }
+        if let dnsName { parts[AWSNetworkPart.record(dnsName)] = AWSNetworkPart.pointsToAPI }
         return parts
     }
 
@@ -161,7 +163,7 @@ public struct AWSNetworkDesign: Sendable, Equatable {
     public var summary: String {
         let kind = isPrivate ? "private and public " : ""
         let nats = natZones.isEmpty ? "" : ", \(TerminalText.counted(natZones.count, "NAT gateway"))"
-        let balancing = TerminalText.counted(balancers.count, "load balancer")
+        let balancing = TerminalText.counted(loadBalancers.count, "load balancer")
         let vpc = sharedVPC.map { "\(vpcCIDR) of the shared VPC \($0)" } ?? "VPC \(vpcCIDR)"
         let shared = sharesSubnets ? "shared " : ""
         let count = TerminalText.counted(subnets.count, "\(shared)\(kind)subnet")
@@ -172,7 +174,7 @@ public struct AWSNetworkDesign: Sendable, Equatable {
 /// What a subnet is for.
 public enum AWSSubnetUse: String, Sendable, Hashable, CaseIterable {
     case machines
-    /// NAT gateways, the bastion, and balancers that face the internet, before machines in private subnets.
+    /// NAT gateways, the bastion, and load balancers that face the internet, before machines in private subnets.
     case edge
 }
 
@@ -245,7 +247,7 @@ public enum AWSNetworkPart {
     public static func record(_ dnsName: String) -> String { "record \(dnsName)" }
     public static func isRecord(_ part: String) -> Bool { part.hasPrefix("record ") }
     /// Of a record that is as it should be.
-    public static let leadsToAPI = "points to the API"
+    public static let pointsToAPI = "points to the API"
     public static func subnet(_ zone: String, _ use: AWSSubnetUse = .machines) -> String {
         use == .edge ? "public subnet \(zone)" : "subnet \(zone)"
     }
@@ -254,7 +256,7 @@ public enum AWSNetworkPart {
     /// Of the control plane's machines.
     public static let permissions = "permissions"
     public static func permitted(_ addons: [String]) -> String { addons.isEmpty ? "none" : "for \(addons.joined(separator: ", "))" }
-    public static func balancer(_ suffix: String) -> String { "load balancer \(suffix)" }
+    public static func loadBalancer(_ suffix: String) -> String { "load balancer \(suffix)" }
     public static func listener(_ suffix: String) -> String { "listener \(suffix)" }
 }
 

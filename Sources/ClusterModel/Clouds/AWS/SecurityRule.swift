@@ -86,7 +86,7 @@ public struct SecurityRule: Sendable, Hashable {
         }
         rules += spec.access.api.map { allow(.controlPlane, "tcp", api, from: .range($0), "API") }
         rules += [
-            // A balancer keeps its clients' addresses; its health checks come from its own, in the VPC.
+            // A load balancer keeps its clients' addresses; its health checks come from its own, in the VPC.
             allow(.controlPlane, "tcp", api, from: .range(vpcCIDR), "API for machines, and health checks"),
             allow(.controlPlane, "tcp", api, from: pods, "API for pods"),
             allow(.controlPlane, "tcp", NodePorts.etcdClient, from: .group(.controlPlane), "clients of etcd"),

@@ -25,7 +25,7 @@ extension LocalCloudSpec {
 
     /// What Services of type LoadBalancer get: the last eighth of the machines' range, 64 addresses at most, before the host's own. Machines
     /// get theirs from the other end.
-    public static func balancerAddresses(in range: IPv4CIDR) -> (first: IPv4Address, last: IPv4Address)? {
+    public static func loadBalancerAddresses(in range: IPv4CIDR) -> (first: IPv4Address, last: IPv4Address)? {
         let last = range.count - 3
         guard let end = range.address(at: last), let start = range.address(at: last + 1 - min(64, range.count / 8)) else { return nil }
         return (start, end)

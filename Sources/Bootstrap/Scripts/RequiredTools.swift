@@ -2,8 +2,8 @@ public import ClusterModel
 import Templates
 
 /// What a machine's system has to bring, besides what Slipway delivers. The one list of it: by it a cloud installs at the first
-/// boot what its image lacks (`MachineRequest.programsCheck`), and every machine is checked before anything is delivered.
-public enum RequiredPrograms {
+/// boot what its image lacks (`MachineRequest.toolsCheck`), and every machine is checked before anything is delivered.
+public enum RequiredTools {
     /// A program that a machine lacks, and the Debian package that brings it.
     public struct Missing: Sendable, Equatable {
         public var program: String
@@ -21,11 +21,11 @@ public enum RequiredPrograms {
     ///   - sharesAPIAddress: as `CloudProvider.sharesAPIAddress`.
     public static func check(for role: MachineRole, version: KubernetesVersion? = nil, sharesAPIAddress: Bool = true) -> String {
         let programs = all(for: role, version: version, sharesAPIAddress: sharesAPIAddress).map { "\($0.program):\($0.package)" }
-        return "set -- \(programs.shellWords)\n" + NodeTemplates.requiredProgramsScript
+        return "set -- \(programs.shellWords)\n" + NodeTemplates.requiredToolsScript
     }
 
     /// Whether a script is one of `check`.
-    public static func isCheck(_ script: String) -> Bool { script.hasSuffix(NodeTemplates.requiredProgramsScript) }
+    public static func isCheck(_ script: String) -> Bool { script.hasSuffix(NodeTemplates.requiredToolsScript) }
 
     /// What the script printed.
     public static func missing(in output: String) -> [Missing] {

@@ -7,7 +7,7 @@ extension MachineDriver {
         _ version: KubernetesVersion, on machine: String, state: ClusterState, context: StepContext
     ) async throws -> StepOutcome {
         let role = state.machines[machine]?.role ?? .worker
-        let note = try NodePrograms.note(for: role, version)
+        let note = try NodeBinaries.note(for: role, version)
         let present = try await login.run(
             "cat \(NodePaths.binariesVersion) 2>/dev/null || true", on: machine, state: state, doing: "reading the versions of the binaries"
         )
@@ -15,17 +15,17 @@ extension MachineDriver {
             return .unchanged
         }
         let source = try await assets(for: machine, state: state)
-        var programs = try NodePrograms.all(for: role, version)
-        let there = try await digests(programs.map(\.path), on: machine, state: state)
-        if reachesOutside { programs = try await fetch(programs, there: there, from: source, on: machine, state: state, context: context) }
+        var binaries = try NodeBinaries.all(for: role, version)
+        let there = try await digests(binaries.map(\.path), on: machine, state: state)
+        if reachesOutside { binaries = try await fetch(binaries, there: there, from: source, on: machine, state: state, context: context) }
         let endpoint = try await login.endpoint(machine, state: state)
-        for (index, program) in programs.enumerated() {
-            let file = try await RunContext.waiting { try await source.program(program) }
-            guard there[program.path] != file.sha256 else { continue }
-            context.progress("\(program.name), \(file.size / 1_000_000) MB (\(index + 1) of \(programs.count))")
+        for (index, binary) in binaries.enumerated() {
+            let file = try await RunContext.waiting { try await source.binary(binary) }
+            guard there[binary.path] != file.sha256 else { continue }
+            context.progress("\(binary.name), \(file.size / 1_000_000) MB (\(index + 1) of \(binaries.count))")
             try await RunContext.waiting {
                 try await login.hosts.upload(
-                    .file(path: file.path, sha256: file.sha256), to: program.path, mode: 0o755, on: endpoint,
+                    .file(path: file.path, sha256: file.sha256), to: binary.path, mode: 0o755, on: endpoint,
                     timeout: MachineDriver.uploadPatience(file.size))
             }
         }
@@ -35,36 +35,36 @@ extension MachineDriver {
         return .changed
     }
 
-    /// Has the machine fetch what it can. Gives the programs that have to be brought to it.
+    /// Has the machine fetch what it can. Gives the binaries that have to be brought to it.
     private func fetch(
-        _ programs: [NodeProgram], there: [String: String], from source: any AssetSource, on machine: String, state: ClusterState,
+        _ binaries: [NodeBinary], there: [String: String], from source: any AssetSource, on machine: String, state: ClusterState,
         context: StepContext
-    ) async throws -> [NodeProgram] {
-        var files: [[(program: NodeProgram, origin: ProgramOrigin)]] = []
-        var others: [NodeProgram] = []
-        for program in programs {
-            guard let origin = try await source.origin(of: program) else {
-                others.append(program)
+    ) async throws -> [NodeBinary] {
+        var files: [[(binary: NodeBinary, origin: BinaryOrigin)]] = []
+        var others: [NodeBinary] = []
+        for binary in binaries {
+            guard let origin = try await source.origin(of: binary) else {
+                others.append(binary)
                 continue
             }
-            if origin.member == nil, there[program.path] == origin.sha256 { continue }
+            if origin.member == nil, there[binary.path] == origin.sha256 { continue }
             if files.last?.first?.origin.url == origin.url {
-                files[files.count - 1].append((program, origin))
+                files[files.count - 1].append((binary, origin))
             } else {
-                files.append([(program, origin)])
+                files.append([(binary, origin)])
             }
         }
         let endpoint = try await login.endpoint(machine, state: state)
         for (index, file) in files.enumerated() {
-            guard let (program, origin) = file.first else { continue }
-            let name = file.count == 1 ? program.name : program.publisher.rawValue
+            guard let (binary, origin) = file.first else { continue }
+            let name = file.count == 1 ? binary.name : binary.upstream.rawValue
             context.progress("the machine fetches \(name) (\(index + 1) of \(files.count))")
-            let script = ProgramFetch.script(file.map { ($0.origin, $0.program.path) })
+            let script = BinaryFetch.script(file.map { ($0.origin, $0.binary.path) })
             let result = try await RunContext.waiting { try await login.hosts.run(script, on: endpoint, timeout: Self.fetchPatience) }
-            if result.exitStatus == ProgramFetch.isOutOfReach {
-                // What one publisher's server does not give, the others' may not either: nobody waits for each of them.
+            if result.exitStatus == BinaryFetch.isOutOfReach {
+                // What one upstream's server does not give, the others' may not either: nobody waits for each of them.
                 context.progress("the machine cannot reach \(origin.url): uploading its binaries from this host")
-                return files[index...].joined().map(\.program) + others
+                return files[index...].joined().map(\.binary) + others
             }
             guard result.exitStatus == 0 else {
                 throw SlipwayError(
@@ -80,7 +80,7 @@ extension MachineDriver {
     /// How long a machine may take to fetch one file.
     private static let fetchPatience: Duration = .seconds(900)
 
-    /// The spec's source, with programs for the machine's own processors.
+    /// The spec's source, with binaries for the machine's own processors.
     func assets(for machine: String, state: ClusterState) async throws -> any AssetSource {
         var architecture = Architecture.host
         if let cloud, let type = state.machines[machine]?.instanceType { architecture = try await cloud.architecture(of: type) }

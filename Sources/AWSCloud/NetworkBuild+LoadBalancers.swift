@@ -3,20 +3,20 @@ import AWSRequests
 import ClusterModel
 
 extension NetworkBuild {
-    /// A target group for each balancer, by its suffix: the control plane nodes' API servers, asked for a connection every ten
+    /// A target group for each load balancer, by its suffix: the control plane nodes' API servers, asked for a connection every ten
     /// seconds.
     func targetGroups(_ vpc: String) async throws -> [String: String] {
         try await withThrowingTaskGroup(of: (String, String).self) { tasks in
-            for balancer in design.balancers {
-                tasks.addTask { (balancer.suffix, try await targetGroup(balancer.suffix, vpc)) }
+            for loadBalancer in design.loadBalancers {
+                tasks.addTask { (loadBalancer.suffix, try await targetGroup(loadBalancer.suffix, vpc)) }
             }
             return try await tasks.reduce(into: [:]) { $0[$1.0] = $1.1 }
         }
     }
 
     private func targetGroup(_ suffix: String, _ vpc: String) async throws -> String {
-        if let arn = found.balancers[suffix]?.group?.targetGroupArn { return arn }
-        let name = names.balancer(suffix)
+        if let arn = found.loadBalancers[suffix]?.group?.targetGroupArn { return arn }
+        let name = names.loadBalancer(suffix)
         return try await cloud.once(
             find: {
                 try await AWSInventory.missing("TargetGroupNotFound") {
@@ -33,18 +33,18 @@ extension NetworkBuild {
             })
     }
 
-    func balancers(subnets: [AWSSubnetUse: [String: String]], targets: [String: String]) async throws {
-        try await each(design.balancers) { balancer in
-            let own = subnets[design.use(by: balancer)] ?? [:]
+    func loadBalancers(subnets: [AWSSubnetUse: [String: String]], targets: [String: String]) async throws {
+        try await each(design.loadBalancers) { loadBalancer in
+            let own = subnets[design.use(by: loadBalancer)] ?? [:]
             let zones = design.controlPlaneZones.compactMap { own[$0] }
-            try await self.balancer(balancer, subnets: zones, target: targets[balancer.suffix])
+            try await self.loadBalancer(loadBalancer, subnets: zones, target: targets[loadBalancer.suffix])
         }
     }
 
-    private func balancer(_ wanted: AWSNetworkDesign.Balancer, subnets: [String], target: String?) async throws {
-        let known = found.balancers[wanted.suffix]
-        let name = names.balancer(wanted.suffix)
-        var arn = known?.balancer?.loadBalancerArn
+    private func loadBalancer(_ wanted: AWSNetworkDesign.LoadBalancer, subnets: [String], target: String?) async throws {
+        let known = found.loadBalancers[wanted.suffix]
+        let name = names.loadBalancer(wanted.suffix)
+        var arn = known?.loadBalancer?.loadBalancerArn
         if arn == nil {
             arn = try await cloud.once(
                 find: {
@@ -59,12 +59,12 @@ extension NetworkBuild {
                             tags: AWSTags.elb(tags(name)), type: "network")
                     ).loadBalancers.first?.loadBalancerArn
                 })
-        } else if Set(known?.balancer?.availabilityZones.compactMap(\.subnetId) ?? []) != Set(subnets) {
+        } else if Set(known?.loadBalancer?.availabilityZones.compactMap(\.subnetId) ?? []) != Set(subnets) {
             _ = try await aws.send(ELBv2.SetSubnetsRequest(loadBalancerArn: arn, subnets: subnets))
         }
         if let target, known?.listener?.targets.contains(target) != true {
             // Before the listener, whose absence has it done again after a kill. Without it a zone that has no healthy control
-            // plane node leaves the balancer's name only, and clients that know its address go on to ask there.
+            // plane node leaves the load balancer's name only, and clients that know its address go on to ask there.
             let crossZone = ELBv2.LoadBalancerAttribute(key: "load_balancing.cross_zone.enabled", value: "true")
             _ = try await aws.send(ELBv2.ModifyLoadBalancerAttributesRequest(attributes: [crossZone], loadBalancerArn: arn))
             try await cloud.unlessDone("DuplicateListener") {

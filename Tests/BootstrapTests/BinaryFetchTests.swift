@@ -6,7 +6,7 @@ import TestSupport
 import Testing
 
 /// The script by which a machine fetches its programs, with a real shell and curl, from a server on this host.
-@Suite struct ProgramFetchTests {
+@Suite struct BinaryFetchTests {
     let folder: TemporaryFolder
 
     init() throws { folder = try TemporaryFolder() }
@@ -17,8 +17,8 @@ import Testing
 
     private func fetch(_ url: String, _ sha256: String, _ members: [String?] = [nil]) async throws -> ProgramResult {
         try await Shell.run(
-            ProgramFetch.script(
-                members.map { (ProgramOrigin(url: url, sha256: sha256, member: $0), "\(folder.path)/bin/\($0?.suffix(4) ?? "kubelet")") }))
+            BinaryFetch.script(
+                members.map { (BinaryOrigin(url: url, sha256: sha256, member: $0), "\(folder.path)/bin/\($0?.suffix(4) ?? "kubelet")") }))
     }
 
     @Test func aBadLineOnlyCostsTime() async throws {
@@ -58,7 +58,7 @@ import Testing
         #expect(try FileManager.default.contentsOfDirectory(atPath: "\(folder.path)/bin").sorted() == [".archive", "ctl2", "etcd"])
     }
 
-    @Test func whatIsNotAsItsPublisherSaysIsNotInstalled() async throws {
+    @Test func whatIsNotAsItsUpstreamSaysIsNotInstalled() async throws {
         defer { folder.remove() }
         let server = try LoopbackServer { _, _ in .ok("another program") }
         defer { server.stop() }
@@ -72,7 +72,7 @@ import Testing
         defer { folder.remove() }
         let server = try LoopbackServer { _, _ in .missing }
         let url = server.url
-        #expect(try await fetch("\(url)/kubelet", digest(Self.program)).status == ProgramFetch.isOutOfReach)
+        #expect(try await fetch("\(url)/kubelet", digest(Self.program)).status == BinaryFetch.isOutOfReach)
         #expect(server.requests.count == 2)
         server.stop()
     }

@@ -1,5 +1,5 @@
-/// Who publishes what nodes run. The raw value names the publisher's folder on a node and in a mirror.
-public enum Publisher: String, Codable, Sendable, CaseIterable {
+/// Who publishes what nodes run. The raw value names the upstream's folder on a node and in a mirror.
+public enum Upstream: String, Codable, Sendable, CaseIterable {
     case kubernetes, etcd, containerd, runc
     case cniPlugins = "cni-plugins"
     case crictl
@@ -7,16 +7,16 @@ public enum Publisher: String, Codable, Sendable, CaseIterable {
     case registry
 }
 
-/// A program that Slipway puts on a node.
-public struct NodeProgram: Hashable, Sendable {
-    public let publisher: Publisher
-    /// Of the publisher's release, without a leading `v`.
+/// A binary that Slipway puts on a node.
+public struct NodeBinary: Hashable, Sendable {
+    public let upstream: Upstream
+    /// Of the upstream's release, without a leading `v`.
     public let version: String
     /// Its file's own name.
     public let name: String
 
-    public init(_ publisher: Publisher, _ version: String, _ name: String) {
-        self.publisher = publisher
+    public init(_ upstream: Upstream, _ version: String, _ name: String) {
+        self.upstream = upstream
         self.version = version
         self.name = name
     }

@@ -4,7 +4,7 @@ import StateStore
 import TestSupport
 
 /// A cluster that is made once, when it is first asked for, and of which each test has a copy.
-struct MadeCluster: Sendable {
+struct CreatedCluster: Sendable {
     private let made: Task<(world: SimulatedWorld, files: FolderCopy), any Error>
 
     /// - Parameters:

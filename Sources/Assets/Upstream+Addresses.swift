@@ -1,6 +1,6 @@
 public import ClusterModel
 
-extension Publisher {
+extension Upstream {
     /// Where it publishes. Each has its own layout below that (`ReleaseFile`); the registry's is the OCI distribution API.
     var official: String {
         switch self {
@@ -14,7 +14,7 @@ extension Publisher {
         }
     }
 
-    /// The variable that puts another address with the same layout in the place of the publisher's.
+    /// The variable that puts another address with the same layout in the place of the upstream's.
     public var variable: String {
         switch self {
         case .kubernetes: "SLIPWAY_RELEASE_URL"
@@ -28,11 +28,11 @@ extension Publisher {
     }
 }
 
-/// Where each publisher's files are: its own address, or that of a mirror. Without a slash at the end.
+/// Where each upstream's files are: its own address, or that of a mirror. Without a slash at the end.
 struct Addresses: Sendable, Equatable {
-    private var bases: [Publisher: String] = [:]
+    private var bases: [Upstream: String] = [:]
 
-    subscript(publisher: Publisher) -> String { bases[publisher] ?? publisher.official }
+    subscript(upstream: Upstream) -> String { bases[upstream] ?? upstream.official }
 
     /// Whether no other registry stands in the place of those that images are named after.
     var namesRegistries: Bool { bases[.registry] == nil }
@@ -44,13 +44,13 @@ struct Addresses: Sendable, Equatable {
         return "https://\(image.registry == "docker.io" ? "registry-1.docker.io" : image.registry)"
     }
 
-    /// The publishers' own, but for those that a variable replaces.
+    /// The upstreams' own, but for those that a variable replaces.
     /// Throws `.usage` for a variable that is no http or https URL.
     static func official(environment: [String: String]) throws -> Addresses {
         var addresses = Addresses()
-        for publisher in Publisher.allCases {
-            guard let text = environment[publisher.variable], !text.isEmpty else { continue }
-            addresses.bases[publisher] = try AssetSources.url(text, named: publisher.variable)
+        for upstream in Upstream.allCases {
+            guard let text = environment[upstream.variable], !text.isEmpty else { continue }
+            addresses.bases[upstream] = try AssetSources.url(text, named: upstream.variable)
         }
         return addresses
     }
@@ -58,8 +58,8 @@ struct Addresses: Sendable, Equatable {
     /// A mirror: Kubernetes' release at its root, as `make assets` makes it, and the others' in folders of their names.
     static func mirror(_ root: String) -> Addresses {
         var addresses = Addresses()
-        for publisher in Publisher.allCases {
-            addresses.bases[publisher] = publisher == .kubernetes ? root : "\(root)/\(publisher.rawValue)"
+        for upstream in Upstream.allCases {
+            addresses.bases[upstream] = upstream == .kubernetes ? root : "\(root)/\(upstream.rawValue)"
         }
         return addresses
     }

@@ -1,0 +1,44 @@
+public import ClusterModel
+
+/// The binaries that Slipway brings to a node.
+public enum NodeBinaries {
+    /// Sorted by upstream and name. Throws `.usage` for a release that `ReleaseTable` does not have.
+    public static func all(for role: MachineRole, _ version: KubernetesVersion) throws -> [NodeBinary] {
+        guard role.isOfNodes else { return [] }
+        let isControlPlane = role == .controlPlane
+        let kinds: [KubernetesBinary] = isControlPlane ? KubernetesBinary.allCases : [.kubelet, .proxy]
+        let own = kinds.map { NodeBinary($0, version) }.sorted { $0.name < $1.name }
+        guard VersionGates(version).bringsCompanions else { return own }
+        let companions = try ReleaseTable.companions(of: version)
+        func binaries(_ upstream: Upstream, _ version: String, _ names: [String]) -> [NodeBinary] {
+            names.map { NodeBinary(upstream, version, $0) }
+        }
+        return own + binaries(.cniPlugins, companions.cniPlugins, ["bridge", "host-local", "loopback", "portmap"])
+            + binaries(.containerd, companions.containerd, ["containerd", "containerd-shim-runc-v2", "ctr"])
+            + binaries(.crictl, companions.crictl, ["crictl"])
+            + (isControlPlane ? binaries(.etcd, companions.etcd, ["etcd", "etcdctl", "etcdutl"]) : [])
+            + binaries(.runc, companions.runc, ["runc"])
+    }
+
+    /// What `NodePaths.binariesVersion` holds once all binaries are there: the release on its first line, then a line for each
+    /// other upstream's.
+    public static func note(for role: MachineRole, _ version: KubernetesVersion) throws -> String {
+        let others = try all(for: role, version).filter { $0.upstream != .kubernetes }.map { "\($0.upstream.rawValue) \($0.version)" }
+        return (["\(version)"] + Set(others).sorted()).map { $0 + "\n" }.joined()
+    }
+
+    /// The lines after the first of a note, as `HostFacts.companions` has them.
+    public static func companions(for role: MachineRole, _ version: KubernetesVersion) throws -> [String] {
+        try note(for: role, version).split(separator: "\n").dropFirst().map(String.init)
+    }
+}
+
+extension NodeBinary {
+    /// Where it is on a node. Companions have their version in the path, so that a unit that names it is another one for another
+    /// version.
+    public var path: String {
+        upstream == .kubernetes ? "\(NodePaths.binaries)/\(name)" : "\(Self.folder(upstream, version))/\(name)"
+    }
+
+    static func folder(_ upstream: Upstream, _ version: String) -> String { "/opt/slipway/\(upstream.rawValue)/\(version)" }
+}
