@@ -60,11 +60,25 @@ struct ControlPlaneTurn {
 
     /// The other members with a vote that the state knows; nil where etcd has no quorum.
     private func otherVoters() async throws -> [String]? {
-        let listed = try await login.hosts.run(
-            Etcdctl.membersScript, on: login.endpoint(machine, state: state), timeout: .seconds(30))
+        let listed = try await members()
         guard listed.exitStatus == 0 else { return nil }
         return try ObservationScript.etcdMembers(from: listed.text)
             .filter { !$0.isLearner && $0.name != machine && state.machines[$0.name] != nil }.map(\.name).sorted()
+    }
+
+    /// The others know the members, too, where nobody can log in to the machine itself.
+    private func members() async throws -> HostResult {
+        func ask(_ name: String) async throws -> HostResult {
+            try await login.hosts.run(Etcdctl.membersScript, on: login.endpoint(name, state: state), timeout: .seconds(30))
+        }
+        do {
+            return try await ask(machine)
+        } catch let error as SlipwayError {
+            for other in state.machines.values where other.role == .controlPlane && other.name != machine {
+                if let listed = try? await ask(other.name), listed.exitStatus == 0 { return listed }
+            }
+            throw error
+        }
     }
 
     /// One for each machine on which not all of the services are healthy.

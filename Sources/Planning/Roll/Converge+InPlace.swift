@@ -60,6 +60,8 @@ extension Converge {
                 before = [
                     builder.add(
                         Address(.service, "\(name)/stop"), .machine(.stopServices(services: services)), after: before,
+                        // The check before the drain is minutes old by now.
+                        guards: design.role == .controlPlane && control.kept.count > 1 ? [.etcdQuorum] : [],
                         reason: Reason("services", old: "active", new: "inactive"))
                 ]
             }

@@ -1,0 +1,47 @@
+import ClusterModel
+import Engine
+import Planning
+import SimulatedCloud
+import TestSupport
+import Testing
+
+@testable import Operations
+
+/// etcd's members are asked just before one of three control plane nodes behind a load balancer stops.
+@Suite struct QuorumTests {
+    private static var spec: Cluster {
+        var cluster = Fixtures.cluster()
+        cluster.spec.cloud = CloudSpec(provider: .aws, aws: AWSCloudSpec(region: "eu-central-1"))
+        cluster.spec.controlPlane.count = 3
+        return cluster
+    }
+
+    private static let three = CreatedCluster(spec, provider: .aws)
+
+    @Test func aMemberThatIsLostDuringADrainStopsAChangeInPlace() async throws {
+        try await Self.three.copy { bench in
+            var larger = Self.spec
+            larger.spec.controlPlane.instanceType = "local.medium"
+            larger.spec.controlPlane.givenStrategy = .inPlace
+            bench.world.fail { [world = bench.world] call, _ in
+                if call == "api patch node \(Bench.controlPlaneNode)" { world.with { $0.machines["demo-control-plane-a-3"] = nil } }
+                return nil
+            }
+            let run = await #expect(throws: RunFailure.self) {
+                try await RollCluster(bench.context)("demo", spec: larger, yes: true) { _ in }
+            }
+            #expect(run?.report.errors.first?.cause.contains("would lose its quorum") == true)
+            #expect(bench.world.changes.all("stopMachine").isEmpty)
+        }
+    }
+
+    @Test func aNodeWithoutSSHIsReplaced() async throws {
+        try await Self.three.copy { bench in
+            bench.world.machine(Bench.controlPlaneNode) { $0.hangs = true }
+            let options = RollCluster.Options(selection: .machine(Bench.controlPlaneNode))
+            _ = try await RollCluster(bench.context)("demo", options: options, yes: true) { _ in }
+            #expect(try await bench.state().machines[Bench.controlPlaneNode] == nil)
+            #expect(try await bench.validate() == [:])
+        }
+    }
+}
