@@ -21,9 +21,18 @@ struct Fleet: Equatable {
 
     /// - Throws: `.invalidSpec` when the pod range is used up; what a pool's roster throws.
     init(_ input: PlanningInput, scope: RosterScope) throws {
+        do {
+            self = try Fleet(input, scope: scope, savesRanges: false)
+        } catch let error as SlipwayError where error.code == .invalidSpec {
+            self = try Fleet(input, scope: scope, savesRanges: true)
+        }
+    }
+
+    private init(_ input: PlanningInput, scope: RosterScope, savesRanges: Bool) throws {
         let desired = input.desired
         let state = input.state
         var ranges = PodRanges(range: desired.spec.network.podCIDR, taken: input.takenPodRanges, left: input.leftPodRanges)
+        ranges.savesFreeOnes = savesRanges
         controlPlaneRoster = try ControlPlaneRoster(input, scope: scope, ranges: &ranges)
         bastions = try BastionRoster(input, scope: scope, ranges: &ranges)
         rosters = []
@@ -77,6 +86,9 @@ struct PodRanges {
         case replaced
     }
 
+    /// Whether a replacement waits for another machine's range even while some are free. That is slower, and leaves those to machines of
+    /// later pools that have nobody to wait for.
+    var savesFreeOnes = false
     private let range: IPv4CIDR
     private var taken: Set<IPv4CIDR>
     private var next = 0
@@ -93,7 +105,8 @@ struct PodRanges {
 
     /// - Parameter remedy: for a user who finds none left.
     mutating func take(after predecessors: Predecessors = .nobody, remedy: String? = nil) throws -> IPv4CIDR {
-        guard let share = free() ?? freed(by: predecessors) else {
+        let waits = savesFreeOnes && predecessors == .replaced && !handedOn.isEmpty
+        guard let share = waits ? handedOn.removeFirst() : free() ?? freed(by: predecessors) else {
             let size = "/\(NetworkSpec.machinePodPrefix)"
             throw SlipwayError(
                 .invalidSpec, doing: "giving each machine its pod range",

@@ -144,6 +144,8 @@ extension Converge {
         let name = machine.entry.name
         let node = Address(.node, name)
         var takes = takes
+        // The API's step waits for a new control plane node, and that one for the machine whose pod range it gets.
+        let apiReady = control.added.contains { $0.podCIDR == machine.entry.podCIDR } ? [] : self.apiReady
         var before = after + apiReady
         func taken() -> [Token] {
             defer { takes = [] }

@@ -8,6 +8,8 @@ struct NameSource {
     private let zones: [String]
     private let instanceType: String
     private let market: MachineMarket?
+    /// A pool whose surplus machines wait for a roll, so that a smaller count frees no pod range.
+    private var waitingPool: String?
     private var ordinal: Int
     private var perZone: [String: Int]
 
@@ -26,6 +28,12 @@ struct NameSource {
         ordinal = max(input.state.highWater[pool] ?? 0, tag ?? 0)
         perZone = Dictionary(zones.map { ($0, 0) }, uniquingKeysWith: { first, _ in first })
         for zone in occupied { perZone[zone]? += 1 }
+        guard role == .controlPlane else { return }
+        let members = Dictionary(grouping: input.state.machines.values, by: \.pool)
+        let waiting = input.desired.spec.pools.first { spec in
+            (members[spec.name] ?? []).count { $0.instanceType != spec.instanceType } > spec.count
+        }
+        waitingPool = waiting?.name
     }
 
     /// - Parameters:
@@ -50,7 +58,9 @@ struct NameSource {
     private func remedy(_ predecessors: PodRanges.Predecessors) -> String {
         switch (role, predecessors) {
         case (.worker, .replaced): "have old machines go before the new ones come: spec.pools[\(pool)].update.maxSurge: 0"
-        case (.controlPlane, .replaced): "make room for one first: a smaller spec.pools[].count, and slipway update cluster \(cluster)"
+        case (.controlPlane, .replaced):
+            waitingPool.map { "set spec.pools[\($0)].instanceType back, run slipway update cluster \(cluster), then change it again" }
+                ?? "make room for one first: a smaller spec.pools[].count, and slipway update cluster \(cluster)"
         default: "machines that go keep theirs until the new ones serve: change spec.pools[].count in several steps"
         }
     }

@@ -74,8 +74,7 @@ import Testing
     @Test func aLostMachineIsReplacedWhereNothingIsFree() throws {
         var world = try Self.converged(workers: 7)
         let lost = try #require(world.state.machines["demo-nodes-a-3"])
-        world.observation.cloud.machines.removeAll { $0.name == lost.name }
-        world.observation.hosts[lost.name] = nil
+        lose(lost.name, in: &world)
         let plan = try world.plan()
         let new = try #require(plan.newMachines.first)
         #expect(plan.newMachines.count == 1 && new.podCIDR == lost.podCIDR)
@@ -84,6 +83,30 @@ import Testing
         var generator = SeededGenerator(seed: 1)
         try execute(plan, &world, steps: .max, &generator)
         #expect(try world.plan().isEmpty && world.observation.cloud.routes["\(new.podCIDR)"] == new.name)
+    }
+
+    private func lose(_ name: String, in world: inout World) {
+        world.observation.cloud.machines.removeAll { $0.name == name }
+        world.observation.hosts[name] = nil
+    }
+
+    @Test func replacementsLeaveARangeToAMachineThatIsMissing() throws {
+        var world = try Self.converged(workers: 3, controlPlane: 3)
+        lose("demo-nodes-a-3", in: &world)
+        let before = Set(world.state.machines.keys)
+        var generator = SeededGenerator(seed: 1)
+        try execute(try Planner.roll(world.input, .all), &world, steps: .max, &generator)
+        #expect(world.state.machines.count == 6 && before.isDisjoint(with: world.state.machines.keys))
+    }
+
+    @Test func aControlPlaneNodeGetsTheRangeOfALostWorker() throws {
+        var world = try Self.converged(workers: 6)
+        lose("demo-nodes-a-3", in: &world)
+        world.desired.spec.controlPlane.count = 3
+        world.desired.spec.pools[0].count = 4
+        var generator = SeededGenerator(seed: 1)
+        try execute(try world.plan(), &world, steps: .max, &generator)
+        #expect(try world.plan().isEmpty && world.state.machines.count == 7)
     }
 
     // MARK: Where nothing helps
@@ -133,5 +156,18 @@ import Testing
         world.desired.spec.pools[1].count = 4
         try world.converge()
         #expect(world.state.machines.values.filter { $0.role == .worker }.map(\.pool) == ["large", "large", "large", "large"])
+    }
+
+    @Test func workersThatWaitForARollMakeRoomInTheirOldSize() throws {
+        var world = try Self.converged(workers: 5, controlPlane: 3)
+        world.desired.spec.controlPlane.instanceType = "local.medium"
+        world.desired.spec.pools[0].instanceType = "local.medium"
+        world.desired.spec.pools[0].count = 2
+        let error = try refusal { try Planner.roll(world.input, .differing) }
+        #expect(error.hint?.hasPrefix("set spec.pools[nodes].instanceType back") == true)
+        world.desired.spec.pools[0].instanceType = "local.small"
+        try world.converge()
+        world.desired.spec.pools[0].instanceType = "local.medium"
+        #expect(try Planner.roll(world.input, .differing).newMachines.count == 5)
     }
 }
