@@ -91,8 +91,13 @@ extension ClusterDriver {
         guard !machines.isEmpty else { return }
         context.progress("bringing its images to \(machines.count) machines")
         _ = try await machines.concurrentMap { machine in
-            try await images.bring(
-                spec.images(of: addon, on: machine.role, for: version), for: addon.name, to: machine.name, state: state)
+            do {
+                try await images.bring(
+                    spec.images(of: addon, on: machine.role, for: version), for: addon.name, to: machine.name, state: state)
+            } catch let error as SlipwayError where machine.role == .worker && machine.version != nil && state.heldVersion == nil {
+                // The upgrade replaces it next, and must not wait for its login or its disk.
+                context.progress("\(machine.name) gets no images: \(error.cause)")
+            }
         }
     }
 

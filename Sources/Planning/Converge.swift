@@ -36,6 +36,8 @@ struct Converge {
     var membership: [String] = []
     /// The last step of the last control plane machine that left; empty while none does.
     var controlPlaneChanged: [String] = []
+    /// What brings add-ons to a new release between the control plane and the workers.
+    private(set) var addonsUpgraded: [String] = []
 
     init(_ input: PlanningInput, fleet: Fleet) throws {
         guard let version = input.desired.spec.kubernetesVersion else {
@@ -82,7 +84,9 @@ struct Converge {
         planControlPlane()
         planManifests()
         for machine in all { planNode(machine) }
-        let nextAddons = isUpgraded ? input.content.nextAddons : nil
+        // An earlier run may have ended between the control plane and the add-ons.
+        let upgradesWorkers = rosters.flatMap(\.swaps).contains { $0.old.entry.version != nil }
+        let nextAddons = isUpgraded ? input.content.nextAddons ?? (upgradesWorkers ? input.content.addons : nil) : nil
         let ready = readyForAddons
         if nextAddons == nil { planAddons(input.content.addons, after: ready) }
         if removesAddons { planAddonRemovals(after: ready) }
@@ -93,8 +97,7 @@ struct Converge {
         // Before workers are replaced: new ones get the images that these need.
         if let nextAddons {
             let successors = Set(rosters.flatMap(\.swaps).map { Step.id(Address(.node, $0.new.name), .admitNode) })
-            let installed = planAddons(nextAddons, after: controlPlaneSettled + ready.filter { !successors.contains($0) })
-            controlPlaneChanged += installed
+            addonsUpgraded = planAddons(nextAddons, after: controlPlaneSettled + ready.filter { !successors.contains($0) })
         }
         try planRosters()
         if keepsKits { planRecoveryKits() }

@@ -24,6 +24,8 @@ public struct PlanningInput: Sendable {
         self.desired = desired
         var state = state.refreshed(by: observation.cloud)
         state.keepVersions(before: desired)
+        // A machine without a release of its own has this one from here on.
+        state.desired.spec.kubernetesVersion = desired.spec.kubernetesVersion
         self.state = state
         let facts = PlanningInput.facts(of: observation, state: state, content: content)
         self.observation = facts

@@ -149,4 +149,51 @@ import Testing
             #expect(releases(bench) == ["1.36.3"])
         }
     }
+
+    private static var next: Cluster {
+        var cluster = cluster(controlPlane: 1)
+        cluster.spec.kubernetesVersion = new
+        return cluster
+    }
+
+    /// A roll to the next release that ends at the first call with this prefix.
+    private func roll(_ bench: Bench, failingAt prefix: String) async {
+        bench.world.fail { call, _ in call.hasPrefix(prefix) ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil }
+        await #expect(throws: (any Error).self) { _ = try await RollCluster(bench.context)("demo", spec: Self.next, yes: true) { _ in } }
+        bench.world.fail(nil)
+    }
+
+    @Test func aResumedUpgradeBringsAddOnsBeforeWorkers() async throws {
+        try await Self.one.copy { bench in
+            await roll(bench, failingAt: "api apply Deployment/coredns")
+            let steps = try await RollCluster(bench.context)("demo", yes: true) { _ in }.plan.steps
+            let waits = steps.filter { $0.action.name == .createMachine }.map { $0.after.contains("addon/dns#apply-addon") }
+            #expect(waits == [true, true] && releases(bench) == ["1.36.3"])
+        }
+    }
+
+    @Test(arguments: [true, false]) func aSickWorkerHoldsUpNoUpgrade(isReady: Bool) async throws {
+        try await Self.one.copy { bench in
+            bench.world.machine(Bench.worker) { machine in
+                machine.hangs = true
+                if !isReady { machine.services[.kubelet] = "failed" }
+            }
+            let steps = try await RollCluster(bench.context)("demo", spec: Self.next, yes: true) { _ in }.plan.steps
+            let addon = try #require(steps.first { $0.action.name == .applyAddon })
+            #expect(addon.after.contains("machine/\(Bench.worker)#delete-machine") == !isReady)
+            #expect(releases(bench) == ["1.36.3"])
+        }
+    }
+
+    @Test func aReleaseThatNoMachineHasIsTakenBackByAFile() async throws {
+        try await Self.one.copy { bench in
+            await roll(bench, failingAt: "createMachine")
+            let before = Self.cluster(controlPlane: 1)
+            try await bench.update(before, yes: false)
+            _ = try await ReplaceSpec(bench.context)(before)
+            _ = try await ReconcileCluster(bench.context)("demo", yes: true) { _ in }
+            #expect(releases(bench) == ["1.35.6"])
+            #expect(try await bench.validate() == [:])
+        }
+    }
 }

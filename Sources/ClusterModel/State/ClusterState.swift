@@ -174,7 +174,9 @@ extension ClusterState {
     public mutating func keepVersions(before new: Cluster) {
         guard new.spec.kubernetesVersion != desired.spec.kubernetesVersion else { return }
         for (name, entry) in machines where entry.isNode {
-            let version = version(of: entry)
+            var version = version(of: entry)
+            // Nothing was installed on one that was only intended: a release that is withdrawn must not come with it.
+            if entry.providerID == nil, let wanted = new.spec.kubernetesVersion { version = version.map { min($0, wanted) } }
             machines[name]?.version = version == new.spec.kubernetesVersion ? nil : version
         }
     }

@@ -8,7 +8,7 @@ extension Converge {
             for machine in roster.lost + roster.leaving.filter({ !$0.isCreated }) { retire(machine, roster: roster) }
             planSucceeded(roster, after: settled)
             planSwaps(roster, after: settled + controlPlaneChanged)
-            try planResizes(roster, after: settled + controlPlaneChanged)
+            try planResizes(roster, after: settled + controlPlaneChanged + addonsUpgraded)
         }
         planLeaving()
         planHandedOnRanges()
@@ -99,8 +99,10 @@ extension Converge {
             budget.surge == 0
             ? settled + succeeded(roster).map { Step.id(Address(.machine, $0.entry.name), .deleteMachine) }
             : settled
-        var released = before
+        var canary: [String] = []
+        let early = roster.swaps.prefix(while: precedesAddons).count
         for (index, swap) in roster.swaps.enumerated() {
+            let released = before + canary + (index < early ? [] : addonsUpgraded)
             let isCanary = index == 0 && roster.needsCanary
             let create = Step.id(Address(.machine, swap.new.name), .createMachine)
             let admit = Step.id(Address(.node, swap.new.name), .admitNode)
@@ -128,7 +130,19 @@ extension Converge {
                 builder.amend(create) { $0.after.append(gone) }
                 builder.amend(proven[0]) { $0.gives = [.unavailable(pool: roster.pool)] }
             }
-            if isCanary { released = before + proven }
+            if isCanary { canary = proven }
+            for addon in addonsUpgraded where index < early {
+                builder.amend(addon) { $0.after += [admit, Step.id(Address(.machine, swap.old.entry.name), .deleteMachine)] }
+            }
+        }
+    }
+
+    /// A DaemonSet never rolls out while a dead node is listed, so that node is replaced first. Not where its successor needs the pod range
+    /// of another worker, which goes only after the add-ons.
+    private func precedesAddons(_ swap: Swap) -> Bool {
+        guard !addonsUpgraded.isEmpty, swap.old.condition != .alive else { return false }
+        return !input.state.machines.values.contains {
+            $0.podCIDR == swap.new.podCIDR && $0.role == .worker && $0.name != swap.old.entry.name
         }
     }
 
