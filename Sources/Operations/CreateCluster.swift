@@ -19,8 +19,9 @@ public struct CreateCluster: Sendable {
 
     private func create(_ wanted: Cluster, yes: Bool, preview: @Sendable (Plan) -> Void) async throws -> OperationResult {
         let result: OperationResult? = try await context.locked(wanted.name, "create") { session in
-            let cluster = try await resolved(wanted, stored: await session.state?.desired, yes: yes)
-            guard try await !forgetPreviewed(session, for: cluster) else { return nil }
+            let (stored, previewed) = (await session.state?.desired, try await isOnlyPreviewed(session))
+            let cluster = try await resolved(wanted, stored: previewed ? nil : stored, yes: yes)
+            if previewed, let stored, try await forget(stored, for: cluster, in: session) { return nil }
             let isNew = await session.state == nil
             // What cannot be made here is not stored either.
             if yes, isNew { try await context.infrastructure(cluster.spec.cloud.place).cloud.preflight(cluster) }
@@ -39,12 +40,16 @@ public struct CreateCluster: Sendable {
 
     /// What only a preview has stored is no cluster yet: whoever has changed the file since gets what it says now. It stays once somebody has
     /// changed it in the store, or a run has begun: that makes the secrets before anything else.
-    /// - Returns: whether it was forgotten.
-    private func forgetPreviewed(_ session: any StateSession, for cluster: Cluster) async throws -> Bool {
+    private func isOnlyPreviewed(_ session: any StateSession) async throws -> Bool {
         guard let state = await session.state, state.serial == 0, state.machines.isEmpty, state.network == nil else { return false }
-        let differences = SpecDiff.differences(old: state.desired, new: cluster)
-        guard !differences.isEmpty, try await context.store.sealedSecrets(cluster.name) == nil else { return false }
-        context.say("this takes the place of what was only previewed: " + differences.map { "\($0)" }.joined(separator: "; "))
+        return try await context.store.sealedSecrets(state.name) == nil
+    }
+
+    /// - Returns: whether the previewed spec differs, and was forgotten.
+    private func forget(_ previewed: Cluster, for cluster: Cluster, in session: any StateSession) async throws -> Bool {
+        guard previewed != cluster else { return false }
+        let differences = SpecDiff.differences(old: previewed, new: cluster).map { "\($0)" }.joined(separator: "; ")
+        context.say("this takes the place of what was only previewed" + (differences.isEmpty ? "" : ": \(differences)"))
         try await session.remove()
         return true
     }

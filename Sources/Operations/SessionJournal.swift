@@ -21,7 +21,9 @@ extension Cluster {
         var cluster = self
         cluster.spec.kubernetesVersion = spec.kubernetesVersion ?? stored.spec.kubernetesVersion
         cluster.spec.network.egress = spec.network.egress ?? stored.spec.network.egress
-        cluster.spec.addons = spec.addons ?? stored.spec.addons
+        // Another pod network brings its own enforcer of policies.
+        let changesNetwork = stored.spec.network.connectsPods && !spec.network.connectsPods
+        cluster.spec.addons = spec.addons ?? stored.spec.addons?.filter { !changesNetwork || $0.name != AddonSpec.networkPolicies }
         // A file that somebody wrote says nothing of what was loaded.
         cluster.spec.images = spec.images ?? stored.spec.images
         // Nor of what was logged in to.

@@ -201,4 +201,22 @@ import Testing
             #expect(bench.events.all.count { $0.kind == .stepDone } == result.plan.steps.count, "the same stream")
         }
     }
+
+    @Test func whatIsRemovedFromTheFileAfterAPreviewIsNotCreated() async throws {
+        try await Bench.with { bench in
+            var first = Fixtures.cluster()
+            first.spec.addons = [AddonSpec(name: "metrics")]
+            try await bench.create(first, yes: false)
+            try await bench.create()
+            #expect(try await bench.state().desired == Fixtures.cluster())
+        }
+    }
+
+    @Test func anotherPodNetworkInheritsNoEnforcerOfPolicies() {
+        var (stored, other) = (Fixtures.cluster(), Fixtures.cluster())
+        stored.spec.addons = [AddonSpec.dns, AddonSpec.networkPolicies].map { AddonSpec(name: $0) }
+        #expect(other.resolved(as: stored) == stored)
+        other.spec.network.provider = .other
+        #expect(other.resolved(as: stored).spec.addons == [AddonSpec(name: AddonSpec.dns)])
+    }
 }
