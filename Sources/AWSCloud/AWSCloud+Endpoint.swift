@@ -57,7 +57,7 @@ extension AWSCloud {
     /// Instances of a target group. Machines that wait side by side share an answer.
     private func healthy(in group: String) async throws -> Set<String> {
         let now = context.now()
-        if let last = known.withLock({ $0.healthy[group] }), now.timeIntervalSince(last.asked) < 2 { return last.instances }
+        if let last = known.withLock({ $0.healthy[group] }), (0..<2).contains(now.timeIntervalSince(last.asked)) { return last.instances }
         let targets = try await aws.send(ELBv2.DescribeTargetHealthRequest(targetGroupArn: group)).targetHealthDescriptions
         let instances = Set(targets.filter { $0.targetHealth?.state == "healthy" }.compactMap { $0.target?.id })
         known.withLock { $0.healthy[group] = (now, instances) }

@@ -12,7 +12,7 @@ extension AWSCloud {
 
     public func targets(_ cluster: ClusterIdentity) async throws -> [String: TargetState] {
         let now = context.now()
-        if let last = known.withLock({ $0.targets[cluster.uid] }), now.timeIntervalSince(last.asked) < Self.targetsAge {
+        if let last = known.withLock({ $0.targets[cluster.uid] }), (0..<Self.targetsAge).contains(now.timeIntervalSince(last.asked)) {
             return last.states
         }
         return try await at(Address(.cluster, cluster.name), doing: "asking load balancers for their targets") {
@@ -36,17 +36,23 @@ extension AWSCloud {
     /// Target groups of the load balancers that controllers in the cluster have made.
     private func serviceGroups(_ cluster: ClusterIdentity) async throws -> [String] {
         let now = context.now()
-        if let last = known.withLock({ $0.serviceGroups[cluster.uid] }), now.timeIntervalSince(last.asked) < Self.groupsAge {
+        if let last = known.withLock({ $0.serviceGroups[cluster.uid] }), (0..<Self.groupsAge).contains(now.timeIntervalSince(last.asked)) {
             return last.groups
         }
         let vpc = try await ids(cluster).vpc
         let loadBalancers = try await aws.pages(ELBv2.DescribeLoadBalancersRequest()).flatMap(\.loadBalancers).filter { $0.vpcId == vpc }
-        var groups: [String] = []
-        for loadBalancer in try await madeByControllers(loadBalancers.compactMap(\.loadBalancerArn), of: cluster).sorted() {
-            groups += try await aws.pages(ELBv2.DescribeTargetGroupsRequest(loadBalancerArn: loadBalancer)).flatMap(\.targetGroups)
-                .compactMap(\.targetGroupArn)
+        let found = try await AWSInventory.missing("LoadBalancerNotFound") {
+            var groups: [String] = []
+            for arn in try await madeByControllers(loadBalancers.compactMap(\.loadBalancerArn), of: cluster).sorted() {
+                groups += try await aws.pages(ELBv2.DescribeTargetGroupsRequest(loadBalancerArn: arn)).flatMap(\.targetGroups)
+                    .compactMap(\.targetGroupArn)
+            }
+            return groups
         }
-        known.withLock { [groups] in $0.serviceGroups[cluster.uid] = (now, groups) }
+        guard let groups = found else {
+            throw SlipwayError(.failed, doing: "listing target groups", cause: "a load balancer was deleted meanwhile", retry: .transient)
+        }
+        known.withLock { $0.serviceGroups[cluster.uid] = (now, groups) }
         return groups
     }
 
@@ -73,7 +79,7 @@ extension TargetState {
     init?(_ health: ELBv2.TargetHealth) {
         switch health.state {
         case nil, "unused": return nil
-        case "draining": self = .draining
+        case "draining", "unhealthy.draining": self = .draining
         case "initial": self = .initial
         default: self = .registered
         }

@@ -29,14 +29,13 @@ extension ClusterDriver {
                 listed = try await checkAvailability(
                     of: pool, least: least, without: name, state: state, cluster: cluster, context: context)
             }
-            try await TargetWait(cloud).untilOthersServe(besides: name, state: state, context: context)
-            // As long as there is no other one, they lead to its pods until these have moved.
             let nodes = if let listed { listed } else { try await cluster.nodes() }
-            let hasOthers = nodes.contains {
-                $0.name != name && $0.isReady && $0.labels[NodeDesign.unbalancedLabel] == nil
-            }
+            let others = nodes.filter { $0.name != name && $0.isReady && $0.labels[NodeDesign.unbalancedLabel] == nil }.map(\.name)
+            let peers = state.machines[name]?.role == .worker ? others : []
+            try await TargetWait(cloud).untilOthersServe(besides: name, peers: peers, state: state, context: context)
+            // As long as there is no other one, load balancers route to its pods until these have moved.
             try await update(name, cluster: cluster, context: context) { [runID] in
-                NodePatch.cordoned($0, run: runID, isUnbalanced: hasOthers)
+                NodePatch.cordoned($0, run: runID, isUnbalanced: !others.isEmpty)
             }
         }
         return .changed
@@ -74,14 +73,16 @@ extension ClusterDriver {
     ) async throws -> StepOutcome {
         do {
             if options.deletesVolumes != true { try await refuseVolumes(on: name, state: state, cluster: cluster) }
+            var isDraining = false
+            // A control plane node is still to leave the API's endpoint, and waits then.
+            if state.machines[name]?.role == .worker, try await find(name, cluster)?.isUnbalanced == true {
+                isDraining = try await TargetWait(cloud).untilDraining(name, state: state, context: context)
+            }
             let moved = options.awaitsPods == true ? try await podsToMove(from: name, cluster: cluster, context: context) : []
             let outcome = try await drained(name, options, state: state, cluster: cluster, context: context)
             try await waitForPods(moved, cluster: cluster, context: context)
             try await waitForVolumes(toLeave: name, cluster: cluster, context: context)
-            // A control plane node is still to leave the API's endpoint, and waits then.
-            if state.machines[name]?.role == .worker, try await find(name, cluster)?.isUnbalanced == true {
-                try await TargetWait(cloud).untilGone(name, state: state, context: context)
-            }
+            if isDraining { try await TargetWait(cloud).untilGone(name, state: state, context: context) }
             return outcome
         } catch  where (error as? SlipwayError)?.retry != .transient {
             // It stays, so it goes on serving. That goes for an interrupt, too.

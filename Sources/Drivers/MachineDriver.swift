@@ -76,7 +76,10 @@ public struct MachineDriver: Driver {
             context.progress("leaving the API's endpoint")
             // First of all: nobody is to be led to what has stopped.
             try await endpoint.leaveEndpoint(state.identity, machine: machine)
-            try await TargetWait(endpoint).untilGone(machine, state: state, context: context)
+            let wait = TargetWait(endpoint)
+            if try await wait.untilDraining(machine, state: state, context: context) {
+                try await wait.untilGone(machine, state: state, context: context)
+            }
             // That may have taken minutes.
             if !services.isEmpty { try await turn?.checkRest() }
         }

@@ -1,5 +1,4 @@
 import ClusterModel
-import Foundation
 
 /// Waits for load balancers of a cloud: they take minutes to lead to a new machine, and to let go of one that leaves.
 struct TargetWait {
@@ -9,7 +8,7 @@ struct TargetWait {
     /// How long a new machine may take until it is led to.
     private static let arrival: Duration = .seconds(300)
     /// How long controllers may take to take a machine out. Where none runs nobody does.
-    private static let removal = 120.0
+    private static let removal: Duration = .seconds(120)
     /// Whoever lets connections end for longer than this has them cut off.
     private static let departure: Duration = .seconds(900)
 
@@ -17,33 +16,43 @@ struct TargetWait {
     init(_ cloud: (any Cloud)?) { self.cloud = cloud }
 
     /// Before a machine is taken out: those that have just been put in might be the only other ones.
-    func untilOthersServe(besides machine: String, state: ClusterState, context: StepContext) async throws {
+    /// - Parameter peers: nodes that controllers put into the same load balancers. They may not have come to it yet.
+    func untilOthersServe(besides machine: String, peers: [String], state: ClusterState, context: StepContext) async throws {
         guard let cloud else { return }
         let lines = ProgressOnChange(context.progress)
         _ = try await context.run.poll(every: Self.interval, for: Self.arrival, ridingOut: { lines.say($0.cause) }) { () -> Bool? in
             let targets = try await cloud.targets(state.identity)
-            let new = targets.filter { $0.key != machine && $0.value == .initial }.keys.sorted()
+            var new = targets.filter { $0.key != machine && $0.value == .initial }.keys.sorted()
+            if new.isEmpty, targets[machine] == .registered, !peers.contains(where: { targets[$0] == .registered }) { new = peers }
             guard targets[machine] != nil, !new.isEmpty else { return true }
             lines.say("waiting until load balancers route to \(new.joined(separator: ", "))")
             return nil
         }
     }
 
-    /// After a machine was taken out: new connections still come for minutes, and old ones go on.
+    /// Before a worker's pods go: a Service that routes to local pods alone drops what still comes to a node without any.
+    /// - Returns: whether load balancers have begun to let go of it.
+    func untilDraining(_ machine: String, state: ClusterState, context: StepContext) async throws -> Bool {
+        guard let cloud else { return false }
+        let lines = ProgressOnChange(context.progress)
+        let isDraining = try await context.run.poll(every: Self.interval, for: Self.removal, ridingOut: { lines.say($0.cause) }) {
+            () -> Bool? in
+            guard let target = try await cloud.targets(state.identity)[machine] else { return false }
+            if target == .draining { return true }
+            lines.say("waiting until it is taken out of its load balancers")
+            return nil
+        }
+        if isDraining == nil { lines.say("nothing deregisters it from its load balancers: continuing") }
+        return isDraining ?? false
+    }
+
+    /// Once it is draining: new connections still come for minutes, and old ones go on.
     func untilGone(_ machine: String, state: ClusterState, context: StepContext) async throws {
         guard let cloud else { return }
         let lines = ProgressOnChange(context.progress)
-        let start = context.run.now()
         _ = try await context.run.poll(every: Self.interval, for: Self.departure, ridingOut: { lines.say($0.cause) }) { () -> Bool? in
-            guard let target = try await cloud.targets(state.identity)[machine] else { return true }
-            if target == .draining {
-                lines.say("waiting until load balancers have let go of it")
-            } else if context.run.now().timeIntervalSince(start) < Self.removal {
-                lines.say("waiting until it is taken out of its load balancers")
-            } else {
-                lines.say("nothing deregisters it from its load balancers: continuing")
-                return true
-            }
+            guard try await cloud.targets(state.identity)[machine] != nil else { return true }
+            lines.say("waiting until load balancers have let go of it")
             return nil
         }
     }

@@ -89,6 +89,7 @@ struct TargetTests {
 @Test(
     arguments: [
         ("draining", .draining), ("initial", .initial), ("healthy", .registered), ("unhealthy", .registered), ("unused", nil),
+        ("unhealthy.draining", .draining),
     ] as [(String, TargetState?)])
 func `A target's state on AWS says whether somebody is led to it`(state: String, expected: TargetState?) {
     #expect(TargetState(ELBv2.TargetHealth(state: state)) == expected)

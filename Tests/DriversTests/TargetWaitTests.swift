@@ -17,17 +17,21 @@ import Testing
     }
 
     /// - Parameter targets: as the cloud has them so many seconds after the start.
-    /// - Returns: how many seconds it took, and what was changed about nodes.
+    /// - Returns: how many seconds it took, what was changed about nodes, and when evictions could begin.
     private func perform(
         _ action: ClusterAction, nodes: [NodeObservation], _ targets: @escaping @Sendable (Double) -> [String: TargetState]
-    ) async throws -> (seconds: Double, patches: [JSONValue]) {
+    ) async throws -> (seconds: Double, patches: [JSONValue], evicted: Double) {
         let clock = bench.clock
         let start = clock.now
         let patches = Mutex<[JSONValue]>([])
+        let evicted = Mutex<Double?>(nil)
         let access = FakeClusterAccess(log: bench.log) { answers in
             answers.nodes = { nodes }
             answers.boundVolumes = { _ in [] }
-            answers.podsOnNode = { _ in [] }
+            answers.podsOnNode = { _ in
+                evicted.withLock { $0 = $0 ?? clock.now.timeIntervalSince(start) }
+                return []
+            }
             answers.get = { _ in [:] }
             answers.patchNode = { _, patch in
                 patches.withLock { $0.append(patch) }
@@ -40,12 +44,13 @@ import Testing
             machines: MachineLogin(hosts: FakeHosts(log: bench.log), secretsCache: secretsCache),
             cloud: FakeCloud(log: bench.log) { $0.targets = { _ in targets(clock.now.timeIntervalSince(start)) } })
         _ = try await driver.perform(Sample.step(.node, Sample.worker, .cluster(action)), in: bench.context)
-        return (clock.now.timeIntervalSince(start), patches.withLock { $0 })
+        return (clock.now.timeIntervalSince(start), patches.withLock { $0 }, evicted.withLock { $0 ?? 0 })
     }
 
-    @Test func whoLeavesIsExcludedOnceTheOthersAreLedTo() async throws {
+    @Test(arguments: [0.0, 30]) func whoLeavesIsExcludedOnceTheOthersAreLedTo(registeredAfter: Double) async throws {
         let done = try await perform(.cordonNode, nodes: [Self.node(Sample.worker), Self.node(Self.other)]) { time in
-            [Sample.worker: .registered, Self.other: time < 60 ? .initial : .registered]
+            guard time >= registeredAfter else { return [Sample.worker: .registered] }
+            return [Sample.worker: .registered, Self.other: time < 60 ? .initial : .registered]
         }
         #expect((60...65).contains(done.seconds), "\(done.seconds)")
         #expect(done.patches.map { $0["metadata"]?["labels"] } == [[NodeDesign.unbalancedLabel: "leaving"]])
@@ -68,6 +73,7 @@ import Testing
         }
         #expect((runsController ? 310...315 : 120...125).contains(done.seconds), "\(done.seconds)")
         #expect(done.patches.isEmpty)
+        #expect((runsController ? 10...15 : 120...125).contains(done.evicted), "pods stay while the machine is registered")
         let last =
             runsController ? "waiting until load balancers have let go of it" : "nothing deregisters it from its load balancers: continuing"
         #expect(bench.progress.last == last)
