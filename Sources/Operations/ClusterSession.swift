@@ -108,9 +108,11 @@ struct ClusterSession: Sendable {
         let report = Validation.report(
             desired: state.desired, state: state, observation: try await clients.observe(state, only: concerned).ofServing,
             content: content, now: context.run.now())
+        // What is wrong with the machine that it replaces may be the reason for the roll.
+        let counted = concerned.filter { $0 != state.machines[machine]?.replaces }
         return report.conditions.filter { !Self.conditionsForLater.contains($0.name) }.flatMap(\.problems).filter { problem in
             let parts = problem.address.split(separator: "/").map(String.init)
-            return parts.count > 1 && (parts[1] == state.name || concerned.contains(parts[1]))
+            return parts.count > 1 && (parts[1] == state.name || counted.contains(parts[1]))
         }.map { "\($0.address): \($0.cause)" }
     }
 

@@ -25,7 +25,7 @@ import Testing
         }
         let units = content.files.map(\.path).filter { $0.hasPrefix(NodePaths.units) }.map { root.path + $0 }
         #expect(units.count >= content.services.count)
-        let result = try await Shell.binary("systemd-analyze", ["--root=\(root.path)", "--man=no", "verify"] + units)
+        let result = try await Shell.program("systemd-analyze", ["--root=\(root.path)", "--man=no", "verify"] + units)
         #expect(result.errors == "")
         #expect(result.output == "")
         #expect(result.status == 0)

@@ -22,7 +22,7 @@ import Testing
         try await Self.three.copy { bench in
             var larger = Self.spec
             larger.spec.controlPlane.instanceType = "local.medium"
-            larger.spec.controlPlane.givenStrategy = .inPlace
+            larger.spec.controlPlane.update = ControlPlaneUpdateSpec(strategy: .inPlace)
             bench.world.fail { [world = bench.world] call, _ in
                 if call == "api patch node \(Bench.controlPlaneNode)" { world.with { $0.machines["demo-control-plane-a-3"] = nil } }
                 return nil
