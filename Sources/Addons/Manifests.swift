@@ -19,7 +19,9 @@ public enum Manifests {
         try KubernetesText.documents(text).filter { $0.value != .null }.flatMap { document in
             let isList = document.value["kind"]?.text?.hasSuffix("List") == true
             let items = isList ? document.value["items"]?.elements : nil
-            return items?.map { KubernetesText.Document(value: $0, line: document.line) } ?? [document]
+            return items?.enumerated().map { index, item in
+                KubernetesText.Document(value: item, line: document.itemLines.dropFirst(index).first ?? document.line)
+            } ?? [document]
         }.filter { !isForAnotherTime($0.value) }
     }
 

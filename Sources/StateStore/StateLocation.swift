@@ -55,6 +55,7 @@ public enum StateLocation: Sendable, Equatable {
 
     /// The URL that a slip of the hand was to be, as `s3:/BUCKET`, `s3:BUCKET` or `s3//BUCKET`. Nil for a path.
     private static func url(meantBy text: String) -> String? {
+        let text = text.trimmingCharacters(in: .whitespaces).replacing(/^arn:aws[a-z-]*:s3:/, with: "s3:")
         let name = text.prefix { $0.isASCII && ($0.isLetter || $0.isNumber) }
         let rest = text.dropFirst(name.count)
         let isKnown = ["s3", "file"].contains(name.lowercased())

@@ -153,4 +153,11 @@ import Testing
         #expect(spec.refuses(addon: "dns") && !spec.refuses(addon: "shop"))
         #expect(spec.wantedAddons.map(\.name) == ["shop"])
     }
+
+    @Test func anItemOfAListIsNamedByItsOwnLine() {
+        let list =
+            "apiVersion: v1\nkind: List\nitems:\n- {apiVersion: v1, kind: Secret, metadata: {name: a}}\n- {apiVersion: v1, kind: Secret}\n"
+        var owners: [AddonNote.Reference: String] = [:]
+        #expect(Manifests.problems(list, of: "shop", owners: &owners).map(\.line) == [5])
+    }
 }

@@ -51,7 +51,7 @@ import Testing
     /// A folder of that name would be empty, and look like a store without clusters.
     @Test(arguments: [
         ("s3:/bucket/x", "s3://bucket/x"), ("s3:bucket/x", "s3://bucket/x"), ("S3//bucket", "s3://bucket"),
-        ("file:/srv/x", "file:///srv/x"),
+        ("file:/srv/x", "file:///srv/x"), ("arn:aws:s3:::bucket", "s3://bucket"), (" s3:/bucket", "s3://bucket"),
         ("https:/host/x", "https://host/x"),
     ])
     func aURLWithASlipIsNoFolder(text: String, meant: String) async throws {

@@ -8,6 +8,8 @@ enum KubernetesText {
         var value: JSONValue
         /// Of the text, where it begins.
         var line: Int
+        /// The same of each of its `items`.
+        var itemLines: [Int] = []
     }
 
     static func documents(_ text: String) throws(YAMLProblem) -> [Document] {
@@ -50,7 +52,10 @@ enum KubernetesText {
                 }
                 let nodes = try YAMLNodes(text, renames: 100)
                 return try nodes.roots.map { root in
-                    Document(value: try Reading(names: nodes.renamedKeys).value(root), line: line - 1 + (root.mark?.line ?? 1))
+                    func start(of node: Node) -> Int { line - 1 + (node.mark?.line ?? 1) }
+                    let items = root.mapping?.first { $0.key.scalar?.string == "items" }?.value.sequence
+                    return Document(
+                        value: try Reading(names: nodes.renamedKeys).value(root), line: start(of: root), itemLines: items?.map(start) ?? [])
                 }
             }
         } catch {
