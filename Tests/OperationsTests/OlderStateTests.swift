@@ -261,7 +261,7 @@ import Testing
             var context = bench.context
             context.recovery = RecoveryRequest()
             _ = try await RestoreCluster(context)("demo", backup: made.id, yes: true) { _ in }
-            #expect(bench.events.all.contains { $0.message.hasPrefix("no longer exist anywhere") })
+            #expect(bench.events.all.contains { $0.message.contains("no longer exist anywhere") })
             #expect(try await bench.validate() == [:])
         }
     }

@@ -1,5 +1,5 @@
 # The network of the cluster demo, written by Slipway.
-# The next plan writes this file anew. What you add is safe in other files of this folder.
+# The next plan overwrites this file. What you add is safe in other files of this folder.
 
 terraform {
   required_providers {
