@@ -91,12 +91,15 @@ extension ClusterDriver {
         guard !machines.isEmpty else { return }
         context.progress("bringing its images to \(machines.count) machines")
         _ = try await machines.concurrentMap { machine in
-            do {
-                try await images.bring(
-                    spec.images(of: addon, on: machine.role, for: version), for: addon.name, to: machine.name, state: state)
-            } catch let error as SlipwayError where machine.role == .worker && machine.version != nil && state.heldVersion == nil {
-                // The upgrade replaces it next, and must not wait for its login or its disk.
-                context.progress("\(machine.name) gets no images: \(error.cause)")
+            // An upgrade is to replace it, and must not wait for its login or its disk.
+            let isLeaving = machine.role == .worker && machine.version != nil && state.heldVersion == nil
+            let wanted = spec.images(of: addon, on: machine.role, for: version)
+            for attempt in 1...3 {
+                do {
+                    return try await images.bring(wanted, for: addon.name, to: machine.name, state: state)
+                } catch let error as SlipwayError where isLeaving {
+                    if attempt == 3 { context.progress("\(machine.name) gets no images: \(error.cause)") }
+                }
             }
         }
     }

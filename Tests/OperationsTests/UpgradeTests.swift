@@ -172,16 +172,32 @@ import Testing
         }
     }
 
-    @Test(arguments: [true, false]) func aSickWorkerHoldsUpNoUpgrade(isReady: Bool) async throws {
+    /// The other worker is cordoned, so it does not serve either.
+    @Test(arguments: [(true, false), (false, false), (false, true)])
+    func aSickWorkerHoldsUpNoUpgrade(isReady: Bool, hasSSH: Bool) async throws {
         try await Self.one.copy { bench in
-            bench.world.machine(Bench.worker) { machine in
-                machine.hangs = true
+            let sick = "demo-nodes-b-2"
+            bench.world.machine(sick) { machine in
+                machine.hangs = !hasSSH
                 if !isReady { machine.services[.kubelet] = "failed" }
+            }
+            bench.world.network(try await bench.uid) { network in
+                for index in network.nodes.indices { network.nodes[index].unschedulable = network.nodes[index].name == Bench.worker }
             }
             let steps = try await RollCluster(bench.context)("demo", spec: Self.next, yes: true) { _ in }.plan.steps
             let addon = try #require(steps.first { $0.action.name == .applyAddon })
-            #expect(addon.after.contains("machine/\(Bench.worker)#delete-machine") == !isReady)
+            #expect(addon.after.contains("machine/\(sick)#delete-machine") == !isReady)
             #expect(releases(bench) == ["1.36.3"])
+        }
+    }
+
+    @Test func aDeadWorkerThatHasItsSuccessorWaitsForNoAddOn() async throws {
+        try await Self.one.copy { bench in
+            bench.world.machine(Bench.worker) { $0.services[.kubelet] = "failed" }
+            await roll(bench, failingAt: "api delete node \(Bench.worker)")
+            let steps = try await RollCluster(bench.context)("demo", yes: true) { _ in }.plan.steps
+            #expect(steps.contains { $0.action.name == .applyAddon })
+            #expect(steps.first { $0.id == "node/\(Bench.worker)#delete-node" }?.after == [])
         }
     }
 

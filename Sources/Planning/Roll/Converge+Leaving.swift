@@ -5,7 +5,7 @@ extension Converge {
     mutating func planRosters() throws {
         for roster in rosters {
             let settled = (roster.kept + roster.added).filter { !isSick($0.name) }.compactMap { lastStep(of: $0.name) }
-            for machine in roster.lost + roster.leaving.filter({ !$0.isCreated }) { retire(machine, roster: roster) }
+            for machine in roster.lost + roster.leaving.filter(goesAtOnce) { retire(machine, roster: roster) }
             planSucceeded(roster, after: settled)
             planSwaps(roster, after: settled + controlPlaneChanged)
             try planResizes(roster, after: settled + controlPlaneChanged + addonsUpgraded)
@@ -47,6 +47,9 @@ extension Converge {
 
     // MARK: Without a replacement
 
+    /// During an upgrade a dead one cannot wait for new workers: those wait for the add-ons, and a DaemonSet for its node to go.
+    private func goesAtOnce(_ machine: Retirement) -> Bool { !machine.isCreated || (machine.condition == .dead && !addonsUpgraded.isEmpty) }
+
     /// Machines whose successors an earlier roll has made, and that serve. This one counts each as one of its surge from the start.
     private func succeeded(_ roster: PoolRoster) -> [Retirement] {
         roster.budget == nil ? [] : roster.leaving.prefix(roster.succeeded).filter { $0.condition != .dead }
@@ -65,7 +68,7 @@ extension Converge {
         var arrived = rosters.flatMap(\.machines).filter { isArriving($0.name) }.compactMap { lastStep(of: $0.name) }
         for roster in rosters {
             let planned = Set(succeeded(roster).map(\.entry.name))
-            let leaving = roster.leaving.filter { $0.isCreated && !planned.contains($0.entry.name) }
+            let leaving = roster.leaving.filter { !goesAtOnce($0) && !planned.contains($0.entry.name) }
             guard let first = leaving.first else { continue }
             var before = arrived + roster.machines.filter { !isSick($0.name) }.compactMap { lastStep(of: $0.name) }
             // All come after the first one: each after each new machine would be too much of a plan.
@@ -140,7 +143,7 @@ extension Converge {
     /// A DaemonSet never rolls out while a dead node is listed, so that node is replaced first. Not where its successor needs the pod range
     /// of another worker, which goes only after the add-ons.
     private func precedesAddons(_ swap: Swap) -> Bool {
-        guard !addonsUpgraded.isEmpty, swap.old.condition != .alive else { return false }
+        guard !addonsUpgraded.isEmpty, swap.old.isDown else { return false }
         return !input.state.machines.values.contains {
             $0.podCIDR == swap.new.podCIDR && $0.role == .worker && $0.name != swap.old.entry.name
         }

@@ -133,8 +133,10 @@ struct PoolRoster: Equatable {
         let budget = try RollBudget(spec.update, count: count, unhealthy: unhealthy, pool: pool, cluster: input.state.name)
         self.budget = budget
         least = max(0, count - max(budget.allowed, unhealthy))
-        // Those that do not serve cost nothing, and go first.
-        let ordered = chosen.filter { !$0.0.serves } + Self.zoneByZone(chosen.filter { $0.0.serves })
+        // Those that do not serve cost nothing, and go first; of these first those that are down, which hold up DaemonSets.
+        let idle = Dictionary(grouping: chosen.filter { !$0.0.serves }) { $0.0.retirement($0.1, input).isDown }
+        var ordered = idle[true, default: []] + idle[false, default: []]
+        ordered += Self.zoneByZone(chosen.filter { $0.0.serves })
         for (index, (member, reason)) in ordered.enumerated() {
             // One that was only intended may be on its way in the size that it was asked for.
             if spec.update.strategy == .inPlace, member.entry.providerID != nil,

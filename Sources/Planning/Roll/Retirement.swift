@@ -21,6 +21,8 @@ struct Retirement: Equatable {
     /// Whether its cloud stops it before its node goes, although its pods can be asked to go. A kubelet that is dead, or that nobody can
     /// stop, leaves containers running while Kubernetes starts the same pods elsewhere.
     var stopsFromOutside: Bool
+    /// Whether its node is not ready, or will be seen so soon.
+    var isDown: Bool
 
     init(_ situation: MachineSituation, _ entry: MachineEntry, reason: Reason, input: PlanningInput) {
         self.entry = entry
@@ -35,6 +37,7 @@ struct Retirement: Equatable {
                 .alive
             }
         isReached = situation.unreachable == nil
+        isDown = condition != .alive || input.seen.nodes[entry.name]?.isReady != true
         stopsFromOutside = !isReached || input.seen.nodes[entry.name]?.isReady != true
     }
 }
