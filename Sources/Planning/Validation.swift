@@ -203,7 +203,11 @@ public enum Validation {
                         problem(address, "the member is \(facts.services[.etcd] ?? "not installed")", log(controlPlaneNode.name, .etcd)))
                 }
             }
-            if problems.isEmpty { problems = membership() }
+            // One member that cannot be asked must not hide what the others say.
+            if initialised, problems.count <= 1 {
+                let known = problems.first?.address
+                problems += membership().filter { $0.address != known }
+            }
             if problems.isEmpty { problems = backups() }
             return condition(
                 "etcd",

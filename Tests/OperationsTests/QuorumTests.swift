@@ -1,11 +1,11 @@
 import ClusterModel
 import Engine
 import Planning
-import SimulatedCloud
 import TestSupport
 import Testing
 
 @testable import Operations
+@testable import SimulatedCloud
 
 /// etcd's members are asked just before one of three control plane nodes behind a load balancer stops.
 @Suite struct QuorumTests {
@@ -42,6 +42,15 @@ import Testing
             _ = try await RollCluster(bench.context)("demo", options: options, yes: true) { _ in }
             #expect(try await bench.state().machines[Bench.controlPlaneNode] == nil)
             #expect(try await bench.validate() == [:])
+        }
+    }
+
+    @Test func oneSilentMemberHidesNothingOfTheOthers() async throws {
+        try await Self.three.copy { bench in
+            bench.world.machine(Bench.controlPlaneNode) { $0.hangs = true }
+            bench.world.network(try await bench.uid) { _ = $0.etcd.adopt("stranger", url: "https://192.0.2.1:2380") }
+            let problems = try await bench.validate()["etcd"] ?? []
+            #expect(problems.contains { $0.contains("the member stranger") }, "\(problems)")
         }
     }
 }
