@@ -73,16 +73,15 @@ extension ClusterDriver {
     ) async throws -> StepOutcome {
         do {
             if options.deletesVolumes != true { try await refuseVolumes(on: name, state: state, cluster: cluster) }
-            var isDraining = false
             // A control plane node is still to leave the API's endpoint, and waits then.
-            if state.machines[name]?.role == .worker, try await find(name, cluster)?.isUnbalanced == true {
-                isDraining = try await TargetWait(cloud).untilDraining(name, state: state, context: context)
-            }
+            let isUnbalanced = state.machines[name]?.role == .worker ? try await find(name, cluster)?.isUnbalanced == true : false
+            let targets = TargetWait(isUnbalanced ? cloud : nil)
+            try await targets.untilDraining(name, state: state, context: context)
             let moved = options.awaitsPods == true ? try await podsToMove(from: name, cluster: cluster, context: context) : []
             let outcome = try await drained(name, options, state: state, cluster: cluster, context: context)
             try await waitForPods(moved, cluster: cluster, context: context)
             try await waitForVolumes(toLeave: name, cluster: cluster, context: context)
-            if isDraining { try await TargetWait(cloud).untilGone(name, state: state, context: context) }
+            try await targets.untilGone(name, state: state, context: context)
             return outcome
         } catch  where (error as? SlipwayError)?.retry != .transient {
             // It stays, so it goes on serving. That goes for an interrupt, too.

@@ -77,9 +77,8 @@ public struct MachineDriver: Driver {
             // First of all: nobody is to be led to what has stopped.
             try await endpoint.leaveEndpoint(state.identity, machine: machine)
             let wait = TargetWait(endpoint)
-            if try await wait.untilDraining(machine, state: state, context: context) {
-                try await wait.untilGone(machine, state: state, context: context)
-            }
+            try await wait.untilDraining(machine, state: state, context: context)
+            try await wait.untilGone(machine, state: state, context: context)
             // That may have taken minutes.
             if !services.isEmpty { try await turn?.checkRest() }
         }

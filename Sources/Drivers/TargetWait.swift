@@ -31,27 +31,24 @@ struct TargetWait {
     }
 
     /// Before a worker's pods go: a Service that routes to local pods alone drops what still comes to a node without any.
-    /// - Returns: whether load balancers have begun to let go of it.
-    func untilDraining(_ machine: String, state: ClusterState, context: StepContext) async throws -> Bool {
-        guard let cloud else { return false }
+    func untilDraining(_ machine: String, state: ClusterState, context: StepContext) async throws {
+        guard let cloud else { return }
         let lines = ProgressOnChange(context.progress)
         let isDraining = try await context.run.poll(every: Self.interval, for: Self.removal, ridingOut: { lines.say($0.cause) }) {
             () -> Bool? in
-            guard let target = try await cloud.targets(state.identity)[machine] else { return false }
-            if target == .draining { return true }
+            guard let target = try await cloud.targets(state.identity)[machine], target != .draining else { return true }
             lines.say("waiting until it is taken out of its load balancers")
             return nil
         }
         if isDraining == nil { lines.say("nothing deregisters it from its load balancers: continuing") }
-        return isDraining ?? false
     }
 
-    /// Once it is draining: new connections still come for minutes, and old ones go on.
+    /// While it is draining, new connections still come for minutes, and old ones go on.
     func untilGone(_ machine: String, state: ClusterState, context: StepContext) async throws {
         guard let cloud else { return }
         let lines = ProgressOnChange(context.progress)
         _ = try await context.run.poll(every: Self.interval, for: Self.departure, ridingOut: { lines.say($0.cause) }) { () -> Bool? in
-            guard try await cloud.targets(state.identity)[machine] != nil else { return true }
+            guard try await cloud.targets(state.identity)[machine] == .draining else { return true }
             lines.say("waiting until load balancers have let go of it")
             return nil
         }

@@ -85,4 +85,13 @@ import Testing
         }
         #expect(done.seconds < 5)
     }
+
+    @Test func aControllerThatComesDuringTheEvictionsIsWaitedFor() async throws {
+        let leaving = Self.node(Sample.worker, [NodeDesign.unbalancedLabel: NodeDesign.leavingValue])
+        let done = try await perform(.drainNode(options: DrainOptions(timeout: Seconds(60))), nodes: [leaving]) { [bench] time in
+            guard bench.progress.contains(where: { $0.hasPrefix("nothing deregisters") }) else { return [Sample.worker: .registered] }
+            return time < 400 ? [Sample.worker: .draining] : [:]
+        }
+        #expect(done.seconds >= 400)
+    }
 }
