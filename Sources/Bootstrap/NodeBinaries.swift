@@ -27,6 +27,14 @@ public enum NodeBinaries {
         return (["\(version)"] + Set(others).sorted()).map { $0 + "\n" }.joined()
     }
 
+    /// Runs before the binaries of another release take the place of Kubernetes' own. Until their units are started again, not even a
+    /// reboot runs a mixture of two releases, and no note says that one of them is whole.
+    public static func retirementScript(for role: MachineRole) -> String {
+        let services: [NodeService] = (role == .controlPlane ? [.apiserver, .controllerManager, .scheduler] : []) + [.proxy, .kubelet]
+        return
+            "systemctl disable --now --quiet \(services.map(\.unit).joined(separator: " ")) && rm -f \(NodePaths.binariesVersion) && sync"
+    }
+
     /// The lines after the first of a note, as `HostFacts.companions` has them.
     public static func companions(for role: MachineRole, _ version: KubernetesVersion) throws -> [String] {
         try note(for: role, version).split(separator: "\n").dropFirst().map(String.init)

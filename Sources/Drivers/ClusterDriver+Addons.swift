@@ -91,7 +91,7 @@ extension ClusterDriver {
         guard !machines.isEmpty else { return }
         context.progress("bringing its images to \(machines.count) machines")
         _ = try await machines.concurrentMap { machine in
-            // An upgrade is to replace it, and must not wait for its login or its disk.
+            // An upgrade is still to come to it, and must not wait for its login or its disk.
             let isLeaving = machine.role == .worker && machine.version != nil && state.heldVersion == nil
             let wanted = spec.images(of: addon, on: machine.role, for: version)
             for attempt in 1...3 {

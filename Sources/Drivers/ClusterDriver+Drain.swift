@@ -212,7 +212,10 @@ extension ClusterDriver {
         while true {
             let found = try await problems(name)
             passes = found.isEmpty ? passes + 1 : 0
-            if passes == 2 { return .changed }
+            if passes == 2 {
+                if state.machines[name]?.isUpgrading == true { try await context.record(.machineUpgraded(name: name)) }
+                return .changed
+            }
             if let first = found.first { lines.say(first) }
             guard context.run.now() < deadline else {
                 throw SlipwayError(

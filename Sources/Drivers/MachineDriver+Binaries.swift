@@ -8,6 +8,12 @@ extension MachineDriver {
     ) async throws -> StepOutcome {
         let role = state.machines[machine]?.role ?? .worker
         let note = try NodeBinaries.note(for: role, version)
+        if state.machines[machine]?.version.map({ $0 != version }) == true {
+            try await login.run(
+                NodeBinaries.retirementScript(for: role), on: machine, state: state, doing: "stopping the earlier release",
+                timeout: .seconds(120))
+            try await context.record(.machineUpgrading(name: machine))
+        }
         let present = try await login.run(
             "cat \(NodePaths.binariesVersion) 2>/dev/null || true", on: machine, state: state, doing: "reading the versions of the binaries"
         )

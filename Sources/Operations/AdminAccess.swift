@@ -73,7 +73,7 @@ public struct AdminAccess: Sendable {
     public func login(_ name: String, machine: String) async throws -> [KnownHost] {
         let (state, secrets) = try await read(name)
         let place = state.desired.spec.cloud.place
-        guard place.provider != .simulated else {
+        guard !place.provider.isSimulated else {
             throw SlipwayError(.refused, at: Address(.machine, machine), doing: "logging in", cause: "simulated machines have no shell")
         }
         let infrastructure = try context.infrastructure(place)

@@ -1,6 +1,7 @@
 import Addons
 import Bootstrap
 import ClusterModel
+import StateStore
 
 extension ClusterSession {
     /// How much goes through this host's line where new machines cannot fetch it. Nil when nothing does.
@@ -22,10 +23,10 @@ extension ClusterSession {
         return "\(bytes / 1_000_000) MB go from this host to the new machines: they could fetch them from an asset source with a URL"
     }
 
-    /// Before anything is made: the binaries and the image that new machines need are there and are what their checksums say.
+    /// Before anything is made or stopped: the binaries and images that new and upgraded machines need match their checksums.
     /// - Throws: what the asset source throws, or `CancellationError` when the person interrupts; nothing was changed then.
     func checkAssets(for plan: Plan) async throws {
-        let machines = plan.newMachines
+        let machines = plan.newMachines + (await session.state.map(plan.upgradedMachines) ?? [])
         let addons = plan.steps.compactMap { step -> KubernetesVersion?? in
             guard case .cluster(.applyAddon(_, let version)) = step.action else { return nil }
             return version
@@ -74,6 +75,18 @@ extension ClusterSession {
                 }
                 try await group.waitForAll()
             }
+        }
+    }
+}
+
+extension Plan {
+    /// Those that get the binaries of another release where they are.
+    fileprivate func upgradedMachines(of state: ClusterState) -> [MachineDesign] {
+        steps.compactMap { step in
+            guard case .machine(.installBinaries(let version)) = step.action, let entry = state.machines[step.address.name] else {
+                return nil
+            }
+            return state.version(of: entry) == version ? nil : entry.design
         }
     }
 }

@@ -109,7 +109,7 @@ public struct CreateCluster: Sendable {
         }
         let infrastructure = try context.infrastructure(cluster.spec.cloud.place)
         if cluster.spec.kubernetesVersion == nil { try await chooseRelease(&cluster, infrastructure) }
-        guard cluster.spec.cloud.provider != .simulated else { return cluster }
+        guard !cluster.spec.cloud.provider.isSimulated else { return cluster }
         if cluster.spec.network.egress == nil { cluster.spec.network.egress = await egress(infrastructure) }
         if cluster.spec.addons == nil { cluster.spec.addons = try await addons(for: cluster, infrastructure, yes: yes) }
         return cluster

@@ -3,8 +3,8 @@ import Drivers
 public import Planning
 import StateStore
 
-/// Brings a cluster to a later release of Kubernetes, one minor release after the other: a backup first, then new machines in the
-/// place of the old ones, the control plane before the workers.
+/// Brings a cluster to a later release of Kubernetes, one minor release after the other: a backup first, then a rolling update,
+/// the control plane before the workers.
 public struct UpgradeCluster: Sendable {
     private let context: OperationContext
 
@@ -89,7 +89,7 @@ public struct UpgradeCluster: Sendable {
             throw SlipwayError(.bug, doing: "planning the upgrade", cause: "the Kubernetes version was not resolved")
         }
         // One that was begun is finished first.
-        let isMixed = state.machines.values.contains { $0.version != nil }
+        let isMixed = state.isBetweenReleases
         let source = try context.infrastructure(state.desired.spec.cloud.place).assets(
             options.assets ?? state.desired.spec.assets.source, .host)
         if let wanted = options.version {

@@ -85,15 +85,16 @@ struct Converge {
         planManifests()
         for machine in all { planNode(machine) }
         // An earlier run may have ended between the control plane and the add-ons.
-        let upgradesWorkers = rosters.flatMap(\.swaps).contains { $0.old.entry.version != nil }
-        let nextAddons = isUpgraded ? input.content.nextAddons ?? (upgradesWorkers ? input.content.addons : nil) : nil
+        let upgradesWorkers = rosters.flatMap { $0.swaps.map(\.old) + $0.changes.map(\.machine) }.contains { $0.entry.version != nil }
+        let nextAddons = control.isUpgraded ? input.content.nextAddons ?? (upgradesWorkers ? input.content.addons : nil) : nil
         let ready = readyForAddons
         if nextAddons == nil { planAddons(input.content.addons, after: ready) }
         if removesAddons { planAddonRemovals(after: ready) }
         if forgetsNodes { planForgottenNodes() }
+        planUnfinishedUpgrades()
         planLeavingControlPlane()
         try planControlPlaneSwaps()
-        try planControlPlaneResizes()
+        try planControlPlaneChanges()
         // Before workers are replaced: new ones get the images that these need.
         if let nextAddons {
             let successors = Set(rosters.flatMap(\.swaps).map { Step.id(Address(.node, $0.new.name), .admitNode) })
@@ -394,12 +395,6 @@ struct Converge {
             Address(.manifests, name), .cluster(.applyManifests(digest: input.content.manifestsDigest)), after: apiReady,
             reason: Reason(
                 "roles and bindings", old: input.observation.cluster.manifestsDigest.map(short), new: short(input.content.manifestsDigest)))
-    }
-
-    /// Whether every control plane node has the spec's release in the end.
-    private var isUpgraded: Bool {
-        let replaced = Set(control.swaps.map(\.old.entry.name))
-        return control.kept.allSatisfy { $0.version == nil || replaced.contains($0.name) }
     }
 
     /// Add-ons come last of all that makes a cluster: pods need nodes.

@@ -13,10 +13,15 @@ struct Fleet: Equatable {
 
     /// Whether machines go, or stop for a while, that are there.
     var takesAway: Bool {
-        !controlPlaneRoster.leaving.isEmpty || !controlPlaneRoster.swaps.isEmpty || !controlPlaneRoster.resizes.isEmpty
+        !controlPlaneRoster.leaving.isEmpty || !controlPlaneRoster.swaps.isEmpty || !controlPlaneRoster.changes.isEmpty
             // It may only not have answered this time.
             || controlPlaneRoster.dead.contains { $0.condition != .dead }
-            || rosters.contains { !$0.leaving.isEmpty || !$0.swaps.isEmpty || !$0.resizes.isEmpty }
+            || rosters.contains { !$0.leaving.isEmpty || !$0.swaps.isEmpty || !$0.changes.isEmpty }
+    }
+
+    /// Whether some of what was asked for can only be planned once this plan is applied.
+    var isFirstPart: Bool {
+        bastions.comesFirst || controlPlaneRoster.isFirstPart || rosters.contains(where: \.isStartedFirst)
     }
 
     /// - Throws: `.invalidSpec` when the pod range is used up; what a pool's roster throws.
@@ -36,6 +41,9 @@ struct Fleet: Equatable {
         controlPlaneRoster = try ControlPlaneRoster(input, scope: scope, ranges: &ranges)
         bastions = try BastionRoster(input, scope: scope, ranges: &ranges)
         rosters = []
+        // Workers are rolled after the control plane, also where that has to wait for the next plan: none may be ahead of an API server.
+        var scope = scope
+        if case .roll = scope, controlPlaneRoster.isFirstPart { scope = .grow }
         for pool in desired.spec.pools {
             rosters.append(try PoolRoster(pool.name, spec: pool, input: input, scope: scope, ranges: &ranges))
         }

@@ -83,8 +83,7 @@ public enum Planner {
         }
         let forecast = RollForecast(fleet, input: input)
         let aged = converge.builder.steps.isEmpty || intent != .create ? [] : warnings(on: converge.version, input)
-        let isFirstPart =
-            fleet.bastions.comesFirst || !asleep.isEmpty || isHeldUp || isBlind || fleet.controlPlaneRoster.isRepairedFirst
+        let isFirstPart = fleet.isFirstPart || !asleep.isEmpty || isHeldUp || isBlind
         return Plan(
             intent: intent, cluster: input.state.identity, steps: converge.builder.steps,
             tokens: [

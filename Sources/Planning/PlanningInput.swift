@@ -21,7 +21,7 @@ public struct PlanningInput: Sendable {
         desired: Cluster, state: ClusterState, observation: Observation, hasSecrets: Bool, content: ContentDesign, now: Date,
         drain: DrainOverrides = DrainOverrides()
     ) {
-        self.desired = desired
+        self.desired = desired.spec.cloud.provider.traits.makesMachines ? desired : desired.changedInPlace
         var state = state.refreshed(by: observation.cloud)
         state.keepVersions(before: desired)
         // A machine without a release of its own has this one from here on.
@@ -57,6 +57,15 @@ extension PlanningInput {
         guard let node = seen.nodes[name], let entry = state.machines[name] else { return nil }
         let marks = node.marksByHand(besides: content.node(entry.design))
         return marks.isEmpty ? nil : marks
+    }
+}
+
+extension Cluster {
+    fileprivate var changedInPlace: Cluster {
+        var copy = self
+        copy.spec.controlPlane.update = ControlPlaneUpdateSpec(strategy: .inPlace)
+        for index in spec.pools.indices { copy.spec.pools[index].update.strategy = .inPlace }
+        return copy
     }
 }
 

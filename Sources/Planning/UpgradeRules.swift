@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// From which releases of Kubernetes a cluster can go to which. Machines keep theirs until a roll replaces them, control plane
+/// From which releases of Kubernetes a cluster can go to which. Machines keep theirs until a roll renews them, control plane
 /// nodes first, so both serve side by side.
 enum UpgradeRules {
     /// Kubelets may be this many minor releases behind the API servers.

@@ -47,6 +47,8 @@ extension SimulatedWorld {
         public var files: [String: SimulatedFile] = [:]
         public var services: [NodeService: String] = [:]
         public var enabled: Set<NodeService> = []
+        /// The release that kubelet was started with: it goes on with that, whatever becomes of the file.
+        public var kubeletRelease: String?
         public var hasEtcdData = false
         /// Its member's number in `Network.etcd`, once it has started.
         public var etcdID: UInt64?
@@ -172,6 +174,7 @@ extension SimulatedWorld.Machine {
     mutating func activate(_ service: NodeService, _ moment: Moment) {
         if services[service] != "active" {
             if service == .etcd { hasFoundQuorum = nil }
+            if service == .kubelet { kubeletRelease = binariesVersion }
             healthyAt[service] = moment.end(
                 of: .start(of: service), "\(service.rawValue) on \(record.name)", from: bootedAt.map { max($0, moment.now) })
             if service == .kubelet { joinedAt = moment.end(of: .join, record.name, from: healthyAt[service]) }

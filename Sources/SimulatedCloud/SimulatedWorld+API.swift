@@ -292,6 +292,9 @@ extension SimulatedWorld.Contents {
             guard runs || place != nil else { continue }
             let isReady = runs && moment.isPast(machine.joinedAt)
             let status = isReady ? "True" : runs ? "False" : "Unknown"
+            if let place, runs, let release = machine.kubeletRelease, nodes[place].kubeletVersion.dropFirst() != release {
+                networks[uid]?.nodes[place].kubeletVersion = "v\(release)"
+            }
             // Of a thousand nodes hardly any has changed.
             if let place, nodes[place].conditions.count == 1, nodes[place].status(of: "Ready") == status { continue }
             let ready = NodeObservation.Condition(

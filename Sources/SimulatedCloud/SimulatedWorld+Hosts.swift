@@ -245,6 +245,13 @@ enum MachineScript {
             machine.start(words(script, after: "systemctl start --no-block"), &etcd, moment)
             return said("")
         }
+        if script == NodeBinaries.retirementScript(for: machine.record.role) {
+            let units = words(script, after: "--quiet")
+            for unit in units { machine.stop(unit) }
+            machine.enabled = machine.enabled.filter { !units.contains($0.unit) }
+            machine.files[NodePaths.binariesVersion] = nil
+            return said("")
+        }
         if script.hasPrefix("systemctl stop ") {
             for unit in words(script, after: "systemctl stop") { machine.stop(unit) }
             return said("")

@@ -18,7 +18,7 @@ public enum Simulation {
         let file = WorldFile(path: variable("SLIPWAY_SIMULATED_WORLD") ?? "\(folder)/.simulated-world.json")
         let failpoints = try failpoints(variable)
         return Stage(store: failpoints.map { FailpointStore(store, failpoints: $0) } ?? store) { place in
-            guard place.provider == .simulated else {
+            guard place.provider.isSimulated else {
                 guard failpoints == nil else {
                     throw SlipwayError(
                         .usage, doing: "choosing a cloud",
@@ -26,7 +26,9 @@ public enum Simulation {
                 }
                 return nil
             }
-            let world = SimulatedWorld(provider: .simulated, failpoints: failpoints, file: file)
+            // Hosts are there to try upgrades on. The other one has only the release that tests boot.
+            let releases = SupportedVersions.releases.prefix(place.provider == .simulatedHosts ? .max : 1)
+            let world = SimulatedWorld(provider: place.provider, versions: releases.map(\.booted), failpoints: failpoints, file: file)
             return Infrastructure(cloud: world, hosts: world, assets: { _, _ in world.assets }, connect: { world.connect($0) })
         }
     }

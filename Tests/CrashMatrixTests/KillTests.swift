@@ -24,6 +24,9 @@ import Testing
     @Test(arguments: Scenario.upgraded)
     func soItIsWithAnUpgrade(_ scenario: Scenario) async throws { try await expectConvergence(scenario) }
 
+    @Test(arguments: Scenario.upgradedInPlace)
+    func soItIsWithAnUpgradeInPlace(_ scenario: Scenario) async throws { try await expectConvergence(scenario) }
+
     @Test(arguments: Scenario.crowded)
     func soItIsWhereThePodRangeIsFull(_ scenario: Scenario) async throws { try await expectConvergence(scenario) }
 

@@ -15,8 +15,10 @@ struct Picture: Equatable {
             lines.append("\(name) has a host key of its own: \(machine.ownHostKey != nil), one ready: \(machine.stagedHostKey != nil)")
             lines.append(
                 "\(name) services \(machine.services.sorted { $0.key.rawValue < $1.key.rawValue }.map { "\($0.key) \($0.value)" })")
-            // Each restore has an id of its own.
-            let files = machine.files.keys.map { $0.replacing(/\d{8}T\d{6}Z-[0-9a-f]{4}\b/, with: "ID") }.sorted()
+            // Each restore has an id of its own, and each run of an upgrade begins with a backup.
+            let files = machine.files.keys.filter { !$0.hasSuffix(".db.gz") }
+                .map { $0.replacing(/\d{8}T\d{6}Z-[0-9a-f]{4}\b/, with: "ID") }.sorted()
+            lines.append("\(name) runs \(machine.kubeletRelease ?? "no kubelet"), starts \(machine.enabled.map(\.rawValue).sorted())")
             lines.append("\(name) files \(files) damaged \(machine.damagedFiles.sorted())")
             lines.append(
                 "\(name) tags \(machine.record.tags.keys.sorted()) whole \(machine.specDigest != nil) pause \(machine.hasPauseImage)")
@@ -24,6 +26,7 @@ struct Picture: Equatable {
         for network in world.networks.values {
             for node in network.nodes.sorted(by: { $0.name < $1.name }) {
                 lines.append("node \(node.name) \(node.podCIDR ?? "") \(node.labels.sorted { $0.key < $1.key }) \(node.taints)")
+                if node.unschedulable { lines.append("node \(node.name) is cordoned") }
             }
             lines.append("network \(network.isUp) \(network.record.cidr) routes \(network.routes.sorted { $0.value < $1.value })")
             lines.append("endpoint \(network.endpointMachines.map { "\($0)" } ?? "none")")
@@ -34,6 +37,7 @@ struct Picture: Equatable {
         }
         lines.append("made \(world.made.sorted())")
         if let state {
+            lines.append("between releases \(state.isBetweenReleases)")
             lines.append("state \(state.machines.keys.sorted()) \(state.highWater.sorted { $0.key < $1.key }) \(state.etcd)")
             lines.append(
                 "known \(state.machines.values.count { $0.address != nil }) deleting \(state.deleting) \(state.desired.spec.pools)")

@@ -184,6 +184,7 @@ extension Scenario {
         case .create: ["create", "cluster", "demo", "-f", "\(folder)/demo.yaml", "--yes"]
         case .roll: ["rolling-update", "cluster", "demo", "-f", "\(folder)/demo.yaml", "--yes"]
         case .update: ["update", "cluster", "demo", "-f", "\(folder)/demo.yaml", "--yes"]
+        case .upgrade: ["upgrade", "cluster", "demo", "--yes"]
         case .restore: ["restore", "cluster", "demo", "--yes"]
         case .delete: ["delete", "cluster", "demo", "--yes"]
         }

@@ -5,7 +5,7 @@ import TestSupport
 /// Something that a person asks for, and from where.
 struct Scenario: Sendable, CustomStringConvertible {
     enum Wish: Sendable, Equatable {
-        case create, update, roll, delete
+        case create, update, roll, upgrade, delete
         /// Of a cluster that has lost these machines, from a backup.
         case restore(lost: [String])
     }
@@ -72,6 +72,18 @@ struct Scenario: Sendable, CustomStringConvertible {
         return copy
     }
 
+    /// The same on hosts, of which there are none to spare: by the command for it, and as a roll that no update comes before.
+    static let upgradedInPlace: [Scenario] = [(3, Wish.upgrade), (3, .roll), (1, .upgrade), (1, .roll)].map { controlPlane, wish in
+        var before = cluster(controlPlane: controlPlane, zones: controlPlane)
+        before.spec.cloud.provider = .simulatedHosts
+        before.spec.pools.removeLast()
+        before.spec.addons = [AddonSpec(name: AddonSpec.dns)]
+        var wanted = before
+        before.spec.kubernetesVersion = KubernetesVersion(major: 1, minor: 35, patch: 6)
+        wanted.spec.kubernetesVersion = KubernetesVersion(major: 1, minor: 36, patch: 3)
+        return Scenario(description: "\(wish) to another release in place, \(controlPlane) + 2", before: before, wanted: wanted, wish: wish)
+    }
+
     private var wantedOrNone: Cluster? {
         get { wanted }
         set { if let newValue { wanted = newValue } }
@@ -91,7 +103,9 @@ struct Scenario: Sendable, CustomStringConvertible {
     private var rollsControlPlane: Bool { wanted.spec.controlPlane.instanceType != before?.spec.controlPlane.instanceType }
 
     /// How often something is tried: less often each day than at length, and rolls still less.
-    func times(_ number: Int, daily: Int? = nil, roll: Int) -> Int { Length.isLong ? number : wish == .roll ? roll : daily ?? number }
+    func times(_ number: Int, daily: Int? = nil, roll: Int) -> Int {
+        Length.isLong ? number : [.roll, .upgrade].contains(wish) ? roll : daily ?? number
+    }
 
     /// A control plane of so many nodes, and two pools.
     private static func cluster(

@@ -83,8 +83,8 @@ import Testing
             bench.world.node(uid, Bench.worker) { $0.labels["slipway.dev/pool"] = nil }
         },
         Damage(testDescription: "a kubelet of another version", wanted: ["nodes": "its kubelet is v1.19.9 and should be v1.20.2"]) {
-            bench, uid in
-            bench.world.node(uid, Bench.worker) { $0.kubeletVersion = "v1.19.9" }
+            bench, _ in
+            bench.world.machine(Bench.worker) { $0.kubeletRelease = "1.19.9" }
         },
         Damage(
             testDescription: "binaries of another version", wanted: ["content": "the machine has Kubernetes 1.20.1 and should have 1.20.2"]

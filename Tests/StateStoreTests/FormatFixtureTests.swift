@@ -142,7 +142,19 @@ import Testing
     private static func newMachineRecords() throws -> [JournalRecord] {
         var machine = try Sample.machine(1)
         machine.isNew = true
-        return [StateChange.machineIntended(machine), .machineServes(name: machine.name)].enumerated().map { index, change in
+        return records(of: [.machineIntended(machine), .machineServes(name: machine.name)])
+    }
+
+    private static func upgradeRecords() throws -> [JournalRecord] {
+        var machine = try Sample.machine(1)
+        machine.version = Fixtures.version
+        return records(of: [.machineIntended(machine), .machineUpgrading(name: machine.name), .machineUpgraded(name: machine.name)])
+    }
+
+    private static func machineRecords() throws -> [JournalRecord] { try newMachineRecords() + upgradeRecords() }
+
+    private static func records(of changes: [StateChange]) -> [JournalRecord] {
+        changes.enumerated().map { index, change in
             JournalRecord(
                 sequence: index + 1, lineage: Sample.lineage, serial: index + 1, time: Date(timeIntervalSince1970: 1_700_000_000),
                 change: change, mark: nil)
@@ -158,6 +170,19 @@ import Testing
         for change in records.compactMap(\.change) { state.apply(change) }
         #expect(state.machines["demo-nodes-a-1"] == (try Sample.machine(1)))
         #expect(try StateDocument(StateDocument(state).bytes()).state == state)
+    }
+
+    @Test func anUpgradeInPlaceStaysReadable() throws {
+        let records = try Self.upgradeRecords()
+        let journal = try Self.fixture("v1/journal-upgrade-in-place.jsonl") { try records.flatMap { try $0.line() } }
+        #expect(try Journal(journal).records == records)
+        #expect(try records.flatMap { try $0.line() } == journal, "and is written as ever")
+        var state = try Sample.state()
+        for change in records.compactMap(\.change) {
+            state.apply(change)
+            #expect(try StateDocument(StateDocument(state).bytes()).state == state)
+        }
+        #expect(state.machines["demo-nodes-a-1"] == (try Sample.machine(1)))
     }
 
     private static func stateOnAWS() throws -> ClusterState {
@@ -262,6 +287,8 @@ import Testing
             case .restoring: 13
             case .planBegun: 14
             case .machineServes: 15
+            case .machineUpgrading: 16
+            case .machineUpgraded: 17
             }
         }
         func kind(_ mark: JournalMark) -> Int {
@@ -272,10 +299,10 @@ import Testing
             }
         }
         let records =
-            try Sample.records() + Self.cloudRecords() + Self.newMachineRecords() + [
+            try Sample.records() + Self.cloudRecords() + Self.machineRecords() + [
                 Self.accountRecord(), Self.rollingRecord(), Self.restoringRecord(), Self.begunRecord,
             ]
-        #expect(Set(records.compactMap { $0.change.map(kind) }) == Set(0...15))
+        #expect(Set(records.compactMap { $0.change.map(kind) }) == Set(0...17))
         #expect(Set(records.compactMap { $0.mark.map(kind) }) == Set(0...2))
     }
 
@@ -393,7 +420,7 @@ import Testing
             Self.accountRecord(), Self.rollingRecord(), Self.rollingRecord(nil), Self.restoringRecord(), Self.restoringRecord(nil),
             Self.begunRecord,
         ]
-        for record in try Sample.records() + Self.cloudRecords() + Self.newMachineRecords() + latest {
+        for record in try Sample.records() + Self.cloudRecords() + Self.machineRecords() + latest {
             #expect(line.problems(try StateCoding.decode(JSONValue.self, record.line())) == [])
         }
         #expect(
@@ -419,7 +446,7 @@ import Testing
             }
         }
         let state = try Self.fullState()
-        let records = try Sample.records() + Self.cloudRecords() + Self.newMachineRecords()
+        let records = try Sample.records() + Self.cloudRecords() + Self.machineRecords()
         var onAWS = try Self.stateOnAWS()
         for name in onAWS.machines.keys { onAWS.machines[name]?.make = onAWS.desired.spec.cloud.settings.make }
         // What the first formats did not have yet.
@@ -436,6 +463,7 @@ import Testing
         for name in newer.machines.keys {
             newer.machines[name]?.version = Fixtures.version
             newer.machines[name]?.replaces = "another"
+            newer.machines[name]?.isUpgrading = true
         }
         newer.rolling = ["nodes": 1]
         newer.restoring = RestoreNote(id: "a", backup: "b", from: "c")

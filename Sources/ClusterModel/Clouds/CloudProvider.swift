@@ -3,17 +3,22 @@ public enum CloudProvider: String, Codable, Sendable, CaseIterable {
     case aws
     /// A world in memory or in a file, for tests and rehearsals. Works, but is not offered.
     case simulated
+    /// The same world with the limits of hosts that people already have: see `CloudTraits.makesMachines`.
+    case simulatedHosts = "simulated-hosts"
 
     /// Those that a person may choose from.
-    public static let offered: [CloudProvider] = allCases.filter { $0 != .simulated }
+    public static let offered: [CloudProvider] = allCases.filter { !$0.isSimulated }
     /// The same for help texts: `local or aws`.
     public static let offeredText = offered.map(\.rawValue).joined(separator: " or ")
+
+    public var isSimulated: Bool { self == .simulated || self == .simulatedHosts }
 
     public var traits: CloudTraits {
         switch self {
         case .local: .local
         case .aws: .aws
         case .simulated: .simulated
+        case .simulatedHosts: .simulatedHosts
         }
     }
 }
@@ -43,6 +48,8 @@ public struct CloudTraits: Sendable {
     public var sharesHost: Bool
     /// Whether the network is always made with egress.
     public var alwaysHasEgress: Bool
+    /// Whether a new machine can be had beside those that run. Where none can, machines are upgraded and restarted where they are.
+    public var makesMachines: Bool
     public var hasSpotInstances: Bool
     /// Whether machines can be permitted to use other services of the cloud.
     public var machinesHaveRoles: Bool

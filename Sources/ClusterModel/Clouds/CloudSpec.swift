@@ -14,7 +14,7 @@ public struct CloudSpec: Codable, Sendable, Equatable {
     /// Those of the cluster's cloud.
     public var settings: any CloudSettings {
         switch provider {
-        case .local, .simulated: return local ?? LocalCloudSpec()
+        case .local, .simulated, .simulatedHosts: return local ?? LocalCloudSpec()
         case .aws: return aws ?? AWSCloudSpec(region: "")
         }
     }

@@ -117,6 +117,10 @@ public enum StateChange: Codable, Sendable, Equatable {
     case machineResized(name: String, instanceType: String)
     /// Its node is about to be opened to pods for the first time.
     case machineServes(name: String)
+    /// From now on it is to have the spec's release. Written before its first binary is replaced: from then on there is no way back.
+    case machineUpgrading(name: String)
+    /// It was healthy with that release.
+    case machineUpgraded(name: String)
     case machineGone(name: String)
     case deleting
     /// Nil takes the announcement back.
@@ -170,7 +174,10 @@ extension ClusterState {
         machines.values.filter { $0.role == .controlPlane }.compactMap(\.version).min()
     }
 
-    /// What a machine has stays when the spec names another release: it is replaced for it, and not changed.
+    /// Whether some machine does not serve with the spec's release yet.
+    public var isBetweenReleases: Bool { machines.values.contains { $0.version != nil || $0.isUpgrading == true } }
+
+    /// What a machine has stays when the spec names another release: only a rolling update changes that.
     public mutating func keepVersions(before new: Cluster) {
         guard new.spec.kubernetesVersion != desired.spec.kubernetesVersion else { return }
         for (name, entry) in machines where entry.isNode {
@@ -201,6 +208,10 @@ extension ClusterState {
         case .hostKeyPinned(let name, let fingerprint): machines[name]?.hostKeyFingerprint = fingerprint
         case .machineResized(let name, let instanceType): machines[name]?.instanceType = instanceType
         case .machineServes(let name): machines[name]?.isNew = nil
+        case .machineUpgrading(let name):
+            machines[name]?.version = nil
+            machines[name]?.isUpgrading = true
+        case .machineUpgraded(let name): machines[name]?.isUpgrading = nil
         case .machineGone(let name): machines[name] = nil
         case .deleting: deleting = true
         case .moving(let store): movingTo = store
@@ -258,6 +269,8 @@ extension StateChange {
         case .hostKeyPinned(let name, _): "hostKeyPinned \(name)"
         case .machineResized(let name, let instanceType): "machineResized \(name) \(instanceType)"
         case .machineServes(let name): "machineServes \(name)"
+        case .machineUpgrading(let name): "machineUpgrading \(name)"
+        case .machineUpgraded(let name): "machineUpgraded \(name)"
         case .machineGone(let name): "machineGone \(name)"
         case .deleting: "deleting"
         case .moving(let store): "moving to \(store ?? "nowhere")"

@@ -22,6 +22,8 @@ public struct MachineEntry: Sendable, Equatable {
         public var accessAddress: IPv4Address?
         /// True until its node is opened to pods for the first time: nothing is lost with it. Nil for one that may have served.
         public var isNew: Bool?
+        /// True from the moment that it is to get another release in place until it has been healthy with that.
+        public var isUpgrading: Bool?
     }
 
     public init(

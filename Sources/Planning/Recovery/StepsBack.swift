@@ -19,12 +19,27 @@ public enum StepsBack {
                     + "\(later.count == 1 ? "was" : "were") created after it",
                 hint: recovery(of: state.name, seen))
         }
+        try checkUpgrades(state, seen: seen)
         guard let secrets else { return }
         if let latest = seen.cloud.latestSecrets, secrets.isBehind(latest) {
             throw olderSecrets(of: state.name, "its network's tag names the later ones", hint: recovery(of: state.name, seen))
         }
         for (name, host) in seen.hosts.sorted(by: { $0.key < $1.key }) {
             if let facts = host.facts { try check(secrets, on: name, facts, cluster: state.name) }
+        }
+    }
+
+    /// An upgrade in place leaves no new machine to tell an older copy by. That copy would put an earlier etcd on a later one's data.
+    private static func checkUpgrades(_ state: ClusterState, seen: Observation) throws {
+        guard !state.desired.spec.cloud.provider.traits.makesMachines else { return }
+        for (name, host) in seen.hosts.sorted(by: { $0.key < $1.key }) {
+            guard let there = host.facts?.binaries, let known = state.machines[name].flatMap(state.version(of:)), known < there else {
+                continue
+            }
+            throw SlipwayError(
+                .refused, at: Address(.state, state.name), doing: doing,
+                cause: "the store has an older copy of the state: \(name) was upgraded to Kubernetes \(there) after it",
+                hint: recovery(of: state.name, seen))
         }
     }
 

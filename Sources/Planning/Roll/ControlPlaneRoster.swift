@@ -16,12 +16,23 @@ struct ControlPlaneRoster: Equatable {
     /// One after the other, in this order.
     private(set) var swaps: [Swap] = []
     /// Machines of `kept` that are changed in place, one after the other.
-    private(set) var resizes: [Resize] = []
+    private(set) var changes: [InPlaceChange] = []
+    /// Whether there are more of these, which are only planned once they serve.
+    private(set) var isStartedFirst = false
     /// Machines of `kept` that would have to be replaced or changed, and why.
     private(set) var outdated: [Outdated] = []
 
     /// What is left as it is although it was asked for, and why.
     private(set) var warnings: [String] = []
+
+    /// Whether some of what was asked for is left to the next plan.
+    var isFirstPart: Bool { isRepairedFirst || isStartedFirst }
+
+    /// Whether every control plane node has the spec's release in the end.
+    var isUpgraded: Bool {
+        let renewed = Set((swaps.map(\.old) + changes.map(\.machine)).map(\.entry.name))
+        return kept.allSatisfy { $0.version == nil || renewed.contains($0.name) }
+    }
 
     /// - Throws: `.invalidSpec` when the pod range is used up, `.refused` for the replacement of the only machine where it is to
     ///   be changed in place, `.unreachable` when one to be changed in place does not answer.
@@ -87,10 +98,10 @@ struct ControlPlaneRoster: Equatable {
             guard let reason = selection.reason(entry, differs: differs) else { continue }
             let old = retirement(entry, reason)
             if spec.strategy == .inPlace {
-                if Outdated.isOnlySize(entry, spec, input.desired.spec) {
+                if Outdated.canChangeInPlace(entry, spec, input.desired.spec) {
                     // What a cloud was asked for once is asked for again as it was.
                     guard entry.providerID != nil else { continue }
-                    try changeInPlace(Resize(machine: old, instanceType: spec.instanceType))
+                    try changeInPlace(InPlaceChange(old, instanceType: spec.instanceType, input: input))
                     continue
                 }
                 // Another release comes with another machine, which serves before the old one goes.
@@ -115,23 +126,21 @@ struct ControlPlaneRoster: Equatable {
                 if !old.isReached { kept.removeAll { $0.name == entry.name } }
             }
         }
-        let changed = Set((swaps.map(\.old) + dead).map(\.entry.name) + resizes.map(\.machine.entry.name))
+        let changed = Set((swaps.map(\.old) + dead).map(\.entry.name) + changes.map(\.machine.entry.name))
         outdated.removeAll { changed.contains($0.name) }
     }
 
-    private mutating func changeInPlace(_ resize: Resize) throws {
-        let name = resize.machine.entry.name
-        switch resize.machine.condition {
-        case .alive: resizes.append(resize)
-        case .hung:
+    private mutating func changeInPlace(_ change: InPlaceChange) throws {
+        let name = change.machine.entry.name
+        guard change.machine.condition != .hung, change.turn != .never else {
             throw SlipwayError(
                 .unreachable, at: Address(.machine, name), doing: "planning to change it in place", cause: "the machine does not answer",
                 hint: "bring it back first: update starts what is stopped, and validate says what it lacks")
-        // It is started anyway, and is another size by then.
-        case .dead:
-            kept = kept.map { $0.name == name ? resize.design : $0 }
-            outdated.removeAll { $0.name == name }
         }
+        guard change.turn == .afterStart else { return changes.append(change) }
+        kept = kept.map { $0.name == name ? change.started : $0 }
+        outdated.removeAll { $0.name == name }
+        if change.started != change.design { isStartedFirst = true }
     }
 
     private mutating func refuseReplacingTheOnly(_ entry: MachineEntry, _ selection: RollSelection, differs: Reason?) throws {

@@ -8,7 +8,7 @@ extension Converge {
             for machine in roster.lost + roster.leaving.filter(goesAtOnce) { retire(machine, roster: roster) }
             planSucceeded(roster, after: settled)
             planSwaps(roster, after: settled + controlPlaneChanged)
-            try planResizes(roster, after: settled + controlPlaneChanged + addonsUpgraded)
+            try planChanges(roster, after: settled + controlPlaneChanged)
         }
         planLeaving()
         planHandedOnRanges()
@@ -226,7 +226,7 @@ extension Converge {
             rosters.flatMap { $0.leaving.map(\.entry.name) + $0.swaps.map(\.old.entry.name) }
                 + (control.dead + control.leaving).map(\.entry.name)
                 + control.swaps.map(\.old.entry.name)
-        ).union(changedInPlace)
+        ).union(changedInPlace).union(unfinishedUpgrades.map(\.name))
         for node in input.observation.cluster.nodes.sorted(by: { $0.name < $1.name })
         where (node.isMarkedByRoll || node.isUnbalanced) && !leaving.contains(node.name) && input.state.machines[node.name] != nil {
             builder.add(

@@ -25,7 +25,7 @@ struct Outdated: Equatable {
         return lasting(entry, zones: zones, market: market, cluster)
     }
 
-    /// What cannot be changed where the machine is.
+    /// What differs besides its size.
     private static func lasting(_ entry: MachineEntry, zones: [String], market: MachineMarket?, _ cluster: ClusterSpec) -> Reason? {
         if entry.market != market { return Reason("spot", old: String(entry.market == .spot), new: String(market == .spot)) }
         if !zones.contains(entry.zone) { return Reason("zones", old: entry.zone, new: zones.joined(separator: ", ")) }
@@ -36,13 +36,26 @@ struct Outdated: Equatable {
         return make.difference(from: wanted)
     }
 
-    /// A machine can be given another size where it is, but no other zone or price, and nothing else that it is made from.
-    static func isOnlySize(_ entry: MachineEntry, _ spec: PoolSpec, _ cluster: ClusterSpec) -> Bool {
-        entry.instanceType != spec.instanceType && lasting(entry, zones: spec.zones, market: spec.market, cluster) == nil
+    static func canChangeInPlace(_ entry: MachineEntry, _ spec: PoolSpec, _ cluster: ClusterSpec) -> Bool {
+        canChangeInPlace(entry, zones: spec.zones, instanceType: spec.instanceType, market: spec.market, cluster)
     }
 
-    static func isOnlySize(_ entry: MachineEntry, _ spec: ControlPlaneSpec, _ cluster: ClusterSpec) -> Bool {
-        entry.instanceType != spec.instanceType && lasting(entry, zones: spec.zones, market: nil, cluster) == nil
+    static func canChangeInPlace(_ entry: MachineEntry, _ spec: ControlPlaneSpec, _ cluster: ClusterSpec) -> Bool {
+        canChangeInPlace(entry, zones: spec.zones, instanceType: spec.instanceType, market: nil, cluster)
+    }
+
+    /// A machine can be given another size where it is, but no other zone or price, and nothing else that it is made from. Another release,
+    /// or a fresh start, comes with a new machine wherever one can be had: that serves before the old one goes.
+    private static func canChangeInPlace(
+        _ entry: MachineEntry, zones: [String], instanceType: String, market: MachineMarket?, _ cluster: ClusterSpec
+    ) -> Bool {
+        var entry = entry
+        if cluster.cloud.provider.traits.makesMachines {
+            guard entry.instanceType != instanceType else { return false }
+        } else {
+            entry.version = nil
+        }
+        return lasting(entry, zones: zones, market: market, cluster) == nil
     }
 
     /// Those with the lowest go first when machines are too many. A roll continues with what it meant to make; anything else

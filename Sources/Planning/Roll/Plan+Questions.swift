@@ -7,16 +7,16 @@ extension Plan {
         var asked: Set<String> = []
         let replacements = Dictionary(
             newMachines.compactMap { design in design.replaces.map { ($0, design.name) } }, uniquingKeysWith: { first, _ in first })
-        let resized = Set(steps.filter { $0.action.name == .resizeMachine }.map(\.address.name))
+        let removed = Set(steps.filter { $0.action.name == .deleteMachine }.map(\.address.name))
         func ask(_ step: Step, about machine: String) {
             guard asked.insert(machine).inserted else { return }
             questions[step.id] =
                 if let new = replacements[machine] {
                     "replace \(machine) by \(new)?"
-                } else if resized.contains(machine) {
-                    "stop \(machine) and change it?"
-                } else {
+                } else if removed.contains(machine) {
                     "remove \(machine)?"
+                } else {
+                    "stop \(machine) and change it?"
                 }
         }
         for step in steps {

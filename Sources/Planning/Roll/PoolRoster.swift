@@ -22,9 +22,11 @@ struct PoolRoster: Equatable {
     /// In the order in which they are rolled.
     private(set) var swaps: [Swap] = []
     /// Machines of `kept` that are changed in place, in this order.
-    private(set) var resizes: [Resize] = []
-    /// Stopped machines that are another size when they are started.
-    private var changed: [MachineDesign] = []
+    private(set) var changes: [InPlaceChange] = []
+    /// Whether there are more of these, which are only planned once they serve.
+    private(set) var isStartedFirst = false
+    /// Machines that were to be changed in place and are started instead. Stopped ones are another size by then.
+    private var started: [MachineDesign] = []
     /// Machines of `kept` that would have to be replaced or changed, and why.
     private(set) var outdated: [Outdated] = []
     private(set) var budget: RollBudget?
@@ -38,7 +40,7 @@ struct PoolRoster: Equatable {
 
     static func == (left: Self, right: Self) -> Bool {
         left.machines == right.machines && left.lost == right.lost && left.leaving == right.leaving && left.swaps == right.swaps
-            && left.resizes == right.resizes
+            && left.changes == right.changes
     }
 
     /// - Parameter spec: nil for a pool that is no longer in the spec: all its machines leave.
@@ -109,8 +111,8 @@ struct PoolRoster: Equatable {
             return
         }
         try roll(&members, selection: selection, spec: spec, input: input, names: &names, ranges: &ranges)
-        kept = members.map(\.situation.design) + resizes.map(\.design) + changed
-        let done = Set(swaps.map(\.old.entry.name) + resizes.map(\.machine.entry.name) + changed.map(\.name))
+        kept = members.map(\.situation.design) + changes.map(\.design) + started
+        let done = Set(swaps.map(\.old.entry.name) + changes.map(\.machine.entry.name) + started.map(\.name))
         outdated.removeAll { done.contains($0.name) }
     }
 
@@ -140,11 +142,16 @@ struct PoolRoster: Equatable {
         for (index, (member, reason)) in ordered.enumerated() {
             // One that was only intended may be on its way in the size that it was asked for.
             if spec.update.strategy == .inPlace, member.entry.providerID != nil,
-                Outdated.isOnlySize(member.entry, spec, input.desired.spec)
+                Outdated.canChangeInPlace(member.entry, spec, input.desired.spec)
             {
-                let resize = Resize(machine: member.retirement(reason, input), instanceType: spec.instanceType)
-                // One that does not run is started anyway, and is another size by then.
-                if resize.machine.condition == .dead { changed.append(resize.design) } else { resizes.append(resize) }
+                let change = InPlaceChange(member.retirement(reason, input), instanceType: spec.instanceType, input: input)
+                switch change.turn {
+                case .now: changes.append(change)
+                case .afterStart:
+                    started.append(change.started)
+                    if change.started != change.design { isStartedFirst = true }
+                case .never: members.append(member)
+                }
                 continue
             }
             let zone = spec.zones.contains(member.entry.zone) ? member.entry.zone : nil

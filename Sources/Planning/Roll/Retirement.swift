@@ -56,19 +56,6 @@ struct Swap: Equatable {
     var style: Style
 }
 
-/// A machine that is stopped, given another size, and started again.
-struct Resize: Equatable {
-    var machine: Retirement
-    var instanceType: String
-
-    /// What it is to be.
-    var design: MachineDesign {
-        var design = machine.entry.design
-        design.instanceType = instanceType
-        return design
-    }
-}
-
 enum MachineHealth {
     /// Whether its node is there, ready and admitted.
     static func isReady(_ entry: MachineEntry, input: PlanningInput) -> Bool {

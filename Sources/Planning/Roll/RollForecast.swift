@@ -14,7 +14,7 @@ struct RollForecast {
         for roster in fleet.rosters {
             let spec = input.desired.spec.pools.first { $0.name == roster.pool }
             describeRoll(roster, spec, cluster: input.state.name)
-            let leaving = (roster.leaving + roster.swaps.map(\.old) + roster.resizes.map(\.machine)).filter { $0.condition == .alive }
+            let leaving = (roster.leaving + roster.swaps.map(\.old) + roster.changes.map(\.machine)).filter { $0.condition == .alive }
             for machine in leaving {
                 describePods(machine.entry.name, options: input.drain.options(spec), input: input)
             }
@@ -44,13 +44,13 @@ struct RollForecast {
     }
 
     private mutating func describeRoll(_ roster: PoolRoster, _ spec: PoolSpec?, cluster: String) {
-        if let budget = roster.budget, !roster.resizes.isEmpty {
-            let first = roster.resizes[0].machine
+        if let budget = roster.budget, !roster.changes.isEmpty {
+            let first = roster.changes[0].machine
             notes.append(
-                "pool \(roster.pool): \(roster.resizes.count) of \(roster.count) machines changed in place; \(first.reason); "
+                "pool \(roster.pool): \(roster.changes.count) of \(roster.count) machines changed in place; \(first.reason); "
                     + "at most \(budget.unavailable) at a time"
-                    + (roster.needsCanary && roster.resizes.count > 1 ? "; \(first.entry.name) first and alone until it is healthy" : ""))
-            notes.append("order: " + roster.resizes.map(\.machine.entry.name).joined(separator: ", "))
+                    + (roster.needsCanary && roster.changes.count > 1 ? "; \(first.entry.name) first and alone until it is healthy" : ""))
+            notes.append("order: " + roster.changes.map(\.machine.entry.name).joined(separator: ", "))
         }
         if let budget = roster.budget, let spec, !roster.swaps.isEmpty {
             let number = roster.swaps.count
@@ -119,15 +119,15 @@ struct RollForecast {
                     + "the new one is a healthy member before the old one goes")
             notes.append("order: " + roster.swaps.map { "\($0.old.entry.name) -> \($0.new.name)" }.joined(separator: ", "))
         }
-        if let first = roster.resizes.first {
-            let names = roster.resizes.map(\.machine.entry.name).joined(separator: ", ")
+        if let first = roster.changes.first {
+            let names = roster.changes.map(\.machine.entry.name).joined(separator: ", ")
             if roster.kept.count == 1 {
                 warnings.append("\(names): \(first.machine.reason), changed in place; \(Self.downtime)")
             } else {
                 notes.append("control plane: \(names) changed in place, one after the other; \(first.machine.reason)")
             }
         }
-        for machine in roster.leaving + roster.swaps.map(\.old) + roster.resizes.map(\.machine) where machine.condition == .alive {
+        for machine in roster.leaving + roster.swaps.map(\.old) + roster.changes.map(\.machine) where machine.condition == .alive {
             describePods(machine.entry.name, options: input.drain.options(nil), input: input)
         }
     }

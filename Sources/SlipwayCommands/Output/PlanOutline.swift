@@ -91,12 +91,12 @@ private struct MachineChange: Equatable {
         isIrreversible = steps.contains { $0.action.isIrreversible }
         let actions = Set(steps.map(\.action.name))
         let drains = actions.contains(.drainNode) ? " after its pods have moved" : ""
+        let version = steps.lazy.compactMap { step -> String? in
+            guard case .machine(.installBinaries(let version)) = step.action else { return nil }
+            return ", Kubernetes \(version)"
+        }.first
         if case .cloud(.createMachine(let design)) = steps.first(where: { $0.action.name == .createMachine })?.action {
             verb = .make
-            let version = steps.lazy.compactMap { step -> String? in
-                guard case .machine(.installBinaries(let version)) = step.action else { return nil }
-                return ", Kubernetes \(version)"
-            }.first
             text = "\(Self.place): \(design.role.rawValue), \(StepText.size(design.instanceType, design.market))\(version ?? "")"
             return
         }
@@ -114,6 +114,11 @@ private struct MachineChange: Equatable {
             let isStarted = actions.contains(.startMachine)
             text = isStarted && actions.contains(.stopMachine) ? "stop and start" : isStarted ? "start" : "stop"
             text += " \(Self.place)\(drains)\(size ?? "")"
+            return
+        }
+        if actions.isSuperset(of: [.drainNode, .stopServices, .startServices]) {
+            verb = .change
+            text = "restart the services of \(Self.place)\(drains)\(version.map { ", then\($0.dropFirst())" } ?? "")"
             return
         }
         // What goes along with other steps is told only where there are none.

@@ -16,7 +16,8 @@ extension Infrastructure {
         switch place.provider {
         case .aws: cloud = try AWSCloud(settings: AWSSettings(), region: place.region, say: say)
         case .local: cloud = LocalCloud(progress: say)
-        case .simulated: throw SlipwayError(.usage, doing: "choosing a cloud", cause: "this binary has no simulated cloud")
+        case .simulated, .simulatedHosts:
+            throw SlipwayError(.usage, doing: "choosing a cloud", cause: "this binary has no simulated cloud")
         }
         let sources = sources(say)
         return Infrastructure(
@@ -29,7 +30,7 @@ extension Infrastructure {
         switch provider {
         case .aws: (try? AWSSettings(Surroundings.current.environment))?.region != nil
         case .local: true
-        case .simulated: false
+        case .simulated, .simulatedHosts: false
         }
     }
 

@@ -19,7 +19,7 @@ protocol CloudFormat: Sendable {
 extension CloudProvider {
     var format: any CloudFormat {
         switch self {
-        case .local, .simulated: return LocalFormat()
+        case .local, .simulated, .simulatedHosts: return LocalFormat()
         case .aws: return AWSFormat()
         }
     }

@@ -92,10 +92,11 @@ public enum StateJSONSchema {
                 "hostKey": SchemaPiece.text("The public half of a host key of its own."),
                 "providerID": SchemaPiece.text("Absent until it was created."), "address": address, "accessAddress": address,
                 "isNew": SchemaPiece.flag("True until its node is opened to pods for the first time."),
+                "isUpgrading": SchemaPiece.flag("True from the start of an upgrade in place until the machine has been healthy again."),
             ],
             optional: [
                 "market", "make", "version", "replaces", "hostKeyFingerprint", "hostKey", "providerID", "address", "accessAddress",
-                "isNew",
+                "isNew", "isUpgrading",
             ])
     }
 
@@ -136,6 +137,7 @@ public enum StateJSONSchema {
                 "hostKeyPinned": SchemaPiece.object(["name": name, "fingerprint": name]),
                 "machineResized": SchemaPiece.object(["name": name, "instanceType": name]),
                 "machineServes": SchemaPiece.object(["name": name]),
+                "machineUpgrading": SchemaPiece.object(["name": name]), "machineUpgraded": SchemaPiece.object(["name": name]),
                 "machineGone": SchemaPiece.object(["name": name]), "deleting": SchemaPiece.object([:]),
                 "moving": SchemaPiece.object(["to": name], optional: ["to"]), "account": only(name),
                 "rolling": only(ordinals, optional: true), "restoring": only(restore, optional: true),

@@ -38,7 +38,7 @@ extension CloudTraits {
         defaultZones: ["local-a"], zoneExample: "local-a", machineRangePrefixes: 16...28,
         // The network's own, its broadcast, the router's, the API's, and a few in reserve.
         reservedAddresses: 8, sharesAPIAddress: true, hostKeysAreSeeds: false, sharesHost: true, alwaysHasEgress: false,
-        hasSpotInstances: false, machinesHaveRoles: false, cloudController: nil,
+        makesMachines: true, hasSpotInstances: false, machinesHaveRoles: false, cloudController: nil,
         accessNote: "local machines are reached from this host only: the ranges open nothing",
         changesNetworkPart: { _, desired, _ in desired != nil }
     )
@@ -47,6 +47,12 @@ extension CloudTraits {
     static let simulated: CloudTraits = {
         var traits = local
         traits.accessNote = "simulated machines are reached by nobody: the ranges open nothing"
+        return traits
+    }()
+
+    static let simulatedHosts: CloudTraits = {
+        var traits = simulated
+        traits.makesMachines = false
         return traits
     }()
 }
