@@ -34,7 +34,7 @@ public struct EtcdDriver: Driver {
             }
             return EtcdFormation.Member(name: name, address: address)
         }
-        if try await allHealthy(names, state: state) {
+        if try await allHealthy(names, state: state), try await areAllMembers(names, state: state) {
             context.progress("all members are healthy already")
         } else {
             try await form(token: token, members: members, state: state, context: context)
@@ -42,6 +42,14 @@ public struct EtcdDriver: Driver {
         // From here on no file on a host can start an etcd with a new cluster state.
         try await onAll(names, EtcdFormation.finishScript, state: state, doing: "ending the formation")
         return .changed
+    }
+
+    /// An earlier run may have formed it of more machines: three of five are healthy, and would lose their quorum with the next one.
+    private func areAllMembers(_ names: [String], state: ClusterState) async throws -> Bool {
+        guard let first = names.first else { return true }
+        let listed = try await login.run(Etcdctl.membersScript, on: first, state: state, doing: "listing etcd's members")
+        let members = try ObservationScript.etcdMembers(from: listed.text)
+        return Set(members.map(\.name)) == Set(names)
     }
 
     /// How long the network's tag may take to say what was written to it.

@@ -304,7 +304,9 @@ struct Converge {
         switch mark {
         case .none, .initialising:
             let token = "\(name)-\(input.state.uid)"
-            var before = controlPlaneSteps + ground
+            // An earlier run may have formed etcd with more machines. Those go first, so that none of them keeps that etcd alive.
+            let surplus = (control.dead + control.leaving).map { Step.id(Address(.machine, $0.entry.name), .deleteMachine) }
+            var before = controlPlaneSteps + ground + surplus
             let forming = EtcdMark.initialising(token: token, members: members)
             // Written in two places; a kill in between leaves one of them behind.
             if input.state.etcd != forming || taggedMark != forming {

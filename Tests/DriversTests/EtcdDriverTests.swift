@@ -32,6 +32,12 @@ import Testing
 
     private static let start = "systemctl start --no-block etcd.service"
 
+    /// As `member list` prints them.
+    private static func listing(_ names: [String]) -> String {
+        let entries = names.enumerated().map { #"{"ID":\#($0.offset + 1),"name":"\#($0.element)","peerURLs":[],"isLearner":false}"# }
+        return #"{"members":["# + entries.joined(separator: ",") + "]}"
+    }
+
     @Test(
         arguments: [
             (EtcdMark.none, forming.tag), (.initialised(token: "t"), forming.tag), (forming, nil), (forming, "initialised t"),
@@ -52,6 +58,7 @@ import Testing
         try await world.tagNetwork(bench.state.identity, tags: [Tag.etcdMark: try #require(Self.forming.tag)])
         let hosts = FakeHosts(log: bench.log)
         hosts.on("endpoint health")
+        hosts.on("member list", says: Self.listing(Self.members))
         hosts.on(EtcdFormation.finishScript)
         let driver = EtcdDriver(login: MachineLogin(hosts: hosts, secretsCache: try Sample.secretsCache()), cloud: world)
         let start = bench.clock.now
@@ -124,10 +131,24 @@ import Testing
         let bench = bench()
         let hosts = FakeHosts(log: bench.log)
         hosts.on("endpoint health")
+        hosts.on("member list", says: Self.listing(Self.members))
         hosts.on(EtcdFormation.finishScript)
         #expect(try await driver(bench, hosts).perform(step, in: bench.context) == .changed)
         #expect(bench.progress == ["all members are healthy already"])
-        #expect(hosts.calls.count == 6)
+        #expect(hosts.calls.count == 7)
+    }
+
+    /// A create of five was killed before the second mark, and goes on with three.
+    @Test func aHealthyEtcdOfMoreMembersIsFormedAgain() async throws {
+        let bench = bench()
+        let hosts = FakeHosts(log: bench.log)
+        hosts.on("endpoint health")
+        hosts.on("member list", says: Self.listing(Self.members + ["demo-control-plane-a-4", "demo-control-plane-a-5"]))
+        hosts.on("rm -rf /var/lib/etcd/member")
+        hosts.on(EtcdDriverTests.start)
+        hosts.on(EtcdFormation.finishScript)
+        #expect(try await driver(bench, hosts).perform(step, in: bench.context) == .changed)
+        #expect(hosts.unused.isEmpty)
     }
 
     @Test func whatNeverBecomesHealthySaysWhyWithItsLog() async throws {

@@ -41,6 +41,19 @@ import Testing
         #expect(members.allSatisfy { ready.after.contains("service/\($0)/api#start-services") })
     }
 
+    /// The create was killed when etcd had formed and that was not noted yet.
+    @Test func machinesThatACreateNoLongerWantsGoBeforeEtcdForms() throws {
+        var world = World(cluster(3))
+        let first = try world.plan().steps
+        let formed = try #require(first.firstIndex { $0.action.name == .formEtcd })
+        for step in first[...formed] { world.perform(step) }
+        world.desired = cluster(1)
+        let steps = try world.plan().steps
+        let removals = steps.filter { $0.action.name == .deleteMachine }.map(\.id)
+        let forming = try #require(steps.first { $0.action.name == .formEtcd })
+        #expect(removals.count == 2 && Set(removals).isSubset(of: forming.after), "\(forming.after)")
+    }
+
     @Test func onePerZoneAndTheNextRunFindsNothingToDo() throws {
         let world = try converged()
         #expect(world.state.machines.keys.filter { $0.contains("control-plane") }.sorted() == Self.controlPlane)
