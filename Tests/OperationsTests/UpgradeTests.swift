@@ -60,6 +60,20 @@ import Testing
         }
     }
 
+    @Test func aLostControlPlaneNodeLetsNoWorkerGetAhead() async throws {
+        try await Self.three.copy { bench in
+            bench.world.with { $0.machines[Bench.controlPlaneNode] = nil }
+            var wanted = Self.cluster(controlPlane: 3)
+            wanted.spec.kubernetesVersion = Self.new
+            bench.world.changes.clear()
+            _ = try await RollCluster(bench.context)("demo", spec: wanted, yes: true) { _ in }
+            let created = bench.world.changes.all("createMachine")
+            let ofControlPlane = created.map { $0.contains("control-plane") }
+            #expect(ofControlPlane == [true, true, true, false, false], "\(created)")
+            #expect(releases(bench) == ["1.36.3"])
+        }
+    }
+
     /// What is only stored changes no machine, and an update leaves each with what it has.
     @Test func anUpdateStartsNoUpgrade() async throws {
         try await Self.three.copy { bench in

@@ -11,7 +11,7 @@ struct ControlPlaneRoster: Equatable {
     private(set) var dead: [Retirement] = []
     /// Machines that are too many. They leave once the others serve.
     private(set) var leaving: [Retirement] = []
-    /// Whether there are more of these, which are only planned once those that are lost have left etcd.
+    /// Whether more are to go or to be rolled, which is only planned once those that are lost have left etcd.
     private(set) var isRepairedFirst = false
     /// One after the other, in this order.
     private(set) var swaps: [Swap] = []
@@ -92,7 +92,14 @@ struct ControlPlaneRoster: Equatable {
         outdated = left.compactMap { entry in
             Outdated.reason(entry, spec, input.desired.spec).map { Outdated(name: entry.name, reason: $0) }
         }
-        guard case .roll(let selection) = scope, !isRepaired else { return }
+        guard case .roll(let selection) = scope else { return }
+        guard !isRepaired else {
+            if left.contains(where: { selection.reason($0, differs: Outdated.reason($0, spec, input.desired.spec)) != nil }) {
+                isRepairedFirst = true
+                warnings.append("machines are rolled once the control plane nodes that are lost have been replaced")
+            }
+            return
+        }
         for entry in left {
             let differs = Outdated.reason(entry, spec, input.desired.spec)
             guard let reason = selection.reason(entry, differs: differs) else { continue }
