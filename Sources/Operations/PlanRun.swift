@@ -11,7 +11,8 @@ struct PlanRun {
 
     /// Names the lock's holder and the run's log.
     var operation: String
-    /// Each plans on a fresh look, once the plan before it was applied. Where there are several, empty plans are passed over.
+    /// Each plans on a fresh look, once the plan before it was applied. Where there are several, empty plans are passed over, and the
+    /// last one does whatever those before it have not done.
     var planners: [PlanMaker]
     /// The spec that it leads to.
     var desired: (ClusterState) throws -> Cluster = { $0.desired }
@@ -60,9 +61,11 @@ extension OperationContext {
         return try await ClusterSession.open(self, session, place: desired.spec.cloud.place) { open in
             if yes, run.checksCloud { try await open.cloud.preflight(desired) }
             var results: [OperationResult] = []
-            for planner in run.planners {
+            for (index, planner) in run.planners.enumerated() {
                 var plan = try await planner(open, desired, nil)
                 if run.planners.count > 1, plan.isEmpty, plan.isFirstPart != true { continue }
+                // It would fail at that machine, and keep the roll from starting that replaces it.
+                if index < run.planners.count - 1, plan.isFirstPart != true, try await open.waitsForSilentMachine(plan) { continue }
                 preview(plan)
                 // Later plans depend on what comes of this one.
                 guard yes else { return results + [OperationResult(plan: plan, report: nil)] }
@@ -90,6 +93,13 @@ extension OperationContext {
 }
 
 extension ClusterSession {
+    /// Whether it logs in to a machine that has a node, runs, and did not answer when the plan was made.
+    fileprivate func waitsForSilentMachine(_ plan: Plan) async throws -> Bool {
+        let seen = try await lastObservation()
+        let silent = Set(seen.hosts.filter { $0.value.facts == nil }.keys).intersection(seen.cluster.nodes.map(\.name))
+        return plan.steps.contains { $0.action.name == .connect && silent.contains($0.address.name) }
+    }
+
     /// Applies a plan that was shown.
     fileprivate func execute(_ plan: Plan, of run: PlanRun, towards desired: Cluster) async throws -> OperationResult {
         try await refuseLosses(plan, accepting: run.acceptingLosses)

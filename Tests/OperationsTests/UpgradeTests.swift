@@ -215,6 +215,21 @@ import Testing
         }
     }
 
+    /// Both begin with an update, which would wait for its login.
+    @Test(arguments: [false, true]) func aSilentWorkerHoldsUpNeitherUpgradeNorReconcile(isUpgrade: Bool) async throws {
+        try await Self.one.copy { bench in
+            bench.world.machine(Bench.worker) { $0.hangs = true }
+            if isUpgrade {
+                _ = try await upgrade(bench)
+            } else {
+                _ = try await ReplaceSpec(bench.context)(Self.next)
+                _ = try await ReconcileCluster(bench.context)("demo", yes: true) { _ in }
+            }
+            #expect(releases(bench) == ["1.36.3"])
+            #expect(try await bench.validate() == [:])
+        }
+    }
+
     @Test func aReleaseThatNoMachineHasIsTakenBackByAFile() async throws {
         try await Self.one.copy { bench in
             await roll(bench, failingAt: "createMachine")
