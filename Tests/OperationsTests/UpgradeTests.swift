@@ -205,6 +205,22 @@ import Testing
         }
     }
 
+    /// New workers wait for the add-ons, and a DaemonSet waits for this one's node to go.
+    @Test(arguments: [false, true]) func aWorkerThatIsDownAndTooManyWaitsForNoNewOne(hasSSH: Bool) async throws {
+        try await Self.one.copy { bench in
+            bench.world.machine(Bench.worker) { machine in
+                machine.hangs = !hasSSH
+                machine.services[.kubelet] = "failed"
+            }
+            var wanted = Self.next
+            wanted.spec.pools[0].count = 1
+            let steps = try await RollCluster(bench.context)("demo", spec: wanted, yes: true) { _ in }.plan.steps
+            let before = steps.filter { $0.address.name == Bench.worker }.flatMap(\.after)
+            #expect(!before.isEmpty && !before.contains { $0.hasSuffix("#admit-node") }, "\(before)")
+            #expect(releases(bench) == ["1.36.3"])
+        }
+    }
+
     @Test func aDeadWorkerThatHasItsSuccessorWaitsForNoAddOn() async throws {
         try await Self.one.copy { bench in
             bench.world.machine(Bench.worker) { $0.services[.kubelet] = "failed" }

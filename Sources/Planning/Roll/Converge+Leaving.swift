@@ -47,12 +47,12 @@ extension Converge {
 
     // MARK: Without a replacement
 
-    /// During an upgrade a dead one cannot wait for new workers: those wait for the add-ons, and a DaemonSet for its node to go.
-    private func goesAtOnce(_ machine: Retirement) -> Bool { !machine.isCreated || (machine.condition == .dead && !addonsUpgraded.isEmpty) }
+    /// During an upgrade one that is down cannot wait for new workers: those wait for the add-ons, and a DaemonSet for its node to go.
+    private func goesAtOnce(_ machine: Retirement) -> Bool { !machine.isCreated || (machine.isDown && !addonsUpgraded.isEmpty) }
 
     /// Machines whose successors an earlier roll has made, and that serve. This one counts each as one of its surge from the start.
     private func succeeded(_ roster: PoolRoster) -> [Retirement] {
-        roster.budget == nil ? [] : roster.leaving.prefix(roster.succeeded).filter { $0.condition != .dead }
+        roster.budget == nil ? [] : roster.leaving.prefix(roster.succeeded).filter { $0.condition != .dead && !goesAtOnce($0) }
     }
 
     private mutating func planSucceeded(_ roster: PoolRoster, after settled: [String]) {
