@@ -431,18 +431,19 @@ struct Converge {
         // The cluster's own manifests are always there: where they were not seen, add-ons may be there unseen, too.
         let isUnread = input.state.etcd.isInitialised && input.observation.cluster.manifestsDigest == nil
         let known = isUnread ? Addon.all(on: input.desired.spec.cloud.provider, with: version).map(\.name) : there.keys.sorted()
-        planRemovals(of: known.filter(input.desired.spec.refuses), after: after)
+        let why = isUnread ? "if it is installed: not in the spec" : "not in the spec"
+        planRemovals(of: known.filter(input.desired.spec.refuses), why: why, after: after)
     }
 
     /// Whoever needs another one goes before it: a controller that is gone tidies up after nobody.
-    private mutating func planRemovals(of names: [String], after: [String]) {
+    private mutating func planRemovals(of names: [String], why: String, after: [String]) {
         let needs = input.observation.cluster.addonNeeds ?? [:]
         func users(of name: String) -> [String] { names.filter { needs[$0]?.contains(name) == true } }
         var steps: [String: String] = [:]
         for name in Self.inOrder(names, behind: users) {
             steps[name] = builder.add(
                 Address(.addon, name), .cluster(.removeAddon), after: after + users(of: name).compactMap { steps[$0] },
-                reason: Reason("add-on", old: "not in the spec"))
+                reason: Reason("add-on", old: why))
         }
     }
 

@@ -69,7 +69,8 @@ public enum Planner {
                 keepsKits: isWhole,
                 // An older copy of the store does not know that there was a restore.
                 forgetsNodes: isWhole || isRestoring,
-                removesAddons: intent != .start)
+                // The next part sees which ones there are.
+                removesAddons: intent != .start && !isBlind)
         } else {
             try converge.buildStart(ofEtcdOn: asleep)
         }

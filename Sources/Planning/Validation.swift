@@ -432,6 +432,10 @@ public enum Validation {
         }
 
         func addons() -> ValidationReport.Condition {
+            if observation.cluster.addons == nil, observation.cluster.api.status != .ready {
+                let cause = "the add-ons cannot be read while the API is not ready"
+                return condition("addons", "", [problem(Address(.cluster, state.name), cause, "fix the API server first")])
+            }
             let there = observation.cluster.addons ?? [:]
             var problems = content.addons.filter { there[$0.name] != $0.digest }.map { addon in
                 let state = there[addon.name].map {

@@ -16,6 +16,18 @@ import Testing
         return cluster
     }
 
+    @Test func whatCouldNotBeReadIsCalledNeitherMissingNorTooMuch() async throws {
+        try await Bench.with { bench in
+            try await bench.create(Self.named)
+            let copy = try await BackupCluster(bench.context)("demo")
+            let results = try await RestoreCluster(bench.context)("demo", backup: copy.id, yes: true) { _ in }
+            let removals = results.flatMap(\.plan.steps).filter { $0.action.name == .removeAddon }.map(\.id)
+            #expect(removals == [])
+            bench.world.machine(Bench.controlPlaneNode) { $0.services[.apiserver] = "failed" }
+            #expect(try await bench.validate()["addons"] == ["cluster/demo: the add-ons cannot be read while the API is not ready"])
+        }
+    }
+
     private func objects(_ bench: Bench) async throws -> [String: JSONValue] {
         let uid = try await bench.uid
         return try #require(bench.world.with { $0.networks[uid]?.objects })
