@@ -35,6 +35,13 @@ import Testing
         }
     }
 
+    /// A new machine is validated by what this leaves. A bucket that does not answer must stop no roll half way.
+    @Test func lateBackupsSayNothingOfHowAMachineServes() {
+        let late = HostFacts(specDigest: "a", services: [.etcd: "active"], backupAge: Seconds(90_000), unsentBackupAge: Seconds(90_000))
+        let seen = Observation(cloud: CloudObservation(network: nil), hosts: [Bench.controlPlaneNode: .reached(late)])
+        #expect(seen.ofServing.hosts[Bench.controlPlaneNode]?.facts == HostFacts(specDigest: "a", services: [.etcd: "active"]))
+    }
+
     @Test func aNodeWithoutSSHIsReplaced() async throws {
         try await Self.three.copy { bench in
             bench.world.machine(Bench.controlPlaneNode) { $0.hangs = true }
