@@ -109,7 +109,9 @@ struct ClusterSession: Sendable {
             desired: state.desired, state: state, observation: try await clients.observe(state, only: concerned).ofServing,
             content: content, now: context.run.now())
         // What is wrong with the machine that it replaces may be the reason for the roll.
-        let counted = concerned.filter { $0 != state.machines[machine]?.replaces }
+        // A worker needs the API alone: one sick control plane node of three must not keep it from being replaced.
+        let entry = state.machines[machine]
+        let counted: Set<String> = entry?.role == .worker ? [machine] : concerned.filter { $0 != entry?.replaces }
         return report.conditions.filter { !Self.conditionsForLater.contains($0.name) }.flatMap(\.problems).filter { problem in
             let parts = problem.address.split(separator: "/").map(String.init)
             return parts.count > 1 && (parts[1] == state.name || counted.contains(parts[1]))

@@ -52,6 +52,19 @@ import Testing
         }
     }
 
+    @Test func oneSilentMemberHoldsUpNoRollOfWorkers() async throws {
+        try await Self.three.copy { bench in
+            bench.world.machine(Bench.controlPlaneNode) { $0.hangs = true }
+            var larger = Self.spec
+            larger.spec.pools[0].instanceType = "local.medium"
+            // Its own login fails.
+            await #expect(throws: RunFailure.self) {
+                _ = try await RollCluster(bench.context)("demo", spec: larger, yes: true) { _ in }
+            }
+            #expect(try await bench.state().machines[Bench.worker] == nil)
+        }
+    }
+
     @Test func oneSilentMemberHidesNothingOfTheOthers() async throws {
         try await Self.three.copy { bench in
             bench.world.machine(Bench.controlPlaneNode) { $0.hangs = true }
