@@ -13,6 +13,15 @@ extension ClusterDriver {
         let leftovers = try await ownership.leftovers(of: references.reversed()).filter { leftover in
             leftover.fate != .staysUnlessNamed || titles.contains(leftover.reference.title) || leftover.isGoing
         }
+        // A plan names nothing where the API did not answer when it was made. The note keeps the object, so the next plan names it.
+        let withData = Set((named ?? []).filter { $0.holdsData == true }.map(\.title))
+        let unnamed = leftovers.filter { $0.fate == .goesWithData && !$0.isGoing }.map(\.reference.title).filter { !withData.contains($0) }
+        guard unnamed.isEmpty else {
+            throw SlipwayError(
+                .refused, doing: "deleting what the spec no longer has",
+                cause: "data would go with \(unnamed.joined(separator: ", ")), and the plan did not say so",
+                hint: "see what is deleted, then say --yes: slipway update cluster \(ownership.state.name)")
+        }
         let cluster = ownership.cluster
         for leftover in leftovers where leftover.fate == .isReleased { try await cluster.apply(leftover.reference.object) }
         let going = leftovers.filter { $0.fate != .isReleased }

@@ -68,6 +68,18 @@ import Testing
         #expect(store["Cluster shop/orders"] == nil)
     }
 
+    /// A plan that was made while the API did not answer, as for a stopped cluster, names nothing.
+    @Test func dataGoesOnlyWhereThePlanSaysSo() async throws {
+        let policy = ", spec: {replicas: 0, persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete}}"
+        let database = object("StatefulSet", "db", policy, apiVersion: "apps/v1")
+        let settings = object("ConfigMap", "settings")
+        _ = try await bring([("shop", database + settings)])
+        let error = try await expectError(.refused) { _ = try await bring([("shop", settings)]) }
+        #expect(error.cause.contains("StatefulSet shop/db") && store["StatefulSet shop/db"] != nil)
+        _ = try await bring([("shop", settings)], deletes: ["StatefulSet shop/db"])
+        #expect(store["StatefulSet shop/db"] == nil)
+    }
+
     /// Its controller tidies up after an object, and goes when that is done.
     @Test func whoTidiesUpGoesLast() async throws {
         let text =
