@@ -20,6 +20,10 @@ extension Addon {
     private func marked(_ object: JSONValue) -> JSONValue {
         var members = object.members
         var metadata = members["metadata"]?.members ?? [:]
+        // What `kubectl get` prints is of the object that it has read. The API would take it for a condition, or refuse it.
+        for key in ["uid", "resourceVersion", "managedFields"] { metadata[key] = nil }
+        // Templates write an empty one where they mean none.
+        if metadata["namespace"]?.text == "" { metadata["namespace"] = nil }
         var labels: [String: JSONValue] = ["app.kubernetes.io/managed-by": "slipway"]
         labels.merge(metadata["labels"]?.members ?? [:]) { $1 }
         labels[Self.label] = .string(name)

@@ -105,6 +105,12 @@ import Testing
             ])
     }
 
+    /// As `kubectl get -o yaml` prints objects, and as templates without a value write them.
+    @Test(arguments: ["uid: 3f1c-77", "resourceVersion: \"4711\"", "managedFields: [{manager: kubectl}]", "namespace: \"\""])
+    func whatKubectlPassesOverIsNotSent(_ more: String) throws {
+        #expect(try objects(object("ConfigMap", "a, \(more)")) == objects(object("ConfigMap")))
+    }
+
     @Test func kindsComeBeforeTheirObjectsAndWebhooksLast() throws {
         let kinds = ["ValidatingWebhookConfiguration", "Certificate", "Deployment", "Namespace", "CustomResourceDefinition"]
         let text = kinds.map { object($0) }.joined(separator: "---\n")
