@@ -99,6 +99,19 @@ import Testing
         }
     }
 
+    /// Helm's last line is the same for every mistake in a template.
+    @Test func aMistakeInAChartIsNamedByItsFileAndLine() async throws {
+        let lines = [
+            "WARNING: deprecated", "Error: chart/templates/a.yaml:3:9", "  nil pointer", "", "Use --debug flag to render out invalid YAML",
+        ]
+        let script = "#!/bin/sh\n" + lines.map { "echo '\($0)' >&2\n" }.joined() + "exit 1\n"
+        try await with(["chart/Chart.yaml": "", "bin/helm": script]) { (folder) async throws -> Void in
+            try ProgramFile.finish("\(folder)/bin/helm")
+            let error = await #expect(throws: SlipwayError.self) { try await read("chart", from: folder, programs: "\(folder)/bin") }
+            #expect(error?.cause == "helm says: Error: chart/templates/a.yaml:3:9 nil pointer")
+        }
+    }
+
     @Test func programsDoNotSeeWhatOpensTheStore() async throws {
         try await with(["chart/Chart.yaml": "", "bin/helm": "#!/bin/sh\necho \"seen: ${SLIPWAY_PASSPHRASE-nothing} $OTHER\"\n"]) {
             (folder) async throws -> Void in

@@ -92,7 +92,7 @@ struct ManifestFiles: Sendable {
                 .name(program), arguments: Arguments(arguments), environment: .custom(variables), output: .bytes(limit: Self.limit),
                 error: .string(limit: 1 << 16))
             guard result.terminationStatus.isSuccess else {
-                let words = result.standardError.split(separator: "\n").last { !$0.allSatisfy(\.isWhitespace) }
+                let words = Self.complaint(in: result.standardError)
                 throw refusal(path, "\(program) says: \(words ?? "nothing, and ended with \(result.terminationStatus)")")
             }
             return try text(result.standardOutput, of: path)
@@ -102,6 +102,14 @@ struct ManifestFiles: Sendable {
         } catch is SubprocessError {
             throw refusal(path, "this is \(kind), and \(program) could not render it, or produced more than \(Self.limit >> 20) MiB")
         }
+    }
+
+    /// The error among what a program said. Warnings come before it, it may have several lines, and helm adds advice about its flags.
+    private static func complaint(in text: String) -> String? {
+        let lines = text.split(separator: "\n").map { $0.trimmingCharacters(in: .whitespaces) }
+            .filter { !$0.isEmpty && !$0.hasPrefix("Use --debug flag") }
+        guard let first = lines.firstIndex(where: { $0.lowercased().hasPrefix("error:") }) else { return lines.last }
+        return lines[first...].prefix(10).joined(separator: " ")
     }
 
     private func refusal(_ path: String, _ cause: String, _ hint: String? = nil) -> SlipwayError {
