@@ -16,13 +16,16 @@ public enum Manifests {
     static func documents(yaml text: String) throws -> [JSONValue] { try objects(text).map(\.value) }
 
     private static func objects(_ text: String) throws(YAMLProblem) -> [KubernetesText.Document] {
-        try KubernetesText.documents(text).filter { $0.value != .null }.flatMap { document in
+        let all = try KubernetesText.documents(text).filter { $0.value != .null }.flatMap { document -> [KubernetesText.Document] in
             let isList = document.value["kind"]?.text?.hasSuffix("List") == true
             let items = isList ? document.value["items"]?.elements : nil
             return items?.enumerated().map { index, item in
                 KubernetesText.Document(value: item, line: document.itemLines.dropFirst(index).first ?? document.line)
             } ?? [document]
         }.filter { !isForAnotherTime($0.value) }
+        // Files that are to stand alone each bring their namespace. The same thing said again is no contradiction.
+        var said: [AddonNote.Reference: JSONValue] = [:]
+        return all.filter { said.updateValue($0.value, forKey: AddonNote.Reference($0.value)) != $0.value }
     }
 
     /// Charts have jobs that uninstall what they installed, and pods that test it. Helm starts them when it is told to.

@@ -34,7 +34,15 @@ import Testing
         #expect(messages("{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}", of: "shop") == [])
         let other = "{apiVersion: v1, kind: ConfigMap, metadata: {name: a, namespace: default}}"
         #expect(messages(other, of: "bank") == ["ConfigMap default/a is in shop, too"])
-        #expect(messages(other + "\n---\n" + object("Pod") + "---\n" + object("Pod"), of: "bank").last == "Pod a is there twice")
+        let pods = object("Pod") + "---\n" + object("Pod", "a", ", spec: {}")
+        #expect(messages(other + "\n---\n" + pods, of: "bank").last == "Pod a is there twice")
+    }
+
+    /// As in a folder whose files each begin with their namespace.
+    @Test func theSameObjectAgainCountsOnce() throws {
+        let text = [object("Namespace"), object("ConfigMap"), object("Namespace"), object("Service")].joined(separator: "---\n")
+        #expect(problem(text) == nil)
+        #expect(try objects(text).compactMap { $0["kind"]?.text } == ["Namespace", "ConfigMap", "Service"])
     }
 
     /// A cluster that has both goes on, and hears of it.

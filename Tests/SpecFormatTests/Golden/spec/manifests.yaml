@@ -24,7 +24,7 @@ spec:
       content: |
         {apiVersion: v1, kind: Namespace, metadata: {name: a}}
         ---
-        {apiVersion: v1, kind: Namespace, metadata: {name: a}}
+        {apiVersion: v1, kind: Namespace, metadata: {name: a, labels: {tier: db}}}
     - name: broken
       content: "{"
     - name: here
