@@ -88,6 +88,7 @@ public enum Manifests {
             return Problem(message: "object \(number) has no \(path.joined(separator: "."))")
         }
         let reference = AddonNote.Reference(object)
+        if let problem = unreachable(reference, number: number) { return problem }
         if reference.kind == "Secret", [object["data"], object["stringData"]].contains(where: { $0?.members.isEmpty == false }) {
             return Problem(
                 message: "\(reference.title) holds secret data, which does not belong in a spec",
@@ -105,6 +106,19 @@ public enum Manifests {
 }
 
 extension Manifests {
+    /// What no path of the API can name. Found later, it would stop every plan of a spec that is stored by then.
+    private static func unreachable(_ reference: AddonNote.Reference, number: Int) -> Problem? {
+        func fits(_ name: String) -> Bool { !["", ".", ".."].contains(name) && !name.contains("/") && !name.contains("%") }
+        let parts = reference.apiVersion.split(separator: "/", omittingEmptySubsequences: false).map { String($0) }
+        let fields: [(name: String, text: String, isValid: Bool)] = [
+            ("apiVersion", reference.apiVersion, parts.count <= 2 && parts.allSatisfy(fits)),
+            ("metadata.name", reference.name, fits(reference.name)),
+            ("metadata.namespace", reference.namespace, reference.namespace.isEmpty || fits(reference.namespace)),
+        ]
+        guard let field = fields.first(where: { !$0.isValid }) else { return nil }
+        return Problem(message: "object \(number): \(TerminalText.quoted(field.text)) is not a valid \(field.name)")
+    }
+
     /// A number or a truth value where Kubernetes takes text alone, as `version: 1.20` in labels.
     private static func quoteless(_ object: JSONValue, _ reference: AddonNote.Reference) -> Problem? {
         let metadata = object["metadata"]

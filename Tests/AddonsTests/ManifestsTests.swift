@@ -132,6 +132,9 @@ import Testing
         ("", "there is no object in it"), ("# nothing\n---\n", "there is no object in it"),
         ("a: b: c", "not YAML: mapping values are not allowed in this context"),
         ("{apiVersion: v1, metadata: {name: a}}", "object 1 has no kind"), ("just text", "object 1 has no apiVersion"),
+        ("{apiVersion: apps/v1/, kind: Deployment, metadata: {name: a}}", "object 1: 'apps/v1/' is not a valid apiVersion"),
+        ("{apiVersion: v1, kind: Pod, metadata: {name: web-feature/a}}", "object 1: 'web-feature/a' is not a valid metadata.name"),
+        ("{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: \"%NS%\"}}", "object 1: '%NS%' is not a valid metadata.namespace"),
         ("{apiVersion: v1, kind: Pod, metadata: {generateName: a}}", "object 1 has no metadata.name"),
         (
             "{apiVersion: v1, kind: Secret, metadata: {name: door, namespace: shop}, data: {a: aHVudGVyMg==}}",
