@@ -79,7 +79,8 @@ public struct AddonNote: Sendable, Equatable {
         }
 
         fileprivate init?(text: Substring) {
-            let parts = text.split(separator: " ", omittingEmptySubsequences: false).map(String.init)
+            // Names of roles and their bindings may have blanks.
+            let parts = text.split(separator: " ", maxSplits: 3, omittingEmptySubsequences: false).map(String.init)
             guard parts.count == 4 else { return nil }
             (apiVersion, kind, namespace, name) = (parts[0], parts[1], parts[2], parts[3])
         }

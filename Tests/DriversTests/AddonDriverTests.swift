@@ -57,6 +57,14 @@ import Testing
         #expect(try await AddonNote.lostObjects(of: [note], in: store.access).isEmpty, "nobody has deleted it")
     }
 
+    /// Else the rights that it gives would stay for ever.
+    @Test func anObjectWithABlankInItsNameGoes() async throws {
+        _ = try await bring([("shop", object("RoleBinding", "Web Team admins", apiVersion: "rbac.authorization.k8s.io/v1"))])
+        #expect(store["RoleBinding shop/Web Team admins"] != nil)
+        _ = try await bring([], removing: ["shop"])
+        #expect(store.titles.isEmpty)
+    }
+
     @Test func objectsOfOtherKindsStayUnlessThePlanNamesThem() async throws {
         let database = object("Cluster", "orders", apiVersion: "postgresql.cnpg.io/v1")
         let settings = object("ConfigMap", "settings")
