@@ -108,7 +108,7 @@ public struct AddonNote: Sendable, Equatable {
         ]
 
         /// Whether another one can take its place where it cannot be changed: nothing goes with it that is still needed.
-        public var isReplaceable: Bool { ["Job", "RoleBinding", "ClusterRoleBinding", "StorageClass"].contains(kind) }
+        public var isReplaceable: Bool { !isCustom && ["Job", "RoleBinding", "ClusterRoleBinding", "StorageClass"].contains(kind) }
 
         fileprivate var text: String { "\(apiVersion) \(kind) \(namespace) \(name)" }
 

@@ -12,7 +12,8 @@ extension ClusterDriver {
 
     /// Waits as long as the pods of a Deployment or the like get on.
     func waitUntilServing(_ object: JSONValue, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
-        guard Rollout.kinds.contains(object["kind"]?.text ?? "") else { return }
+        let reference = AddonNote.Reference(object)
+        guard Rollout.exists(for: reference.kind, isCustom: reference.isCustom) else { return }
         let lines = ProgressOnChange(context.progress)
         let name = object["metadata"]?["name"]?.text ?? ""
         let namespace = object["metadata"]?["namespace"]?.text ?? "default"

@@ -2,8 +2,10 @@ public import ClusterModel
 
 /// How far the API is with the pods of a Deployment, a DaemonSet or a StatefulSet. When it is done is what `kubectl rollout status` says.
 public struct Rollout: Sendable {
-    /// The kinds that have one.
-    public static let kinds: Set = ["Deployment", "DaemonSet", "StatefulSet"]
+    /// Whether objects of a kind have one. Others call kinds of their own by these names, as a `Deployment` of an API gateway.
+    public static func exists(for kind: String, isCustom: Bool) -> Bool {
+        !isCustom && ["Deployment", "DaemonSet", "StatefulSet"].contains(kind)
+    }
 
     public let wanted: Int
     public let ready: Int

@@ -19,8 +19,8 @@ extension Observer {
     /// Those of `kube-system` are told of pod by pod.
     private func idleObjects(of notes: [AddonNote], _ access: any ClusterAccess) async throws -> [String: [String]] {
         let objects = notes.filter { !$0.digest.isEmpty }.flatMap { note in
-            note.objects.filter { (Rollout.kinds.contains($0.kind) || $0.kind == "Job") && $0.namespace != Validation.systemNamespace }
-                .map { (note.name, $0) }
+            note.objects.filter { Rollout.exists(for: $0.kind, isCustom: $0.isCustom) || $0.kind == "Job" }
+                .filter { $0.namespace != Validation.systemNamespace }.map { (note.name, $0) }
         }
         let found = try await objects.concurrentMap { addon, reference -> (String, String)? in
             guard let object = try await access.get(reference.object) else { return nil }

@@ -156,6 +156,12 @@ import Testing
         #expect(store["Namespace shop"]?["metadata"]?["labels"]?[Addon.label] == "web")
     }
 
+    /// It has no pods, and its status never speaks of any.
+    @Test func aKindThatIsOnlyCalledLikeAWorkloadIsNotWaitedFor() async throws {
+        _ = try await bring([("api", object("Deployment", "stage", apiVersion: "apigateway.aws.upbound.io/v1beta1"))])
+        #expect(store.changes == ["apply Deployment shop/stage"])
+    }
+
     /// One node after the other, each within the time in which nothing may stand still.
     @Test(arguments: [(12, true), (5, false)]) func podsMayTakeAsLongAsTheyGetOn(updates: Int, isDone: Bool) async throws {
         let start = TestClock().now
