@@ -153,7 +153,15 @@ public struct Inspect: Sendable {
         return found
     }
 
-    public func runs(_ name: String) async throws -> [String] { try await context.store.runs(name) }
+    /// - Throws: `.notFound` for a cluster that never was, or was deleted.
+    public func runs(_ name: String) async throws -> [String] {
+        let runs = try await context.store.runs(name)
+        guard runs.isEmpty, try await context.store.readState(name) == nil else { return runs }
+        throw SlipwayError(
+            .notFound, at: Address(.cluster, name), doing: "listing the runs", cause: "\(context.store.location) has no such cluster",
+            hint: "a store in a folder keeps the logs of a deleted one in .deleted/\(name)-UID/runs")
+    }
+
     public func events(_ name: String, run: String) async throws -> [RunEvent] { try await context.store.runEvents(name, run: run) }
 
     private func phase(_ state: ClusterState) -> String {

@@ -121,6 +121,7 @@ import Testing
                 (["update", "cluster", "demo", "-f", missing], 66, "there is no such file"),
                 (["update", "cluster", "demo", "-f", folder], 66, "the file cannot be read"),
                 (["validate", "spec", "-f", folder], 66, "the file cannot be read"),
+                (["get", "runs", "none"], 66, "has no such cluster"),
                 (["get", "runs", "demo", "nothing"], 66, "there is no such run"),
                 (["get", "runs", "demo", "../../key"], 64, "run"),
                 (["get", "machines", "../demo"], 64, "cluster"),
