@@ -137,6 +137,10 @@ import Testing
             for text in ["hunter2", "hunter2\r\n", "\u{FEFF}hunter2\n"] {
                 #expect(try PrivateFile.password(at: try fixture.privateFile(text)) == Secret("hunter2"), "\(text)")
             }
+            let wide = try fixture.privateFile("")
+            let units: [UInt8] = "hunter2\r\n".utf8.flatMap { [$0, 0] }
+            try Data([0xFF, 0xFE] + units).write(to: URL(fileURLWithPath: wide))
+            #expect(try PrivateFile.password(at: wide) == Secret("hunter2"), "as PowerShell writes it")
             let document = "{\n  \"type\": \"service_account\"\n}"
             #expect(try PrivateFile.password(at: try fixture.privateFile(document + "\n")) == Secret(document))
             let error = try await expectError(.refused) {

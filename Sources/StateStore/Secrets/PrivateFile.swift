@@ -19,7 +19,7 @@ public enum PrivateFile {
 
     /// The same of a password, which may also be a JSON document: registries of clouds take such a key for one.
     public static func password(at path: String) throws -> Secret {
-        let bytes = TextFile.body(try line(at: path, what: "password"))
+        let bytes = try line(at: path, what: "password", isText: true)
         let isDocument = bytes.first == UInt8(ascii: "{") && bytes.last == UInt8(ascii: "}")
         guard isDocument || !isSeveralLines(bytes) else {
             throw problem(
@@ -32,9 +32,11 @@ public enum PrivateFile {
         bytes.contains { $0 == UInt8(ascii: "\n") || $0 == UInt8(ascii: "\r") }
     }
 
-    private static func line(at path: String, what: String) throws -> [UInt8] {
+    /// - Parameter isText: whether it is decoded first. In UTF-16, as PowerShell writes files, the end of a line has other bytes.
+    private static func line(at path: String, what: String, isText: Bool = false) throws -> [UInt8] {
         let found = try contents(at: path) { throw problem(.refused, what, path, $0, $1) }
         guard var bytes = found else { throw problem(.notFound, what, path, "there is no such file", "name it with --\(what)-file") }
+        if isText { bytes = TextFile.body(bytes) }
         while let last = bytes.last, [UInt8(ascii: "\n"), UInt8(ascii: "\r")].contains(last) { bytes.removeLast() }
         guard !TextFile.body(bytes).isEmpty else {
             throw problem(.refused, what, path, "the file is empty", "put the \(what) into it, on one line")
