@@ -54,7 +54,7 @@ import Testing
             #expect(try await self.read("utf16.yaml", from: folder) == "a: 1\n")
             try Data("a: 1\nb: ".utf8 + [0xE4, 0x0A]).write(to: URL(filePath: "\(folder)/shop/latin.yaml"))
             let error = await #expect(throws: SlipwayError.self) { try await reader.read("shop") }
-            #expect(error?.doing == "reading shop/latin.yaml" && error?.cause == "its line 2 is not UTF-8 text")
+            #expect(error?.doing == "reading shop" && error?.cause == "latin.yaml: its line 2 is not UTF-8 text")
         }
     }
 

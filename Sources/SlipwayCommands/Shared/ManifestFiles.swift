@@ -54,7 +54,14 @@ struct ManifestFiles: Sendable {
         }
         let files = names.filter { Self.isObjects($0) && !folders.contains($0) }
         guard !files.isEmpty else { throw refusal(path, "there is no YAML or JSON file in this folder") }
-        return try files.map { try file("\(whole)/\($0)", of: "\(title)/\($0)") }
+        return try files.map { name in
+            do {
+                return try file("\(whole)/\(name)", of: "\(title)/\(name)")
+            } catch let error as SlipwayError {
+                // The cause is shown beside what the spec names, and that is the folder.
+                throw refusal(path, "\(TerminalText.clean(name)): \(error.cause)", error.hint)
+            }
+        }
     }
 
     private static func isObjects(_ name: String) -> Bool {
