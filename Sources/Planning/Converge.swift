@@ -462,6 +462,8 @@ struct Converge {
     private mutating func start(
         _ services: [NodeService], part: String, on machine: MachineSituation, after: [String], holdsUpOthers: Bool = true
     ) -> String? {
+        // It is stopped from outside anyway, and all its services are started after that.
+        guard machine.unreachable == nil || !changedInPlace.contains(machine.design.name) else { return nil }
         let missing = machine.needsStart || machine.isOpaque ? services : services.filter { !machine.isActive($0) }
         guard !missing.isEmpty else { return nil }
         let id = builder.add(

@@ -42,6 +42,21 @@ import Testing
         #expect(seen.ofServing.hosts[Bench.controlPlaneNode]?.facts == HostFacts(specDigest: "a", services: [.etcd: "active"]))
     }
 
+    @Test func aNodeWithoutSSHIsResizedInPlace() async throws {
+        try await Self.three.copy { bench in
+            var larger = Self.spec
+            larger.spec.controlPlane.instanceType = "local.medium"
+            larger.spec.controlPlane.update = ControlPlaneUpdateSpec(strategy: .inPlace)
+            bench.world.machine(Bench.controlPlaneNode) { $0.hangs = true }
+            bench.world.fail { [world = bench.world] call, _ in
+                if call == "startMachine \(Bench.controlPlaneNode)" { world.machine(Bench.controlPlaneNode) { $0.hangs = false } }
+                return nil
+            }
+            _ = try await RollCluster(bench.context)("demo", spec: larger, yes: true) { _ in }
+            #expect(try await bench.validate() == [:])
+        }
+    }
+
     @Test func aNodeWithoutSSHIsReplaced() async throws {
         try await Self.three.copy { bench in
             bench.world.machine(Bench.controlPlaneNode) { $0.hangs = true }
@@ -61,7 +76,8 @@ import Testing
             await #expect(throws: RunFailure.self) {
                 _ = try await RollCluster(bench.context)("demo", spec: larger, yes: true) { _ in }
             }
-            #expect(try await bench.state().machines[Bench.worker] == nil)
+            let state = try await bench.state()
+            #expect(state.machines[Bench.worker] == nil)
         }
     }
 
