@@ -9,7 +9,7 @@ enum Command: Sendable, Equatable {
     case create, reconcile, stop, start, backup, upgrade
     /// - Parameter ownKey: whether the person's own key comes along, for when the store's lets nobody in.
     case update(recovers: Bool = false, ownKey: Bool = false)
-    case roll(machine: String? = nil)
+    case roll(RollSelection = .differing)
     case restore(backup: String? = nil)
     /// Begins one, or ends the one that is under way.
     case rotate(begins: Bool = false)
@@ -35,8 +35,8 @@ enum Command: Sendable, Equatable {
                     sshKey: ownKey ? Self.key.privateKeyFile : nil, places: [CloudPlace(.simulated)], mayStart: true)
             }
             _ = try await UpdateCluster(context)(name, spec: wanted, yes: true, preview: preview)
-        case .roll(let machine):
-            let options = RollCluster.Options(selection: machine.map { .machine($0) } ?? .differing)
+        case .roll(let selection):
+            let options = RollCluster.Options(selection: selection)
             _ = try await RollCluster(context)(name, spec: wanted, options: options, yes: true, preview: preview)
         case .reconcile: _ = try await ReconcileCluster(context)(name, yes: true, preview: preview)
         case .stop: _ = try await StopCluster(context)(name, yes: true, preview: preview)
@@ -60,7 +60,7 @@ enum Command: Sendable, Equatable {
                 func value(_ flag: String) -> String? { words.firstIndex(of: flag).flatMap { words.dropFirst($0 + 1).first } }
                 switch match.1 {
                 case "update": return .update(recovers: words.contains("--recover"), ownKey: words.contains("--ssh-key"))
-                case "rolling-update": return .roll(machine: value("--machine"))
+                case "rolling-update": return .roll(value("--machine").map { .machine($0) } ?? .differing)
                 case "restore": return .restore(backup: value("--backup"))
                 case "delete": return .delete(uid: value("--uid"))
                 case "start": return .start

@@ -14,7 +14,8 @@ extension Life {
         for _ in 1...12 {
             // A person who tries again does not do so in the same moment.
             try await stage.clock.context.sleep(.seconds(10))
-            let (failure, backups) = await Life.end(command, command == .create ? Stage.lifelong(controlPlane: 1) : nil, stage.context())
+            let spec = command == .create ? Stage.lifelong(controlPlane: 1, on: stage.world.provider) : nil
+            let (failure, backups) = await Life.end(command, spec, stage.context())
             diary.append("\(command): \(Life.text(failure))")
             try await take(backups, deletes: command.isDelete)
             if failure == nil, case .update = command { return try await wrongs() }

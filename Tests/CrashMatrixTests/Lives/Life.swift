@@ -1,6 +1,7 @@
 import ClusterModel
 import Engine
 import Foundation
+import Planning
 import StateStore
 import Synchronization
 import TestSupport
@@ -44,7 +45,7 @@ struct Life {
         let command = try await nextCommand()
         let stored = try await stage.store.readState("demo")?.desired
         var spec: Cluster?
-        if case .create = command { spec = stored ?? Stage.lifelong(controlPlane: dice.pick([1, 3])) }
+        if case .create = command { spec = stored ?? Stage.lifelong(controlPlane: dice.pick([1, 3]), on: stage.world.provider) }
         if [.update(), .roll()].contains(command), let stored, dice.chance(80) { spec = Owner.change(stored, &dice) }
         let moment = Int.random(in: 1...dice.pick([8, 40, 150, 500]), using: &dice)
         switch Int.random(in: 0..<10, using: &dice) {
@@ -60,7 +61,7 @@ struct Life {
         guard try await stage.store.readState("demo") != nil else { return backups > 0 && dice.chance(30) ? .restore() : .create }
         return dice.pick([
             .update(), .update(), .update(), .update(), .roll(), .roll(), .reconcile, .stop, .start, .backup, .backup, .restore(),
-            .rotate(begins: true), .rotate(), .upgrade, .delete(), .create,
+            .roll(.all), .roll(.pool("nodes")), .rotate(begins: true), .rotate(), .upgrade, .delete(), .create,
         ])
     }
 

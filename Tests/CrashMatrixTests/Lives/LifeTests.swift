@@ -13,8 +13,10 @@ import Testing
     /// `$SLIPWAY_TEST_LIFE=SEED` lives that one again and tells of it, `FIRST-LAST` all of these.
     @Test func whateverHappensAnUpdateBringsTheClusterBack() async throws {
         let wanted = ProcessInfo.processInfo.environment["SLIPWAY_TEST_LIFE"]?.split(separator: "-").compactMap { Int($0) }
-        let beginnings = [try await Stage.lifelong(1), try await Stage.lifelong(3)]
-        let end = ContinuousClock.now + .seconds(25 * 60)
+        let beginnings = try await [CloudProvider.simulated, .simulatedHosts].concurrentMap { provider in
+            [try await Stage.lifelong(1, on: provider), try await Stage.lifelong(3, on: provider)]
+        }
+        let end = ContinuousClock.now + .seconds(30 * 60)
         // The same ones each day, so that whoever changes something hears of that; at length others each time.
         var seeds = 1...40
         if let first = wanted?.first, let last = wanted?.last, first <= last { seeds = first...last }
@@ -25,7 +27,7 @@ import Testing
         var lived = 0
         repeat {
             let failed = try await concurrently(seeds) { seed in
-                try await beginnings[seed % 2].stage { stage in
+                try await beginnings[seed % 3 / 2][seed % 2].stage { stage in
                     var life = Life(seed: seed, on: stage)
                     let wrongs = try await life.live(acts: Self.acts)
                     guard !wrongs.isEmpty || wanted?.count == 1 else { return "" }
@@ -33,7 +35,8 @@ import Testing
                 }
             }.filter { !$0.isEmpty }
             lived += seeds.count
-            print("crash matrix: lives: seeds \(seeds.lowerBound) to \(seeds.upperBound), \(seeds.count - failed.count) came back")
+            let back = seeds.count - failed.count { $0.contains("WRONG: ") }
+            print("crash matrix: lives: seeds \(seeds.lowerBound) to \(seeds.upperBound), \(back) came back")
             for text in failed {
                 if text.contains("WRONG: ") { Issue.record("\(text)") } else { print(text) }
             }
@@ -45,15 +48,16 @@ import Testing
 
 extension Stage {
     /// What lives begin with.
-    static func lifelong(controlPlane: Int) -> Cluster {
+    static func lifelong(controlPlane: Int, on provider: CloudProvider) -> Cluster {
         var cluster = Scenario.all(controlPlane: controlPlane)[0].wanted
+        cluster.spec.cloud.provider = provider
         cluster.spec.kubernetesVersion = KubernetesVersion(major: 1, minor: 35, patch: 6)
         cluster.spec.access.sshPublicKeys = [Command.key.authorizedKey(comment: "ann@example.com")]
         return cluster
     }
 
-    fileprivate static func lifelong(_ controlPlane: Int) async throws -> Beginning {
-        let cluster = lifelong(controlPlane: controlPlane)
+    fileprivate static func lifelong(_ controlPlane: Int, on provider: CloudProvider) async throws -> Beginning {
+        let cluster = lifelong(controlPlane: controlPlane, on: provider)
         return try await beginning(of: Scenario(description: "a life", before: cluster, wanted: cluster, wish: .delete))
     }
 }

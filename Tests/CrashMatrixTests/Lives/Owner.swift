@@ -9,7 +9,7 @@ enum Owner {
         let zones = ["local-a", "local-b", "local-c"]
         let types = ["local.small", "local.medium"]
         let pool = Int.random(in: cluster.spec.pools.indices, using: &dice)
-        switch Int.random(in: 0..<9, using: &dice) {
+        switch Int.random(in: 0..<10, using: &dice) {
         case 0, 1, 2: cluster.spec.pools[pool].count = Int.random(in: 0...3, using: &dice)
         case 3: cluster.spec.pools[pool].instanceType = dice.pick(types)
         case 4: cluster.spec.pools[pool].update.strategy = dice.pick([.replace, .inPlace])
@@ -22,6 +22,7 @@ enum Owner {
             }
         case 6: cluster.spec.controlPlane.count = cluster.spec.controlPlane.count == 1 ? 3 : 1
         case 7: cluster.spec.controlPlane.instanceType = dice.pick(types)
+        case 8: cluster.spec.kubernetesVersion = SupportedVersions.example
         default: cluster.spec.addons = (cluster.spec.addons ?? []).isEmpty ? [AddonSpec(name: AddonSpec.dns)] : []
         }
         return cluster
