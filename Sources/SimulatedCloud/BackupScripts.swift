@@ -9,16 +9,16 @@ enum BackupScripts {
 
     /// Whether it changes a machine; nil for any other script.
     static func changes(_ script: String) -> Bool? {
-        if ["snapshot save", "snapshot restore", "aside=before-"].contains(where: { script.contains($0) }) { return true }
+        if ["snapshot save", "snapshot restore", "aside=before-"].contains(where: { script.has($0) }) { return true }
         let reads = ["-printf '%f %s", "sha256sum /var/lib/slipway", "status=none", "test -e \(data)/member/\(mark)", "before-*/member"]
-        return reads.contains { script.contains($0) } ? false : nil
+        return reads.contains { script.has($0) } ? false : nil
     }
 
     /// Short, for a log; nil for any other script.
     static func label(_ script: String) -> String? {
-        if script.contains("snapshot save") { return "copy etcd's data" }
-        if script.contains("snapshot restore") { return "unpack a copy of etcd's data" }
-        return script.contains("mv restored/member") ? "put a copy of etcd's data in place" : nil
+        if script.has("snapshot save") { return "copy etcd's data" }
+        if script.has("snapshot restore") { return "unpack a copy of etcd's data" }
+        return script.has("mv restored/member") ? "put a copy of etcd's data in place" : nil
     }
 
     /// Nil for any other script.
@@ -28,13 +28,13 @@ enum BackupScripts {
     ) -> HostResult? {
         guard changes(script) != nil else { return nil }
         let copies = machine.files.filter { $0.key.hasPrefix("/var/lib/slipway/etcd-backups/") }
-        func named() -> SimulatedFile? { copies.first { script.contains($0.key) }?.value }
+        func named() -> SimulatedFile? { copies.first { script.has($0.key) }?.value }
         func said(_ text: String) -> HostResult { HostResult(exitStatus: 0, output: Array(text.utf8), errorOutput: []) }
         let failed = HostResult(exitStatus: 1, output: [], errorOutput: [])
         let revision = etcd.revision + etcd.raised - (machine.etcdLag ?? 0)
-        if script.contains("snapshot save") {
+        if script.has("snapshot save") {
             let answers = machine.answersEtcdctl(moment)
-            guard machine.hasEtcdData, answers || script.contains("AT_REST=yes") else { return failed }
+            guard machine.hasEtcdData, answers || script.has("AT_REST=yes") else { return failed }
             let time = moment.now.formatted(.iso8601).filter { !"-:".contains($0) }
             let name = "\(time)-\(revision)"
             machine.files[EtcdBackup.path(name)] = SimulatedFile(Array("etcd at \(name)".utf8), keepsText: true)
@@ -48,15 +48,15 @@ enum BackupScripts {
                 copies.sorted { $0.key < $1.key }.map { "\($0.key.split(separator: "/").last ?? "") \($0.value.text.utf8.count)\n" }
                     .joined())
         }
-        if script.contains("sha256sum /var/lib/slipway") { return named().map { said("\($0.sha256)  file\n") } ?? failed }
-        if script.contains("status=none") { return named().map { said($0.text) } ?? failed }
-        if script.contains("before-*/member") { return said("\(revision)\n") }
-        if script.contains("test -e ") {
+        if script.has("sha256sum /var/lib/slipway") { return named().map { said("\($0.sha256)  file\n") } ?? failed }
+        if script.has("status=none") { return named().map { said($0.text) } ?? failed }
+        if script.has("before-*/member") { return said("\(revision)\n") }
+        if script.has("test -e ") {
             let path = script.dropFirst("test -e ".count).trimmingCharacters(in: .newlines)
             return machine.files[path] == nil ? failed : said("")
         }
-        if script.contains("snapshot restore") {
-            guard let path = copies.keys.first(where: { script.contains($0) }) else { return failed }
+        if script.has("snapshot restore") {
+            guard let path = copies.keys.first(where: { script.has($0) }) else { return failed }
             return unpack(script, name: String(path.dropFirst("/var/lib/slipway/etcd-backups/".count).dropLast(".db.gz".count)), &machine)
         }
         guard let id = script.firstMatch(of: /aside=before-(\S+)/).map({ String($0.1) }),
@@ -65,7 +65,7 @@ enum BackupScripts {
         if machine.hasEtcdData { machine.files["\(data)/before-\(id)/member"] = SimulatedFile("\(revision)") }
         machine.loseEtcdData()
         if isLast { etcd.forget() }
-        guard script.contains("mv restored/member") else { return said("") }
+        guard script.has("mv restored/member") else { return said("") }
         guard let unpacked = machine.files.removeValue(forKey: "\(data)/restored")?.text.split(separator: " "), unpacked.count == 3 else {
             return failed
         }
@@ -83,7 +83,7 @@ enum BackupScripts {
         let own = name.split(separator: "-").last.flatMap { Int($0) } ?? 0
         let floor = script.firstMatch(of: /raise=\$\(\((\d+) - revision/).flatMap { Int($0.1) } ?? 0
         let raise = max(floor - own, EtcdBackup.margin)
-        let isRaised = script.contains("--bump-revision")
+        let isRaised = script.has("--bump-revision")
         machine.files["\(data)/restored"] = SimulatedFile("\(name) \(isRaised ? own + raise : own) \(isRaised ? 0 : raise)")
         return HostResult(exitStatus: 0, output: [], errorOutput: [])
     }

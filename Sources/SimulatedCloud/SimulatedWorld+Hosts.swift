@@ -94,7 +94,7 @@ enum MachineScript {
         if script.hasPrefix(NodeDelivery.script()) { return true }
         if reads.contains(script) || RequiredTools.isCheck(script) { return false }
         if let changes = BackupScripts.changes(script) { return changes }
-        return !readFragments.contains { script.contains($0) }
+        return !readFragments.contains { script.has($0) }
     }
 
     /// Short, for a log.
@@ -105,7 +105,7 @@ enum MachineScript {
         if script == HostKeyRenewal.stageScript() { return "make a host key ready" }
         if let label = BackupScripts.label(script) { return label }
         if HostKeyScript.key(script) != nil { return "activate the host key" }
-        if script.contains(RecoveryKit.checksumPath), script != RecoveryKit.digestScript, script != RecoveryKit.readScript {
+        if script.has(RecoveryKit.checksumPath), script != RecoveryKit.digestScript, script != RecoveryKit.readScript {
             return "keep the recovery kit"
         }
         return script.replacing("\n", with: " ")
@@ -146,7 +146,7 @@ enum MachineScript {
             return said(answers ? "ok\n200\n" : "\n000\n")
         }
         if reads.contains(script) || RequiredTools.isCheck(script) { return said("") }
-        if script.contains(RecoveryKit.checksumPath) {
+        if script.has(RecoveryKit.checksumPath) {
             machine.recoveryKit.value = Secret(input)
             machine.recoveryDigest = words(script, after: "printf '# %s\\n%s  %s\\n'").first.map { $0.trimmingCharacters(in: ["'"]) }
             return said("")
@@ -160,7 +160,7 @@ enum MachineScript {
         if script.hasSuffix(EtcdFormation.wipeScript) {
             machine.loseEtcdData()
             if !others { etcd.forget() }
-            if script.contains("systemctl disable") { machine.enabled.remove(.etcd) }
+            if script.has("systemctl disable") { machine.enabled.remove(.etcd) }
             machine.files[EtcdFormation.path] = nil
             machine.services[.etcd] = machine.services[.etcd].map { _ in "inactive" }
             return said("")
@@ -178,14 +178,14 @@ enum MachineScript {
             machine.damagedFiles = []
             return said("")
         }
-        if script.contains("etcdctl --"), !script.contains("for turn in") {
+        if script.has("etcdctl --"), !script.has("for turn in") {
             let member = etcd.member(machine.etcdID)
             let answers = machine.answersEtcdctl(moment) && member != nil
-            if script.contains("endpoint status") { return status(answers) }
+            if script.has("endpoint status") { return status(answers) }
             let hasQuorum = answers && contents.hasQuorum(machine.cluster, moment)
-            if script.contains("endpoint health") { return status(hasQuorum && member?.isLearner == false) }
-            if script.contains(" del --prefix ") { return status(hasQuorum) }
-            if script.contains("move-leader") { return status(hasQuorum && machine.etcdID == etcd.voters.map(\.id).min()) }
+            if script.has("endpoint health") { return status(hasQuorum && member?.isLearner == false) }
+            if script.has(" del --prefix ") { return status(hasQuorum) }
+            if script.has("move-leader") { return status(hasQuorum && machine.etcdID == etcd.voters.map(\.id).min()) }
             guard hasQuorum else { return status(false) }
             let command = words(script, after: "member ").map { $0.trimmingCharacters(in: ["'"]) }
             return etcd.answer(command, running: contents.runningMembers(of: machine.cluster, moment))
@@ -197,15 +197,15 @@ enum MachineScript {
         _ script: String, _ machine: inout SimulatedWorld.Machine, _ etcd: inout SimulatedEtcd, _ contents: SimulatedWorld.Contents,
         _ moment: Moment
     ) throws -> HostResult {
-        if script.contains("cat \(NodePaths.binariesVersion)") { return said(machine.text(NodePaths.binariesVersion)) }
-        if script.contains("if [ -s ") { return said(machine.certificates(script)) }
-        if script.contains("else sha256sum ") {
+        if script.has("cat \(NodePaths.binariesVersion)") { return said(machine.text(NodePaths.binariesVersion)) }
+        if script.has("if [ -s ") { return said(machine.certificates(script)) }
+        if script.has("else sha256sum ") {
             let paths = words(script, after: "else sha256sum ")
             return said(paths.compactMap { path in machine.files[path].map { "\($0.sha256)  \(path)\n" } }.joined())
         }
-        if script.contains("for turn in") {
+        if script.has("for turn in") {
             let asked = script.split(separator: "sick=\"$sick ").dropFirst().map { String($0.prefix { $0 != "\"" }) }
-            let mayRest = script.contains("grep -q =inactive")
+            let mayRest = script.has("grep -q =inactive")
             let hasQuorum = contents.hasQuorum(machine.cluster, moment)
             let sick = asked.filter { name in
                 guard let service = NodeService(rawValue: name) else { return true }
@@ -216,32 +216,32 @@ enum MachineScript {
             }
             return said(sick.joined(separator: " "))
         }
-        if script.contains("test -d \(NodePaths.etcdData)") { return status(machine.hasEtcdData) }
-        if script.contains("images ls -q") {
+        if script.has("test -d \(NodePaths.etcdData)") { return status(machine.hasEtcdData) }
+        if script.has("images ls -q") {
             let name = words(script, after: "grep -qxF").first ?? ""
             let isThere = name == NodeImages.pause ? machine.hasPauseImage : machine.images?.contains(name) == true
-            if isThere { for path in machine.files.keys where script.contains("rm -f \(path) ") { machine.files[path] = nil } }
+            if isThere { for path in machine.files.keys where script.has("rm -f \(path) ") { machine.files[path] = nil } }
             return status(isThere)
         }
-        if script.contains("images import") {
+        if script.has("images import") {
             let name = words(script, after: "images label").first ?? ""
             guard machine.files[words(script, after: "images import").first ?? ""] != nil else { return status(false) }
             if name == NodeImages.pause { machine.hasPauseImage = true } else { machine.images = (machine.images ?? []).union([name]) }
-            for path in machine.files.keys where script.contains("rm -f \(path)") { machine.files[path] = nil }
+            for path in machine.files.keys where script.has("rm -f \(path)") { machine.files[path] = nil }
             return said("")
         }
-        if script.contains(":53,connect-timeout") {
+        if script.has(":53,connect-timeout") {
             guard let server = words(script, after: "TCP4:").first.flatMap({ IPv4Address($0.prefix { $0 != ":" }) }),
                 contents.networks[machine.cluster.uid]?.objects["Deployment/kube-system/coredns"] != nil
             else { return status(false) }
             return said(NameQuestion.answer(IPv4Address(rawValue: server.rawValue - 9)))
         }
-        if script.contains("ping -c 1") {
+        if script.has("ping -c 1") {
             guard let target = words(script, after: "-W 2").first.flatMap({ IPv4Address($0) }) else { return status(false) }
             return status(contents.reaches(target, of: machine.cluster, moment))
         }
-        if script.contains("journalctl ") { return said("a line of the log\n") }
-        if script.contains("systemctl start --no-block") {
+        if script.has("journalctl ") { return said("a line of the log\n") }
+        if script.has("systemctl start --no-block") {
             machine.start(words(script, after: "systemctl start --no-block"), &etcd, moment)
             return said("")
         }
@@ -256,7 +256,7 @@ enum MachineScript {
             for unit in words(script, after: "systemctl stop") { machine.stop(unit) }
             return said("")
         }
-        if script.contains("daemon-reload") || script.contains("try-restart") || script.contains("try-reload-or-restart") {
+        if script.has("daemon-reload") || script.has("try-restart") || script.has("try-reload-or-restart") {
             return said("")
         }
         throw SimulatedWorld.unknown("the script \(script)")
@@ -275,7 +275,7 @@ enum MachineScript {
 enum ContentManifestScript {
     /// A field of the manifest that it writes; nil when it is another script.
     static func field(_ name: String, _ script: String) -> String? {
-        guard script.contains(ContentManifest.checksumsPath), let key = script.firstRange(of: "\"\(name)\":\"") else { return nil }
+        guard script.has(ContentManifest.checksumsPath), let key = script.firstRange(of: "\"\(name)\":\"") else { return nil }
         return String(script[key.upperBound...].prefix { $0 != "\"" })
     }
 }
