@@ -259,6 +259,8 @@ struct EndToEndTests {
                 let there = try await standing.on(machine, "cat \(folder)/file")
                 try check(there == "precious\n", "\(machine.name) has: \(there)")
             }
+            let mode = try await bench.run("stat", ["--format=%a", "\(bench.localRoot)/volumes"]).expect(0).output
+            try check(mode == "700\n", "every user of the host may enter the volumes: \(mode)")
             let preview = try await standing.store.slipway("delete", "cluster", Standing.name).expect(0).output
             try check(preview.contains("volumes stay with their data") && preview.contains("default/data"), "the preview says: \(preview)")
             _ = try await standing.kubectl("delete", "pod/writer", "pvc/data")

@@ -30,7 +30,8 @@ import Testing
     }
 
     /// A cluster whose only control plane node has sent three copies.
-    private func withCopies(_ body: (Bench, OperationContext, _ ids: [String]) async throws -> Void) async throws {
+    /// - Parameter padding: how many bytes the last one has more.
+    private func withCopies(padding: Int = 0, _ body: (Bench, OperationContext, _ ids: [String]) async throws -> Void) async throws {
         try await Self.made.copy(movesTags: true) { bench in
             let state = try await bench.state()
             let permission = try #require(AWSNetworkDesign(state.desired.spec).permitted.last)
@@ -42,7 +43,7 @@ import Testing
             defer { process.end() }
             let service = try JSONDecoder().decode(Service.self, from: Data(process.firstLine.utf8))
             let ids = ["20261221T100000Z-7", "20261221T110000Z-8", "20261221T120000Z-9"]
-            for id in ids { try await send(id, from: state, bench, service) }
+            for id in ids { try await send(id, padding: id == ids.last ? padding : 0, from: state, bench, service) }
             var context = bench.context
             context.sentBackups = { folder, _ in
                 try S3StateStore(bucket: folder.bucket, prefix: folder.prefix, environment: service.admin).backups
@@ -52,7 +53,7 @@ import Testing
     }
 
     /// Runs the machine's script on folders of the test's own.
-    private func send(_ id: String, from state: ClusterState, _ bench: Bench, _ service: Service) async throws {
+    private func send(_ id: String, padding: Int, from state: ClusterState, _ bench: Bench, _ service: Service) async throws {
         let files = FileManager.default
         for folder in ["etc", "var/etcd-backups"] {
             try files.createDirectory(atPath: "\(bench.folder)/\(folder)", withIntermediateDirectories: true)
@@ -60,7 +61,8 @@ import Testing
         let secrets = try ClusterSecrets(decoding: try #require(try await bench.store.readSecrets("demo")))
         try secrets.bytes(of: .encryptionKeys).revealText().write(
             toFile: "\(bench.folder)/etc/encryption.yaml", atomically: true, encoding: .utf8)
-        try "etcd at \(id)".write(toFile: "\(bench.folder)/var/etcd-backups/\(id).db.gz", atomically: true, encoding: .utf8)
+        try ("etcd at \(id)" + String(repeating: "x", count: padding)).write(
+            toFile: "\(bench.folder)/var/etcd-backups/\(id).db.gz", atomically: true, encoding: .utf8)
 
         let controlPlaneNode = try #require(state.machines[Bench.controlPlaneNode])
         let content = try NodeContent.render(
@@ -96,6 +98,17 @@ import Testing
             bench.world.with { $0.machines[Bench.controlPlaneNode] = nil }
             try await restore(context)
             #expect(try await bench.validate() == [:])
+        }
+    }
+
+    @Test func aLargeOneComesBackInRanges() async throws {
+        let padding = 2 * BackupShelf.partSize
+        try await withCopies(padding: padding) { bench, context, ids in
+            let state = try await bench.state()
+            let sent = try #require(try SentBackups(Self.store, of: state.identity, state.desired.spec, context))
+            let key = BackupKey(try ClusterSecrets(decoding: try #require(try await bench.store.readSecrets("demo"))))
+            let copy = try await sent.open(ids[2], key: key)
+            #expect(copy.file.size == "etcd at \(ids[2])".utf8.count + padding)
         }
     }
 
