@@ -1,6 +1,7 @@
 import Bootstrap
 import ClusterModel
 import Foundation
+import Planning
 
 extension MachineDriver {
     func installBinaries(
@@ -8,15 +9,18 @@ extension MachineDriver {
     ) async throws -> StepOutcome {
         let role = state.machines[machine]?.role ?? .worker
         let note = try NodeBinaries.note(for: role, version)
+        let present = try await login.run(
+            "cat \(NodePaths.binariesVersion) 2>/dev/null || true", on: machine, state: state, doing: "reading the versions of the binaries"
+        )
+        // It may have been stopped or silent when this was planned.
+        let release = present.text.split(separator: "\n").first.flatMap { KubernetesVersion($0) }
+        try StepsBack.checkUpgrade(of: machine, to: release, state: state)
         if state.machines[machine]?.version.map({ $0 != version }) == true {
             try await login.run(
                 NodeBinaries.retirementScript(for: role), on: machine, state: state, doing: "stopping the earlier release",
                 timeout: .seconds(120))
             try await context.record(.machineUpgrading(name: machine))
         }
-        let present = try await login.run(
-            "cat \(NodePaths.binariesVersion) 2>/dev/null || true", on: machine, state: state, doing: "reading the versions of the binaries"
-        )
         if present.text.trimmingCharacters(in: .whitespacesAndNewlines) == note.trimmingCharacters(in: .whitespacesAndNewlines) {
             return .unchanged
         }

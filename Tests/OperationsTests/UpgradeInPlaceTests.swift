@@ -134,6 +134,24 @@ import Testing
         }
     }
 
+    @Test func anOlderCopyOfTheStoreStartsAStoppedClusterWithNoEarlierRelease() async throws {
+        try await Self.hosts.copy { bench in
+            let copy = try FolderCopy(of: bench.store.root)
+            try await upgrade(bench)
+            _ = try await StopCluster(bench.context)("demo", yes: true) { _ in }
+            try FileManager.default.removeItem(atPath: bench.store.root)
+            try FileManager.default.createDirectory(atPath: bench.store.root, withIntermediateDirectories: false)
+            try copy.write(to: bench.store.root)
+            bench.world.changes.clear()
+            await #expect(throws: (any Error).self) { try await StartCluster(bench.context)("demo", yes: true) { _ in } }
+            #expect(!bench.world.changes.all.contains { $0.hasPrefix("upload to") })
+            var context = bench.context
+            context.recovery = RecoveryRequest()
+            _ = try await UpdateCluster(context)("demo", yes: true) { _ in }
+            try await expectUpgraded(bench)
+        }
+    }
+
     @Test func anOlderCopyOfTheStoreTakesNoReleaseBack() async throws {
         try await Self.hosts.copy { bench in
             let copy = try FolderCopy(of: bench.store.root)

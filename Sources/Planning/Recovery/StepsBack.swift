@@ -19,7 +19,9 @@ public enum StepsBack {
                     + "\(later.count == 1 ? "was" : "were") created after it",
                 hint: recovery(of: state.name, seen))
         }
-        try checkUpgrades(state, seen: seen)
+        for (name, host) in seen.hosts.sorted(by: { $0.key < $1.key }) {
+            try checkUpgrade(of: name, to: host.facts?.binaries, state: state)
+        }
         guard let secrets else { return }
         if let latest = seen.cloud.latestSecrets, secrets.isBehind(latest) {
             throw olderSecrets(of: state.name, "its network's tag names the later ones", hint: recovery(of: state.name, seen))
@@ -30,17 +32,16 @@ public enum StepsBack {
     }
 
     /// An upgrade in place leaves no new machine to tell an older copy by. That copy would put an earlier etcd on a later one's data.
-    private static func checkUpgrades(_ state: ClusterState, seen: Observation) throws {
-        guard !state.desired.spec.cloud.provider.traits.makesMachines else { return }
-        for (name, host) in seen.hosts.sorted(by: { $0.key < $1.key }) {
-            guard let there = host.facts?.binaries, let known = state.machines[name].flatMap(state.version(of:)), known < there else {
-                continue
-            }
-            throw SlipwayError(
-                .refused, at: Address(.state, state.name), doing: doing,
-                cause: "the store has an older copy of the state: \(name) was upgraded to Kubernetes \(there) after it",
-                hint: recovery(of: state.name, seen))
-        }
+    /// - Parameter there: the release of the machine's binaries.
+    /// - Throws: `.refused` when it is later than the state knows.
+    public static func checkUpgrade(of machine: String, to there: KubernetesVersion?, state: ClusterState) throws {
+        guard !state.desired.spec.cloud.provider.traits.makesMachines, let there,
+            let known = state.machines[machine].flatMap(state.version(of:)), known < there
+        else { return }
+        throw SlipwayError(
+            .refused, at: Address(.state, state.name), doing: doing,
+            cause: "the store has an older copy of the state: \(machine) was upgraded to Kubernetes \(there) after it",
+            hint: recovery(of: state.name))
     }
 
     /// A machine that is gone and still listed was known once: its number is not above the highest.
