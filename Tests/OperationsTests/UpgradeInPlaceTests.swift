@@ -125,6 +125,23 @@ import Testing
         }
     }
 
+    @Test func aRecoveryLeavesAStoppedWorkerItsRelease() async throws {
+        try await Self.hosts.copy { bench in
+            let copy = try FolderCopy(of: bench.store.root)
+            await upgrade(bench, failingAt: "run on demo-control-plane-a-2: systemctl stop")
+            try await bench.world.stopMachine(try await bench.state().identity, name: Self.otherWorker)
+            try FileManager.default.removeItem(atPath: bench.store.root)
+            try FileManager.default.createDirectory(atPath: bench.store.root, withIntermediateDirectories: false)
+            try copy.write(to: bench.store.root)
+            var context = bench.context
+            context.recovery = RecoveryRequest()
+            _ = try await UpdateCluster(context)("demo", yes: true) { _ in }
+            #expect(releases(bench)[Self.otherWorker] == "1.35.6")
+            try await upgrade(bench)
+            try await expectUpgraded(bench)
+        }
+    }
+
     @Test func aReleaseThatTheSourceLacksStopsNothing() async throws {
         try await Self.hosts.copy { bench in
             await #expect(throws: SlipwayError.self) { try await roll(bench, to: KubernetesVersion(major: 1, minor: 35, patch: 99)) }

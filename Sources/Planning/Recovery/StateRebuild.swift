@@ -74,11 +74,16 @@ public struct StateRebuild: Sendable {
     }
 
     /// What machines say of themselves: in the middle of an upgrade some have another release than the spec names.
-    public mutating func add(_ hosts: [String: HostObservation]) {
-        for (name, host) in hosts {
-            guard let version = host.facts?.binaries, version != state.desired.spec.kubernetesVersion else { continue }
-            state.machines[name]?.version = version
+    /// - Parameter nodes: say it for those that are stopped or silent, which would get the spec's release out of turn.
+    public mutating func add(_ hosts: [String: HostObservation], nodes: [NodeObservation] = []) {
+        var versions = hosts.compactMapValues { $0.facts?.binaries }
+        for node in nodes where hosts[node.name]?.facts == nil && !lost.contains(node.name) {
+            versions[node.name] = KubernetesVersion(node.kubeletVersion)
         }
+        for (name, version) in versions where version != state.desired.spec.kubernetesVersion { state.machines[name]?.version = version }
+        // A worker of which nothing is known is not ahead of the control plane.
+        let held = state.heldVersion
+        for (name, entry) in state.machines where entry.role == .worker && versions[name] == nil { state.machines[name]?.version = held }
     }
 
     /// Members of etcd whose machines, and nodes, are gone: they count against the quorum until they leave.
