@@ -116,6 +116,17 @@ import Testing
         }
     }
 
+    @Test func aPoolShrinksOnceItsUnfinishedWorkerServesAgain() async throws {
+        try await Self.hosts.copy { bench in
+            await upgrade(bench, failingAt: "upload to \(Bench.worker): /opt/slipway/bin/kubelet")
+            var fewer = Self.cluster(Self.new)
+            fewer.spec.pools[0].count = 1
+            let steps = try await bench.update(fewer).plan.steps
+            let cordon = try #require(steps.first { $0.action.name == .cordonNode })
+            #expect(cordon.address.name == Self.otherWorker && cordon.after.contains("node/\(Bench.worker)#validate-node"))
+        }
+    }
+
     @Test func aWorkerThatIsDownComesBeforeTheAddOns() async throws {
         try await Self.hosts.copy { bench in
             bench.world.machine(Self.otherWorker) { $0.services[.kubelet] = "failed" }
