@@ -99,6 +99,23 @@ import Testing
         }
     }
 
+    @Test func aControlPlaneNodeThatWasOnlyIntendedIsUpgradedBeforeTheWorkers() async throws {
+        try await Self.hosts.copy { bench in
+            var more = Self.cluster(Self.old)
+            more.spec.controlPlane.count = 5
+            bench.world.fail { call, isAfter in
+                isAfter && call.hasPrefix("createMachine") ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil
+            }
+            let wanted = more
+            await #expect(throws: (any Error).self) { _ = try await bench.update(wanted) }
+            bench.world.fail(nil)
+            more.spec.kubernetesVersion = Self.new
+            let last = try await RollCluster(bench.context)("demo", spec: more, yes: true) { _ in }.plan
+            #expect(last.steps.count { $0.action.name == .drainNode } == 4, "the two that came late, then the workers")
+            #expect(Set(releases(bench).values) == ["1.36.3"])
+        }
+    }
+
     @Test func aMachineThatDoesNotComeBackIsTheOnlyOne() async throws {
         try await Self.hosts.copy { bench in
             for _ in 1...2 { await upgrade(bench, failingAt: "run on \(Bench.controlPlaneNode): systemctl reset-failed") }

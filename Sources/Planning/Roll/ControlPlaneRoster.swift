@@ -107,7 +107,11 @@ struct ControlPlaneRoster: Equatable {
             if spec.strategy == .inPlace {
                 if Outdated.canChangeInPlace(entry, spec, input.desired.spec) {
                     // What a cloud was asked for once is asked for again as it was.
-                    guard entry.providerID != nil else { continue }
+                    guard entry.providerID != nil else {
+                        // It comes with its earlier release, and gets the spec's before any worker does.
+                        if entry.version != nil { isStartedFirst = true }
+                        continue
+                    }
                     try changeInPlace(InPlaceChange(old, instanceType: spec.instanceType, input: input))
                     continue
                 }
