@@ -35,6 +35,17 @@ import Testing
         #expect(try seat(world, holder: Self.controlPlane[0]) == Self.controlPlane[1])
     }
 
+    /// After an upgrade in place that was interrupted, the first machine is the newest.
+    @Test func theOldestReleaseGetsTheDataThoughItIsStopped() throws {
+        var world = try converged()
+        let last = Self.controlPlane[2]
+        let place = try #require(world.observation.cloud.machines.firstIndex { $0.name == last })
+        world.state.machines[last]?.version = KubernetesVersion(major: 1, minor: 19, patch: 1)
+        world.observation.cloud.machines[place].status = .stopped
+        world.observation.hosts[last] = nil
+        #expect(try seat(world) == last)
+    }
+
     /// An etcd that is started again without a quorum is never healthy.
     @Test func whatRunsWithoutAQuorumIsStoppedBeforeItsContentChanges() throws {
         var world = try converged()

@@ -103,7 +103,8 @@ public struct RestoreCluster: Sendable {
         if let holders = snapshots[id]?.map(\.machine), let first = holders.first {
             // An older etcd joins no newer one: the data goes to a machine of the oldest release.
             func release(_ machine: String) -> KubernetesVersion? { state.machines[machine].flatMap { state.version(of: $0) } }
-            let oldest = await machines.answers(to: "true").keys.compactMap(release).min()
+            let answering = Array(await machines.answers(to: "true").keys)
+            let oldest = (answering + machines.stopped).compactMap(release).min()
             if let holder = holders.first(where: { release($0) == oldest }) {
                 found = Found(id: id, machine: holder)
             } else {

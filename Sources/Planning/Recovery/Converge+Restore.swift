@@ -49,13 +49,14 @@ extension Converge {
         builder.sort()
     }
 
-    /// The one with the oldest release of those that answer: it alone decides what the cluster's etcd is, and an older etcd joins no newer
-    /// one. Among equals the one that has the copy.
+    /// The one with the oldest release, even if it has to be started first: it alone decides what the cluster's etcd is, and an older etcd
+    /// joins no newer one. Among equals the one that has the copy.
     private func seat(among members: [MachineSituation], holder: String?) -> MachineSituation? {
         func release(_ machine: MachineSituation) -> KubernetesVersion { machine.design.version ?? version }
-        let answering = members.filter { $0.facts?.binaries != nil }
-        let oldest = answering.filter { release($0) == answering.map(release).min() }
-        let candidates = oldest.isEmpty ? members : oldest
+        let lowest = members.filter { !$0.needsCreation }.map(release).min()
+        let oldest = members.filter { !$0.needsCreation && release($0) == lowest }
+        let answering = oldest.filter { $0.facts?.binaries != nil }
+        let candidates = [answering, oldest].first { !$0.isEmpty } ?? members
         return candidates.first { $0.design.name == holder } ?? candidates.first
     }
 
