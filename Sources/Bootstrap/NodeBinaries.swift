@@ -31,8 +31,10 @@ public enum NodeBinaries {
     /// reboot runs a mixture of two releases, and no note says that one of them is whole.
     public static func retirementScript(for role: MachineRole) -> String {
         let services: [NodeService] = (role == .controlPlane ? [.apiserver, .controllerManager, .scheduler] : []) + [.proxy, .kubelet]
-        return
-            "systemctl disable --now --quiet \(services.map(\.unit).joined(separator: " ")) && rm -f \(NodePaths.binariesVersion) && sync"
+        let units = services.map(\.unit).joined(separator: " ")
+        // One that ends badly would else count as sick and not as stopped, and its new files would wait for it.
+        return "systemctl disable --now --quiet \(units) && { systemctl reset-failed \(units) 2>/dev/null || true; }"
+            + " && rm -f \(NodePaths.binariesVersion) && sync"
     }
 
     /// The lines after the first of a note, as `HostFacts.companions` has them.

@@ -13,6 +13,14 @@ import Testing
         try NodeContent.render(Fixture.input()).text(at: "\(NodePaths.scripts)/\(name)")
     }
 
+    /// An API server is killed after five seconds, and a kubelet may be stopped at its gate: systemd calls both failed.
+    @Test func anEarlierReleaseLeavesNoFailedUnit() async throws {
+        defer { folder.remove() }
+        let standIns = "systemctl() { echo $1; [ $1 = disable ]; }\nrm() { echo rm; }\nsync() { :; }\n"
+        let result = try await Shell.run(standIns + NodeBinaries.retirementScript(for: .controlPlane))
+        #expect(result.status == 0 && result.output == "disable\nreset-failed\nrm\n")
+    }
+
     // MARK: The gate before kubelet
 
     private func gate(seconds: Int = 0) async throws -> ProgramResult {
