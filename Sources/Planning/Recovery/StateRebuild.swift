@@ -80,6 +80,12 @@ public struct StateRebuild: Sendable {
         for node in nodes where hosts[node.name]?.facts == nil && !lost.contains(node.name) {
             versions[node.name] = KubernetesVersion(node.kubeletVersion)
         }
+        // A spec from before an upgrade asks for a way back, and there is none.
+        let newest = versions.filter { state.machines[$0.key] != nil }.values.max()
+        if let newest, let asked = state.desired.spec.kubernetesVersion, asked < newest {
+            state.desired.spec.kubernetesVersion = newest
+            remarks.append("machines have Kubernetes \(newest) already: the spec now names it instead of \(asked)")
+        }
         for (name, version) in versions where version != state.desired.spec.kubernetesVersion { state.machines[name]?.version = version }
         // A worker of which nothing is known is not ahead of the control plane.
         let held = state.heldVersion
