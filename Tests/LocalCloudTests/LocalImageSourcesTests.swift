@@ -5,55 +5,74 @@ import Testing
 
 /// Which of the host's archives a machine's system is made from.
 @Suite struct LocalImageSourcesTests {
-    @Test func onlyTheDistributionsOwnArchivesAreAsked() async throws {
+    /// Runs the image's script on a host with these files of apt, up to where mmdebstrap fails.
+    /// - Parameter release: the host's own.
+    /// - Returns: for each try what it was given as sources.
+    private func tries(on release: String, _ files: [String: String]) async throws -> [String] {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-sources-\(UUID().uuidString)").path
         defer { try? FileManager.default.removeItem(atPath: folder) }
         for name in ["bin", "parts", "work"] {
             try FileManager.default.createDirectory(atPath: "\(folder)/\(name)", withIntermediateDirectories: true)
         }
-        func write(_ text: String, to name: String) throws {
+        let programs = [
+            "bin/apt-config": "#!/bin/sh\necho \"list='\(folder)/sources.list'; parts='\(folder)/parts/'\"\n",
+            // Its list says whose the archive is; the second was never read.
+            "bin/apt-get": """
+            #!/bin/sh
+            case $* in
+            *RELEASE*) echo \(release)-security ;;
+            *) echo 'Debian|http://deb.example/debian/'; echo 'Other Company|https://apt.other.example/' ;;
+            esac
+
+            """,
+            // Everything is decided by now.
+            "bin/mmdebstrap": "#!/bin/sh\nfor word; do if [ -f \"$word\" ]; then cat \"$word\"; fi; done\nprintf '|'\nexit 7\n",
+        ]
+        for (name, text) in programs.merging(files, uniquingKeysWith: { $1 }) {
             try Data(text.utf8).write(to: URL(fileURLWithPath: "\(folder)/\(name)"))
             try ProgramFile.finish("\(folder)/\(name)")
         }
-        try write("#!/bin/sh\necho \"list='\(folder)/sources.list'; parts='\(folder)/parts/'\"\n", to: "bin/apt-config")
-        // Its list says whose the archive is; the second was never read.
-        try write(
-            "#!/bin/sh\necho 'Debian|http://deb.example/debian/'\necho 'Other Company|https://apt.other.example/'\n", to: "bin/apt-get")
-        // Everything is decided by now.
-        try write("#!/bin/sh\nexit 7\n", to: "bin/mmdebstrap")
-        try write(
-            """
-            # a comment
-            deb http://deb.example/debian bookworm main
-            deb [signed-by=/k] https://apt.other.example bookworm main
-            deb http://deb.example/debian bookworm-updates main
-            deb-src http://deb.example/debian bookworm main
-            deb http://deb.example/debian trixie main
-
-            """, to: "sources.list")
-        try write("Types: deb\nURIs: https://apt.other.example/\nSuites: bookworm\nComponents: main\n", to: "parts/other.sources")
-        try write(
-            "Types: deb\nURIs: http://deb.example/debian\nSuites: bookworm-security trixie\nComponents: main\n", to: "parts/own.sources")
-
         let script = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../../templates/local-image.sh")
         let result = try await run(
             .name("sh"), arguments: [script.path, "\(folder)/work", "bookworm", "systemd"],
             environment: .custom(["PATH": "\(folder)/bin:/usr/bin:/bin"]), output: .string(limit: 1 << 16), error: .string(limit: 1 << 16))
         #expect(result.terminationStatus == .exited(7), "\(result.standardError)")
-        #expect(
-            try String(contentsOfFile: "\(folder)/work/sources.list", encoding: .utf8) == """
-                deb http://deb.example/debian bookworm main
-                deb http://deb.example/debian bookworm-updates main
+        return result.standardOutput.split(separator: "|", omittingEmptySubsequences: false).dropLast().map(String.init)
+    }
 
-                """)
-        #expect(
-            try String(contentsOfFile: "\(folder)/work/host.sources", encoding: .utf8) == """
-                Types: deb
-                Suites: bookworm-security
-                URIs: http://deb.example/debian
-                Components: main
+    private static let taken = """
+        deb http://deb.example/debian bookworm main
+        deb http://deb.example/debian bookworm-updates main
+        Types: deb
+        Suites: bookworm-security
+        URIs: http://deb.example/debian
+        Components: main
 
 
-                """)
+        """
+
+    private static func files(of release: String) -> [String: String] {
+        [
+            "sources.list": """
+            # a comment
+            deb http://deb.example/debian \(release) main
+            deb [signed-by=/k] https://apt.other.example \(release) main
+            deb http://deb.example/debian \(release)-updates main
+            deb-src http://deb.example/debian \(release) main
+            deb http://deb.example/debian sid main
+
+            """,
+            "parts/other.sources": "Types: deb\nURIs: https://apt.other.example/\nSuites: \(release)\nComponents: main\n",
+            "parts/own.sources": "Types: deb\nURIs: http://deb.example/debian\nSuites: \(release)-security sid\nComponents: main\n",
+        ]
+    }
+
+    @Test func onlyTheDistributionsOwnArchivesAreAsked() async throws {
+        #expect(try await tries(on: "bookworm", Self.files(of: "bookworm")) == [Self.taken])
+    }
+
+    /// Without sources mmdebstrap asks Debian's own servers, which such a host may not reach.
+    @Test func aHostOfAnotherReleaseAsksItsOwnMirrorFirst() async throws {
+        #expect(try await tries(on: "trixie", Self.files(of: "trixie")) == [Self.taken, ""])
     }
 }
