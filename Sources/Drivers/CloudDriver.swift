@@ -129,7 +129,7 @@ public struct CloudDriver: Driver {
         tags[Tag.podCIDR] = "\(design.podCIDR)"
         tags[Tag.hostKey] = hostKey.fingerprint
         tags.merge(make?.tags ?? [:]) { _, new in new }
-        let binaries = try await RunContext.waiting { try await self.binaries(for: design, spec) }
+        let (binaries, notes) = try await RunContext.waiting { try await self.binaries(for: design, spec) }
         let record = try await cloud.createMachine(
             MachineRequest(
                 cluster: cluster, design: design, token: token, tags: tags, hostKey: hostKey.privateKeyFile,
@@ -137,7 +137,7 @@ public struct CloudDriver: Driver {
                 toolsCheck: design.role.isOfNodes
                     ? RequiredTools.check(
                         for: design.role, version: design.version ?? spec.kubernetesVersion, sharesAPIAddress: cloud.sharesAPIAddress)
-                    : nil, wantedFiles: binaries, cloud: spec.cloud.making(make)))
+                    : nil, wantedFiles: binaries, wantedNotes: notes, cloud: spec.cloud.making(make)))
         try await context.record(.machineMade(record))
         return .changed
     }
@@ -151,12 +151,14 @@ public struct CloudDriver: Driver {
         return try await cloud.tags(cluster, machine: name).flatMap { MachineMake(tags: $0) } ?? wanted
     }
 
-    private func binaries(for design: MachineDesign, _ spec: ClusterSpec) async throws -> [String: AssetFile] {
-        guard let version = design.version ?? spec.kubernetesVersion else { return [:] }
+    private func binaries(
+        for design: MachineDesign, _ spec: ClusterSpec
+    ) async throws -> (files: [String: AssetFile], notes: [String: String]) {
+        guard design.role.isOfNodes, let version = design.version ?? spec.kubernetesVersion else { return ([:], [:]) }
         let source = try assets(spec.assets.source, try await cloud.architecture(of: design.instanceType))
         var files: [String: AssetFile] = [:]
         for binary in try NodeBinaries.all(for: design.role, version) { files[binary.path] = try await source.binary(binary) }
-        return files
+        return (files, [NodePaths.binariesVersion: try NodeBinaries.note(for: design.role, version)])
     }
 
     private func entry(_ design: MachineDesign, _ make: MachineMake?, cluster: ClusterIdentity, hostKey: String) -> MachineEntry {

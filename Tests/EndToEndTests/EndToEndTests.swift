@@ -821,7 +821,7 @@ struct EndToEndTests {
         return [
             Moment("before the network", .stepStarted, "network/\(cluster)", "ensure-network"),
             Moment("while the machines are made", .stepStarted, "machine/\(control)", "create-machine"),
-            Moment("while binaries are checked", .stepStarted, "host/\(control)", "install-binaries"),
+            Moment("while a machine boots", .stepStarted, "host/\(control)", "connect"),
             Moment("while content is delivered", .stepStarted, "host/\(control)", "install-content"),
             Moment("after the first mark, before etcd", .stepDone, "state/etcd-initialising", "mark-etcd"),
             Moment("while etcd forms", .stepProgress, "etcd/\(cluster)", "form-etcd", message: "starting"),

@@ -32,18 +32,19 @@ import Testing
     @Test func theCopyOutlivesTheSource() async throws {
         try await withFolder { folder in
             let file = try source(folder)
-            _ = try await WantedFiles([path: file], cacheRoot: "\(folder)/cache")
+            let wanted = try await WantedFiles([path: file], notes: ["\(path).note": "whole"], cacheRoot: "\(folder)/cache")
             try FileManager.default.removeItem(atPath: file.path)
-            try await WantedFiles([path: file], cacheRoot: "\(folder)/cache").lay(at: "\(folder)/a")
+            try await wanted.lay(at: "\(folder)/a")
             #expect(try disk.text("\(folder)/a\(path)") == "binary")
+            #expect(try disk.text("\(folder)/a\(path).note") == "whole")
         }
     }
 
-    @Test func aCopyThatWasInterruptedIsMadeAgain() async throws {
+    @Test(arguments: ["bin", "BINARY"]) func aDamagedCopyIsMadeAgain(_ damaged: String) async throws {
         try await withFolder { folder in
             let file = try source(folder)
             _ = try await WantedFiles([path: file], cacheRoot: "\(folder)/cache")
-            try disk.create("\(folder)/cache/files/0a0b", Array("bin".utf8), mode: 0o755)
+            try disk.create("\(folder)/cache/files/0a0b", Array(damaged.utf8), mode: 0o755)
             try await WantedFiles([path: file], cacheRoot: "\(folder)/cache").lay(at: "\(folder)/a")
             #expect(try disk.text("\(folder)/a\(path)") == "binary")
         }

@@ -223,13 +223,15 @@ public struct MachineRequest: Sendable {
     /// Files that the machine is going to need and that this host has, by their path in the machine. A cloud that can puts
     /// them on its disk before the first boot, others leave them out: whoever needs one looks for it, and at its digest.
     public var wantedFiles: [String: AssetFile]
+    /// Texts that say that all of `wantedFiles` are there, by their path beside one of them. A cloud writes them only if it has made sure.
+    public var wantedNotes: [String: String]
     /// Settings of its cloud: the image, and the size of its disk.
     public var cloud: CloudSpec?
 
     public init(
         cluster: ClusterIdentity, design: MachineDesign, token: String, tags: [String: String], hostKey: Secret, authorizedKeys: [String],
         toolsCheck: String?,
-        wantedFiles: [String: AssetFile] = [:], cloud: CloudSpec? = nil
+        wantedFiles: [String: AssetFile] = [:], wantedNotes: [String: String] = [:], cloud: CloudSpec? = nil
     ) {
         self.cluster = cluster
         self.design = design
@@ -239,6 +241,7 @@ public struct MachineRequest: Sendable {
         self.authorizedKeys = authorizedKeys
         self.toolsCheck = toolsCheck
         self.wantedFiles = wantedFiles
+        self.wantedNotes = wantedNotes
         self.cloud = cloud
     }
 
