@@ -129,7 +129,7 @@ public struct ClusterDriver: Driver {
     /// Kubelet reports itself again the moment it is given its pod range, and then only every ten seconds. Its CSINode object
     /// is the last thing that it needs to be ready; a range given earlier costs those ten seconds. Without one it goes on.
     private func waitForStorage(_ name: String, cluster: any ClusterAccess, context: StepContext) async throws {
-        _ = try await context.run.poll(every: .milliseconds(100), for: .seconds(5), ridingOut: { _ in }) {
+        _ = try await context.run.poll(every: .milliseconds(200), for: .seconds(5), ridingOut: { _ in }) {
             try await cluster.get(path: "/apis/storage.k8s.io/v1/csinodes/\(name)") == nil ? nil : true
         }
     }
@@ -156,7 +156,7 @@ public struct ClusterDriver: Driver {
     /// writes the whole list, from what it saw before: a taint that was removed in the same moment comes back. No pod comes
     /// earlier anyway.
     private func waitForOwnTaint(_ name: String, cluster: any ClusterAccess, context: StepContext) async throws {
-        _ = try await context.run.poll(every: .milliseconds(100), for: .seconds(60), ridingOut: { _ in }) {
+        _ = try await context.run.poll(every: .milliseconds(250), for: .seconds(60), ridingOut: { _ in }) {
             let taints = try await find(name, cluster)?.taints ?? []
             return taints.contains { $0.key == "node.kubernetes.io/not-ready" && $0.effect == .noSchedule } ? nil : true
         }

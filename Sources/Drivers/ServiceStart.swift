@@ -180,22 +180,23 @@ enum ServiceHealth {
         return "for turn in 1 2 3 4 5; do sick=\n\(checks.joined(separator: "\n"))\n[ -n \"$sick\" ] || break\nsleep 0.4\ndone\necho $sick"
     }
 
+    /// The port comes first: a machine that starts is asked many times, and each question to systemd takes processors from the start.
     static func script(_ service: NodeService) -> String {
         let active = "systemctl is-active --quiet \(service.unit)"
         return switch service {
         // A line of its own would end the command that this is a part of.
         case .etcd: "\(active) && \(Etcdctl.healthScript.dropLast())"
         case .containerd: "\(active) && ctr version >/dev/null 2>&1"
-        case .kubelet: "\(active) && \(listens(NodePorts.kubeletHealth)) && \(answers(NodePorts.kubeletHealth, path: "/healthz"))"
-        case .apiserver: "\(active) && \(listens(NodePorts.api))"
-        case .controllerManager: "\(active) && \(listens(NodePorts.controllerManager))"
-        case .scheduler: "\(active) && \(listens(NodePorts.scheduler))"
-        case .proxy: "\(active) && \(listens(NodePorts.proxyHealth))"
+        case .kubelet: "\(listens(NodePorts.kubeletHealth)) && \(active) && \(answers(NodePorts.kubeletHealth, path: "/healthz"))"
+        case .apiserver: "\(listens(NodePorts.api)) && \(active)"
+        case .controllerManager: "\(listens(NodePorts.controllerManager)) && \(active)"
+        case .scheduler: "\(listens(NodePorts.scheduler)) && \(active)"
+        case .proxy: "\(listens(NodePorts.proxyHealth)) && \(active)"
         case .apiAddress, .podBridge, .etcdBackup: active
         }
     }
 
-    private static func listens(_ port: Int) -> String { "ss -Hltn 'sport = :\(port)' | grep -q ." }
+    private static func listens(_ port: Int) -> String { "[ -n \"$(ss -Hltn 'sport = :\(port)')\" ]" }
 
     private static func answers(_ port: Int, path: String) -> String {
         "printf 'GET \(path) HTTP/1.0\\r\\n\\r\\n' | socat -T 2 - TCP:127.0.0.1:\(port) 2>/dev/null | head -n 1 | grep -q ' 200 '"

@@ -166,7 +166,7 @@ import Testing
 
     @Test(arguments: NodeService.allCases) func everyServiceIsAskedForMoreThanItsName(_ service: NodeService) {
         let script = ServiceHealth.script(service)
-        #expect(script.hasPrefix("systemctl is-active --quiet \(service.unit)"))
+        #expect(script.contains("systemctl is-active --quiet \(service.unit)"))
         // Those only set something up; there is nobody to ask.
         #expect(script.contains("&&") == ![.apiAddress, .podBridge, .etcdBackup].contains(service))
     }
