@@ -27,14 +27,18 @@ extension RunningProgram {
     func reach(_ moments: [Moment]) async throws -> Moment {
         let decoder = JSONDecoder()
         decoder.dateDecodingStrategy = .iso8601
-        var read = 0
+        let file = try FileHandle(forReadingFrom: URL(filePath: errorPath))
+        defer { try? file.close() }
+        // Only what is new is read: the run needs the processors.
+        var unread = Data()
         let title = moments.first?.title ?? ""
-        return try await until(every: .milliseconds(2), title) { () -> Moment? in
+        return try await until(every: .milliseconds(5), title) { () -> Moment? in
             let isOver = !isRunning
-            let lines = errors.split(separator: "\n", omittingEmptySubsequences: false).dropLast()
-            defer { read = lines.count }
-            for line in lines.dropFirst(read) {
-                guard let event = try? decoder.decode(RunEvent.self, from: Data(line.utf8)) else { continue }
+            unread += try file.readToEnd() ?? Data()
+            while let end = unread.firstIndex(of: UInt8(ascii: "\n")) {
+                let line = Data(unread[..<end])
+                unread = unread[(end + 1)...]
+                guard let event = try? decoder.decode(RunEvent.self, from: line) else { continue }
                 if let moment = moments.first(where: { $0.matches(event) }) { return moment }
             }
             try check(!isOver, "the run ended before this moment: \(title)\n\(errors.suffix(2000))")

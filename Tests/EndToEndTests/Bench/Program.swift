@@ -14,10 +14,8 @@ struct RunningProgram: Sendable {
 
     /// False as soon as the process has ended, collected or not.
     var isRunning: Bool {
-        guard let stat = try? String(contentsOfFile: "/proc/\(pid)/stat", encoding: .utf8), let end = stat.lastIndex(of: ")") else {
-            return false
-        }
-        return !["Z", "X"].contains(stat[stat.index(after: end)...].split(separator: " ").first)
+        var ended = siginfo_t()
+        return waitid(P_PID, id_t(pid), &ended, WEXITED | WNOHANG | WNOWAIT) == 0 && ended.si_signo == 0
     }
 
     func send(_ signal: Int32) { kill(pid, signal) }
@@ -104,7 +102,7 @@ enum Program {
                     overdue = true
                     program.send(SIGKILL)
                 }
-                try await Task.sleep(for: .milliseconds(10))
+                try await Task.sleep(for: .milliseconds(20))
             }
             return program
         }

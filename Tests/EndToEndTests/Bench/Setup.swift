@@ -34,7 +34,7 @@ enum Setup {
         (environment["PATH"] ?? "").split(separator: ":").lazy.map { "\($0)/\(program)" }.first { access($0, X_OK) == 0 }
     }
 
-    /// Other people make machines on this host meanwhile: it is compared only in what carries our names.
+    /// Others make machines on this host meanwhile, as in `make test`, which compares all of it itself: here it is compared only in what carries our names.
     static var isSharedHost: Bool { environment["SLIPWAY_TEST_SHARED_HOST"] != nil }
 }
 
@@ -63,15 +63,17 @@ func seconds(since start: ContinuousClock.Instant) -> Double { (ContinuousClock.
 
 func text(_ seconds: Double) -> String { String(format: "%.1f s", seconds) }
 
-/// Asks again until `condition` gives a value.
+/// Asks again until `condition` gives a value. A question that takes long is not asked more than a quarter of the time: what is waited
+/// for needs the processors.
 func until<Value>(
     within limit: Duration = patience, every pause: Duration = .milliseconds(250), _ sentence: @autoclosure () -> String,
     _ condition: () async throws -> Value?
 ) async throws -> Value {
     let deadline = ContinuousClock.now + limit
     while true {
+        let asked = ContinuousClock.now
         if let value = try await condition() { return value }
         try check(ContinuousClock.now < deadline, "not within \(limit): \(sentence())")
-        try await Task.sleep(for: pause)
+        try await Task.sleep(for: max(pause, min((ContinuousClock.now - asked) * 3, pause * 6)))
     }
 }
