@@ -166,6 +166,7 @@ let package = Package(
             ],
             swiftSettings: swiftSettings),
         .testTarget(
-            name: "EndToEndTests", dependencies: ["ClusterModel", "TestSupport", subprocess, systemPackage], swiftSettings: swiftSettings),
+            name: "EndToEndTests", dependencies: ["ClusterModel", "HostFiles", "TestSupport", subprocess, systemPackage],
+            swiftSettings: swiftSettings),
     ]
 )

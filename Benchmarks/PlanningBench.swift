@@ -10,20 +10,24 @@ enum PlanningBench {
     }
 
     static func run() throws {
-        let small = try measure(500)
-        let large = try measure(5_000)
+        let small = try measure(Size.few)
+        let large = try measure(Size.many)
         note("JSON of spec and observation: \(small.bytes / 1000) kB and \(large.bytes / 1000) kB")
         let kinds: [(String, KeyPath<Sample, Double>)] = [
             ("update, nothing to do", \.settled), ("create", \.create), ("roll of every worker", \.roll),
         ]
         for (name, path) in kinds {
             let (few, many) = (small[keyPath: path], large[keyPath: path])
-            Row.ratio("planning 5,000 machines, \(name)", seconds(many), to: "500 machines \(seconds(few))", many / few, atMost: 11).show()
-            Row.ratio("planning 5,000 machines, \(name)", seconds(many), to: "JSON-decoding \(seconds(large.json))", many / large.json)
-                .show()
+            Row.ratio(
+                "planning \(Size.many) machines, \(name)", seconds(many), to: "\(Size.few) machines \(seconds(few))", many / few, atMost: 11
+            ).show()
+            Row.ratio(
+                "planning \(Size.many) machines, \(name)", seconds(many), to: "JSON-decoding \(seconds(large.json))", many / large.json
+            )
+            .show()
         }
         Row(
-            what: "planning 5,000 machines, update, nothing to do", value: seconds(large.settled), goal: "at most 0.5 s",
+            what: "planning \(Size.many) machines, update, nothing to do", value: seconds(large.settled), goal: "at most 0.5 s",
             isMet: large.settled <= 0.5
         ).show()
     }

@@ -11,7 +11,6 @@ import SimulatedCloud
 /// The bound is what no schedule within the surge can beat: the first machine alone, then the sum of the other boots over
 /// the surge, or the longest boot if that is longer, and the time that the first one is watched.
 enum RollBench {
-    private static let machines = 1_000
     private static let median = 20.0
     private static let seeds: [UInt64] = [1]
 
@@ -28,7 +27,7 @@ enum RollBench {
             "boots of a median of \(Int(median)) s; stragglers: of a hundred two take four times as long; \(seeds.count) seeds, the worst counts"
         )
         for (surge, goal) in [(10, 1.1), (100, 1.3)] {
-            let cluster = try SettledCluster(workers: machines, surge: surge)
+            let cluster = try SettledCluster(workers: Size.rolled, surge: surge)
             let plan = try Planner.roll(cluster.input(cluster.resized), .differing)
             for boot in boots {
                 var worst = (took: 0.0, bound: 1.0)
@@ -38,7 +37,8 @@ enum RollBench {
                     if sample.took / sample.bound > worst.took / worst.bound { worst = sample }
                 }
                 Row.ratio(
-                    "1,000 machines rolled, surge \(surge), \(boot.name)", seconds(worst.took), to: "bound \(seconds(worst.bound))",
+                    "\(Size.rolled) machines rolled, surge \(surge), \(boot.name)", seconds(worst.took),
+                    to: "bound \(seconds(worst.bound))",
                     worst.took / worst.bound, atMost: goal
                 ).show()
                 note("simulated in \(seconds((ContinuousClock.now - start) / .seconds(1) / Double(seeds.count))) each")

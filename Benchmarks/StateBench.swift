@@ -22,24 +22,28 @@ enum StateBench {
     }
 
     private static func files() async throws {
-        let small = try await measure(500)
-        let large = try await measure(5_000)
+        let small = try await measure(Size.few)
+        let large = try await measure(Size.many)
         note("state.json: \(small.bytes / 1000) kB and \(large.bytes / 1000) kB")
         Row.ratio(
-            "loading the state of 5,000 machines", seconds(large.load), to: "decoding \(seconds(large.decode))", large.load / large.decode
+            "loading the state of \(Size.many) machines", seconds(large.load), to: "decoding \(seconds(large.decode))",
+            large.load / large.decode
         )
         .show()
         Row.ratio(
-            "saving the state of 5,000 machines", seconds(large.save), to: "encoding \(seconds(large.encode))", large.save / large.encode
+            "saving the state of \(Size.many) machines", seconds(large.save), to: "encoding \(seconds(large.encode))",
+            large.save / large.encode
         )
         .show()
         Row.ratio(
-            "loading the state of 5,000 machines", seconds(large.load), to: "500 machines \(seconds(small.load))", large.load / small.load,
+            "loading the state of \(Size.many) machines", seconds(large.load), to: "\(Size.few) machines \(seconds(small.load))",
+            large.load / small.load,
             atMost: 11
         )
         .show()
         Row.ratio(
-            "saving the state of 5,000 machines", seconds(large.save), to: "500 machines \(seconds(small.save))", large.save / small.save,
+            "saving the state of \(Size.many) machines", seconds(large.save), to: "\(Size.few) machines \(seconds(small.save))",
+            large.save / small.save,
             atMost: 11
         )
         .show()
@@ -76,10 +80,8 @@ enum StateBench {
 
     // MARK: The journal
 
-    private static let workers = 5_000
-
     private static func journal() async throws {
-        let cluster = try SettledCluster(workers: workers)
+        let cluster = try SettledCluster(workers: Size.many)
         let state = ClusterState(lineage: "bench", uid: "0011aabb", desired: cluster.state.desired)
         var empty = cluster
         empty.state = state

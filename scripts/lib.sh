@@ -104,6 +104,30 @@ lock_build() {
   flock 6
 }
 
+# ---- the host --------------------------------------------------------------
+
+# Waits until no other run has machines on this host. The lock is descriptor 8, which nothing that stays may inherit.
+lock_host() {
+  exec 8>"$host_lock"
+  flock --nonblock 8 && return
+  say "waiting for another run on this host ($host_lock)"
+  flock 8
+}
+
+inotify= # what the host had before
+
+# The kernel's default is enough for ten machines.
+raise_inotify() {
+  (($(sysctl -n fs.inotify.max_user_instances) < 512)) || return 0
+  inotify=$(sysctl -n fs.inotify.max_user_instances)
+  sysctl -q -w fs.inotify.max_user_instances=512
+}
+
+restore_inotify() {
+  [[ -z $inotify ]] || sysctl -q -w "fs.inotify.max_user_instances=$inotify"
+  inotify=
+}
+
 # ---- places ----------------------------------------------------------------
 
 # python_env [NAME]: the Python environment that scripts/python-env makes, with kubectl, or

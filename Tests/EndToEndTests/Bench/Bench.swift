@@ -1,5 +1,6 @@
 import Foundation
 import Glibc
+import HostFiles
 import Synchronization
 import TestSupport
 
@@ -14,7 +15,6 @@ final class Bench: Sendable {
     let mirror: String
     let artifacts: String
     let before: HostSnapshot
-    let sharedBefore: Set<String>
     /// Held as long as this process lives: its folder is in use.
     private let lock: Int32
     /// Command lines of the host's processes while the first cluster was created.
@@ -32,14 +32,17 @@ final class Bench: Sendable {
     /// - Parameter name: of the suite; its artifacts are in a folder of this name.
     static func open(_ name: String) async throws -> Bench {
         if let missing = Setup.missing { throw Failure("the end-to-end tests cannot run: \(missing)") }
-        try FileManager.default.createDirectory(atPath: base, withIntermediateDirectories: true)
-        try await cleanUpDeadRuns()
-        return try Bench(name, before: try await HostSnapshot.settled())
+        // Beside others the host never comes to rest.
+        let isShared = Setup.isSharedHost
+        // Another run must not take a folder for a dead one's before its lock is taken.
+        return try await FolderLock.with(base, make: true) {
+            try await cleanUpDeadRuns()
+            return try Bench(name, before: isShared ? try await HostSnapshot.take() : try await HostSnapshot.settled())
+        }
     }
 
     private init(_ name: String, before: HostSnapshot) throws {
         self.before = before
-        sharedBefore = Self.sharedNames()
         folder = "\(Self.base)/run-\(getpid())"
         binary = Setup.environment["SLIPWAY_TEST_BINARY"] ?? ""
         mirror = Setup.environment["SLIPWAY_TEST_MIRROR"] ?? ""
@@ -118,9 +121,11 @@ final class Bench: Sendable {
         sayKills()
         keepRunLogs()
         try await Self.deleteClusters(of: folder, binary: binary)
-        try FileManager.default.removeItem(atPath: folder)
-        Glibc.close(lock)
-        rmdir(Self.base)
+        try await FolderLock.with(Self.base) {
+            try FileManager.default.removeItem(atPath: folder)
+            Glibc.close(lock)
+            rmdir(Self.base)
+        }
     }
 
     /// What each run of Slipway did and how long it took: no secret is in it, and it tells what became slower.
