@@ -122,9 +122,11 @@ struct Observer: Sendable {
         }
     }
 
-    /// The API server of each control plane node that runs, asked all at once.
+    /// The API server of each control plane node that runs, asked all at once. Only a validation, of the cluster or of some machines,
+    /// wants to know.
     private func controlPlane(_ cloud: CloudObservation, state: ClusterState) async -> [String: APIHealth] {
-        await withTaskGroup(of: (String, APIHealth).self) { group in
+        guard workload == .systemPods || machines != nil else { return [:] }
+        return await withTaskGroup(of: (String, APIHealth).self) { group in
             for machine in cloud.machines where machine.role == .controlPlane && machine.status == .running {
                 guard let entry = state.machines[machine.name], entry.address != nil else { continue }
                 group.addTask { (machine.name, await ownAPI(of: entry, state: state)) }

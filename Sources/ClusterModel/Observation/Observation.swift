@@ -113,7 +113,7 @@ public struct EtcdFacts: Codable, Sendable, Equatable {
 
 public struct ClusterObservation: Codable, Sendable, Equatable {
     public var api: APIHealth
-    /// Health of each control plane node's own API server, by machine name; control plane nodes that do not run were not asked.
+    /// Health of each control plane node's own API server, by machine name. Only a validation asks, and only those that run.
     public var controlPlane: [String: APIHealth]
     public var nodes: [NodeObservation]
     /// Digest of the manifests that were applied last.
