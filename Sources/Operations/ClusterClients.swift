@@ -36,6 +36,12 @@ struct ClusterClients: Sendable {
         return secrets.map { seen.withoutLastCertificates(caExpiry: $0.caExpiry, now: run.now()) } ?? seen
     }
 
+    /// As `Observer.addingWorkload(to:state:)`.
+    func addingWorkload(to seen: Observation, state: ClusterState) async throws -> Observation {
+        let observer = Observer(cloud: infrastructure.cloud, hosts: infrastructure.hosts, login: login, api: api)
+        return try await RunContext.waiting { await observer.addingWorkload(to: seen, state: state) }
+    }
+
     /// What one control plane node's API server counts of deprecated APIs. It is asked directly where nobody can log in.
     func deprecatedAPIMetrics(of machine: MachineEntry, state: ClusterState) async throws -> String {
         let admin = try await secretsCache.secrets().adminEndpoint(url: "", ttl: APIConnection.certificateLifetime, now: run.now())

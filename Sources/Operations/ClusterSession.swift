@@ -47,17 +47,28 @@ struct ClusterSession: Sendable {
                 save: { context.sayIfCreated(try await session.saveSecrets($0)) }), run: context.run)
     }
 
-    func observe() async throws -> Observation {
+    func observe() async throws -> Observation { try await addingWorkload(to: try await observeWithoutWorkload()) }
+
+    private func observeWithoutWorkload() async throws -> Observation {
         let state = try await session.known()
-        let observation = try await clients.observe(state, .everything)
+        let observation = try await clients.observe(state)
         try await Whereabouts.check(state, seen: observation.cloud, by: cloud, doing: "looking at the cluster")
         try StepsBack.check(state, secrets: try await secretsCache.existing()?.mark, seen: observation)
         await lastSeen.note(observation)
         return observation
     }
 
+    private func addingWorkload(to seen: Observation) async throws -> Observation {
+        let observation = try await clients.addingWorkload(to: seen, state: try await session.known())
+        await lastSeen.note(observation)
+        return observation
+    }
+
     /// The observation that the last plan was made from, or a first one.
-    func lastObservation() async throws -> Observation { try await seen(await lastSeen.observation) }
+    func lastObservation() async throws -> Observation {
+        if let observation = await lastSeen.observation { return observation }
+        return try await observe()
+    }
 
     /// Observes and plans towards `desired`.
     func plan(
@@ -74,11 +85,14 @@ struct ClusterSession: Sendable {
         let version = try await secretsCache.existing()?.versionID
         let state = try await session.known()
         let content = try ContentDesign(desired: desired, state: state, secretsVersion: version, digests: digests)
-        let seen = try await seen(observation)
-        var plan = try planner(
-            PlanningInput(
-                desired: desired, state: state, observation: seen, hasSecrets: version != nil, content: content,
-                now: context.run.now(), drain: drain))
+        let made = try await planned(from: observation) { facts in
+            try planner(
+                PlanningInput(
+                    desired: desired, state: state, observation: facts, hasSecrets: version != nil, content: content,
+                    now: context.run.now(), drain: drain))
+        }
+        let seen = made.seen
+        var plan = made.plan
         try StepsBack.check(plan, seen: seen)
         // Of machines that are there already it would be said too late.
         if plan.steps.contains(where: { [.createMachine, .resizeMachine].contains($0.action.name) }) {
@@ -95,8 +109,19 @@ struct ClusterSession: Sendable {
 
     func clusterAccess(_ state: ClusterState) async throws -> any ClusterAccess { try await clients.api.access(state) }
 
-    private func seen(_ observation: Observation?) async throws -> Observation {
-        if let observation { observation } else { try await observe() }
+    /// Pods, budgets and volumes decide which machines go and what is said of that, never whether there is something to do or to say.
+    /// Their lists are the longest that a cluster has, so they are only read if there is.
+    private func planned(
+        from observation: Observation?, by planner: (Observation) throws -> Plan
+    ) async throws -> (plan: Plan, seen: Observation) {
+        if let observation { return (try planner(observation), observation) }
+        let bare = try await observeWithoutWorkload()
+        // A refusal may depend on which machine was chosen, so only that of the second try counts.
+        if let plan = try? planner(bare), plan.isEmpty, plan.warnings.isEmpty, plan.notes == nil, plan.isFirstPart != true {
+            return (plan, bare)
+        }
+        let whole = try await addingWorkload(to: bare)
+        return (try planner(whole), whole)
     }
 
     /// What is wrong with the control plane and with one machine. Other machines may be on their way in or out.

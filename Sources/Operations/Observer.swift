@@ -22,8 +22,6 @@ struct Observer: Sendable {
         case nothing
         /// Those of `kube-system`.
         case systemPods
-        /// All of them, and their budgets.
-        case everything
     }
 
     func observe(_ state: ClusterState, hasSecrets: Bool) async throws -> Observation {
@@ -34,6 +32,28 @@ struct Observer: Sendable {
         async let hosts = allHosts(inCloud, state: located)
         async let cluster = cluster(inCloud, state: located)
         return Observation(cloud: inCloud, hosts: await hosts, cluster: await cluster).withEndpoint
+    }
+
+    /// With what a drain has to know: all pods, their budgets, and the volumes that not every node can have.
+    func addingWorkload(to seen: Observation, state: ClusterState) async -> Observation {
+        // An API that has not even listed its nodes would only be waited for again.
+        guard seen.cluster.api.status == .ready || !seen.cluster.nodes.isEmpty else { return seen }
+        var whole = seen
+        do {
+            let access = try await api.access(state.refreshed(by: seen.cloud))
+            async let pods = access.pods(namespace: nil)
+            async let budgets = access.disruptionBudgets()
+            let volumes = try await access.boundVolumes(among: seen.cluster.nodes)
+            whole.cluster.workload = ClusterObservation.Workload(
+                pods: try await pods, budgets: try await budgets, boundVolumes: volumes.isEmpty ? nil : volumes)
+        } catch {
+            whole.cluster = Self.unread(because: error)
+        }
+        return whole
+    }
+
+    private static func unread(because error: any Error) -> ClusterObservation {
+        ClusterObservation(api: APIHealth(status: .notReady, details: [SlipwayError(wrapping: error, doing: "observing").cause]))
     }
 
     private func allHosts(_ cloud: CloudObservation, state: ClusterState) async -> [String: HostObservation] {
@@ -82,14 +102,9 @@ struct Observer: Sendable {
                 manifestsDigest: ClusterManifests.digest(in: try await marker, cluster: state.identity), names: await names,
                 workload: try await workload)
             (seen.addons, seen.lostObjects, seen.addonNeeds, seen.idleObjects) = try await addons
-            if self.workload == .everything {
-                let volumes = try await access.boundVolumes(among: seen.nodes)
-                seen.workload?.boundVolumes = volumes.isEmpty ? nil : volumes
-            }
             return seen
         } catch {
-            return ClusterObservation(
-                api: APIHealth(status: .notReady, details: [SlipwayError(wrapping: error, doing: "observing").cause]))
+            return Self.unread(because: error)
         }
     }
 
@@ -115,10 +130,6 @@ struct Observer: Sendable {
         case .systemPods:
             let pods = try await access.explainedPods(namespace: Validation.systemNamespace)
             return ClusterObservation.Workload(pods: pods, budgets: [])
-        case .everything:
-            async let pods = access.pods(namespace: nil)
-            async let budgets = access.disruptionBudgets()
-            return ClusterObservation.Workload(pods: try await pods, budgets: try await budgets)
         }
     }
 
