@@ -66,12 +66,25 @@ import Testing
                 #"{"metadata":{"name":"going","namespace":"shop","deletionTimestamp":"2026-12-01T00:00:00Z"}}"#,
             ], kind: "PartialObjectMetadataList")
         try await scenario([
-            ("GET /api/v1", [.json(Recorded.coreResources)]), ("GET /api/v1/configmaps?labelSelector=owner&limit=500", [.json(maps)]),
+            ("GET /api/v1/configmaps?labelSelector=owner&limit=500", [.json(maps)]),
             ("GET /apis/example.com/v1", [.text("404 page not found\n", status: 404)]),
         ]) { client, _ in
             let maps = try await client.names(of: ObjectKind(apiVersion: "v1", kind: "ConfigMap"), label: "owner")
             let boats = try await client.names(of: ObjectKind(apiVersion: "example.com/v1", kind: "Boat"), label: "owner")
             #expect(maps == ["shop/one"] && boats == nil)
+        }
+    }
+
+    @Test func otherKindsAreDiscoveredAndAVersionMayBeGone() async throws {
+        let boats = Recorded.list([#"{"metadata":{"name":"one"}}"#], kind: "PartialObjectMetadataList")
+        try await scenario([
+            ("GET /apis/example.com/v1", [.json(#"{"resources":[{"name":"fleet","namespaced":false,"kind":"Boat"}]}"#)]),
+            ("GET /apis/example.com/v1/fleet?labelSelector=owner&limit=500", [.json(boats)]),
+            ("GET /apis/policy/v1beta1/poddisruptionbudgets?labelSelector=owner&limit=500", [.text("404 page not found\n", status: 404)]),
+        ]) { client, _ in
+            let boats = try await client.names(of: ObjectKind(apiVersion: "example.com/v1", kind: "Boat"), label: "owner")
+            let budgets = try await client.names(of: ObjectKind(apiVersion: "policy/v1beta1", kind: "PodDisruptionBudget"), label: "owner")
+            #expect(boats == ["one"] && budgets == nil)
         }
     }
 

@@ -2,16 +2,45 @@ public import ClusterModel
 
 extension KubernetesClient {
     public func names(of kind: ObjectKind, label: String) async throws -> Set<String>? {
-        try await reporting("listing objects of kind \(kind.kind)") {
-            guard let resource = try await resource(of: ObjectReference(apiVersion: kind.apiVersion, kind: kind.kind)) else { return nil }
-            let path = try APIPath.list(kind.apiVersion, resource)
-            let found = try await list(NamedObject.self, at: path, query: [("labelSelector", label)], accepts: NamedObject.type)
+        try await reporting("listing objects of kind \(kind.kind)") { () async throws -> Set<String>? in
+            guard let plural = try await plural(of: kind) else { return nil }
+            let path = try APIPath.list(kind.apiVersion, plural: plural)
+            let found: [NamedObject]
+            do {
+                found = try await list(NamedObject.self, at: path, query: [("labelSelector", label)], accepts: NamedObject.type)
+            } catch KubernetesAPIError.refused(let failure) where failure.status == 404 {
+                // A version that this release does not serve yet, or any more.
+                return nil
+            }
             return Set(
                 found.map(\.metadata).filter { $0.deletionTimestamp == nil }.map { metadata in
                     [metadata.namespace, metadata.name].compactMap(\.self).joined(separator: "/")
                 })
         }
     }
+
+    /// Nil when the API says that it serves no such kind.
+    private func plural(of kind: ObjectKind) async throws -> String? {
+        if let known = Self.plurals[kind.apiVersion]?[kind.kind] { return known }
+        return try await resource(of: ObjectReference(apiVersion: kind.apiVersion, kind: kind.kind))?.name
+    }
+
+    /// Of Kubernetes' own kinds that add-ons are made of, by API version. They never change, and to ask costs a request for each group.
+    private static let plurals: [String: [String: String]] = [
+        "v1": [
+            "ConfigMap": "configmaps", "Namespace": "namespaces", "Secret": "secrets", "Service": "services",
+            "ServiceAccount": "serviceaccounts",
+        ],
+        "apiextensions.k8s.io/v1": ["CustomResourceDefinition": "customresourcedefinitions"],
+        "apiregistration.k8s.io/v1": ["APIService": "apiservices"],
+        "apps/v1": ["DaemonSet": "daemonsets", "Deployment": "deployments", "StatefulSet": "statefulsets"],
+        "policy/v1": ["PodDisruptionBudget": "poddisruptionbudgets"],
+        "policy/v1beta1": ["PodDisruptionBudget": "poddisruptionbudgets"],
+        "rbac.authorization.k8s.io/v1": [
+            "ClusterRole": "clusterroles", "ClusterRoleBinding": "clusterrolebindings", "Role": "roles", "RoleBinding": "rolebindings",
+        ],
+        "storage.k8s.io/v1": ["CSIDriver": "csidrivers", "StorageClass": "storageclasses"],
+    ]
 
     /// Of definitions and the like the rest can be megabytes.
     private struct NamedObject: Decodable, Sendable {

@@ -29,8 +29,8 @@ enum APIPath {
     }
 
     /// All objects of a kind, in all namespaces.
-    static func list(_ apiVersion: String, _ resource: APIResource) throws -> String {
-        "\(try group(of: apiVersion))/\(try segment(resource.name))"
+    static func list(_ apiVersion: String, plural: String) throws -> String {
+        "\(try group(of: apiVersion))/\(try segment(plural))"
     }
 
     static func object(_ reference: ObjectReference, _ resource: APIResource) throws -> String {
