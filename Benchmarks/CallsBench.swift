@@ -28,6 +28,6 @@ enum CallsBench {
         let made = world.calls.mapValues { $0 }.map { ($0.key, $0.value - before[$0.key, default: 0]) }.filter { $0.1 > 0 }
         let all = made.map(\.1).reduce(0, +)
         note(made.sorted { $0.0.rawValue < $1.0.rawValue }.map { "\($0.0.rawValue) \($0.1)" }.joined(separator: ", "))
-        Row(what: "calls of a second update of 3 + 3", value: "\(all)", goal: "at most 25", isMet: all <= 25).show()
+        Row(what: "calls of a second update of 3 + 3", value: "\(all)", goal: "at most 16", isMet: all <= 16).show()
     }
 }
