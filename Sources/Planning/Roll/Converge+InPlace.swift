@@ -31,9 +31,8 @@ extension Converge {
         let token = Token.unavailable(pool: roster.pool)
         // A DaemonSet never rolls out while a node is down, so these come before the add-ons.
         let early = roster.changes.prefix(while: \.machine.isDown).count
-        // What an earlier run began ends first, unless nobody can log in there.
-        var canary = unfinishedUpgrades.filter { $0.pool == roster.pool && situations[$0.name]?.unreachable == nil }
-            .map { Step.id(Address(.node, $0.name), .validateNode) }
+        // What an earlier run began ends first.
+        var canary = validationsOfUnfinishedWorkers(in: roster.pool)
         for (index, change) in roster.changes.enumerated() {
             let validated = try plan(
                 change, pool: pool, stopping: [.kubelet], after: settled + canary + (index < early ? [] : addonsUpgraded), takes: [token],
@@ -112,6 +111,14 @@ extension Converge {
     /// Machines that stay, and whose upgrade a run began and did not end.
     var unfinishedUpgrades: [MachineDesign] {
         (controlPlane + workers).filter { $0.entry?.isUpgrading == true && !changedInPlace.contains($0.design.name) }.map(\.design)
+    }
+
+    /// The steps that end the upgrades of those workers. Nothing waits for one where nobody can log in.
+    /// - Parameter pool: nil for all pools.
+    func validationsOfUnfinishedWorkers(in pool: String? = nil) -> [String] {
+        unfinishedUpgrades.filter { $0.role == .worker && situations[$0.name]?.unreachable == nil }
+            .filter { pool == nil || $0.pool == pool }
+            .map { Step.id(Address(.node, $0.name), .validateNode) }
     }
 
     /// They have got what they lack as any machine does. Only the end of the change is left.

@@ -67,8 +67,7 @@ extension Converge {
     private mutating func planLeaving() {
         var arrived = rosters.flatMap(\.machines).filter { isArriving($0.name) }.compactMap { lastStep(of: $0.name) }
         // One that an upgrade has taken out of service is not sick: it comes back before another one goes.
-        arrived += unfinishedUpgrades.filter { $0.role == .worker && situations[$0.name]?.unreachable == nil }
-            .map { Step.id(Address(.node, $0.name), .validateNode) }
+        arrived += validationsOfUnfinishedWorkers()
         for roster in rosters {
             let planned = Set(succeeded(roster).map(\.entry.name))
             let leaving = roster.leaving.filter { !goesAtOnce($0) && !planned.contains($0.entry.name) }
