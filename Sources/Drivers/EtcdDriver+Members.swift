@@ -173,7 +173,7 @@ extension EtcdDriver {
         return (found, failure)
     }
 
-    private func members(on machine: String, state: ClusterState) async throws -> [EtcdFacts.Member] {
+    func members(on machine: String, state: ClusterState) async throws -> [EtcdFacts.Member] {
         let result = try await login.run(Etcdctl.membersScript, on: machine, state: state, doing: "listing etcd's members")
         return try ObservationScript.etcdMembers(from: result.text)
     }

@@ -47,9 +47,8 @@ public struct EtcdDriver: Driver {
     /// An earlier run may have formed it of more machines: three of five are healthy, and would lose their quorum with the next one.
     private func areAllMembers(_ names: [String], state: ClusterState) async throws -> Bool {
         guard let first = names.first else { return true }
-        let listed = try await login.run(Etcdctl.membersScript, on: first, state: state, doing: "listing etcd's members")
-        let members = try ObservationScript.etcdMembers(from: listed.text)
-        return Set(members.map(\.name)) == Set(names)
+        let listed = try await members(on: first, state: state)
+        return Set(listed.map(\.name)) == Set(names)
     }
 
     /// How long the network's tag may take to say what was written to it.
