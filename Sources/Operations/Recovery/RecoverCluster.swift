@@ -153,9 +153,7 @@ public struct RecoverCluster: Sendable {
         }
         guard let seen else { return "nodes and members of etcd could not be asked" }
         secrets = try follow(secrets, seen.hosts, asked)
-        rebuilt.add(seen.cluster.nodes)
-        rebuilt.add(seen.hosts, nodes: seen.cluster.nodes)
-        if let members = ControlPlaneMembers.known(seen) { rebuilt.add(members) }
+        rebuilt.add(seen)
         return seen.cluster.api.status == .ready ? nil : "the API does not answer: of machines that are gone nothing could be asked there"
     }
 

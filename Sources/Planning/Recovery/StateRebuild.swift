@@ -50,8 +50,16 @@ public struct StateRebuild: Sendable {
 
     // MARK: What is left of machines that are gone
 
+    /// What nodes, machines and etcd's members say, in this order: a machine that is gone tells nothing of its release, and its node
+    /// says more of it than its member does.
+    public mutating func add(_ seen: Observation) {
+        add(seen.cluster.nodes)
+        addReleases(seen.hosts, nodes: seen.cluster.nodes)
+        if let members = ControlPlaneMembers.known(seen) { add(members) }
+    }
+
     /// Nodes whose machines their cloud no longer has.
-    public mutating func add(_ nodes: [NodeObservation]) {
+    mutating func add(_ nodes: [NodeObservation]) {
         let taken = Set(state.machines.values.compactMap(\.providerID))
         for node in nodes.sorted(by: { $0.name < $1.name }) where state.machines[node.name] == nil {
             // Of somebody else, who joined it by hand.
@@ -75,7 +83,7 @@ public struct StateRebuild: Sendable {
 
     /// What machines say of themselves: in the middle of an upgrade some have another release than the spec names.
     /// - Parameter nodes: say it for those that are stopped or silent, which would get the spec's release out of turn.
-    public mutating func add(_ hosts: [String: HostObservation], nodes: [NodeObservation] = []) {
+    private mutating func addReleases(_ hosts: [String: HostObservation], nodes: [NodeObservation]) {
         var versions = hosts.compactMapValues { $0.facts?.binaries }
         for node in nodes where hosts[node.name]?.facts == nil && !lost.contains(node.name) {
             versions[node.name] = KubernetesVersion(node.kubeletVersion)
@@ -93,7 +101,7 @@ public struct StateRebuild: Sendable {
     }
 
     /// Members of etcd whose machines, and nodes, are gone: they count against the quorum until they leave.
-    public mutating func add(_ members: [EtcdFacts.Member]) {
+    mutating func add(_ members: [EtcdFacts.Member]) {
         for member in members.sorted(by: { $0.name < $1.name }) where !member.name.isEmpty && state.machines[member.name] == nil {
             let pool = MachineRole.controlPlanePool
             let prefix = "\(state.name)-\(pool)-"
