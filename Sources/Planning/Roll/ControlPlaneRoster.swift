@@ -11,22 +11,19 @@ struct ControlPlaneRoster: Equatable {
     private(set) var dead: [Retirement] = []
     /// Machines that are too many. They leave once the others serve.
     private(set) var leaving: [Retirement] = []
-    /// Whether more are to go or to be rolled, which is only planned once those that are lost have left etcd.
-    private(set) var isRepairedFirst = false
     /// One after the other, in this order.
     private(set) var swaps: [Swap] = []
     /// Machines of `kept` that are changed in place, one after the other.
     private(set) var changes: [InPlaceChange] = []
-    /// Whether there are more of these, which are only planned once they serve.
-    private(set) var isStartedFirst = false
     /// Machines of `kept` that would have to be replaced or changed, and why.
     private(set) var outdated: [Outdated] = []
 
     /// What is left as it is although it was asked for, and why.
     private(set) var warnings: [String] = []
 
-    /// Whether some of what was asked for is left to the next plan.
-    var isFirstPart: Bool { isRepairedFirst || isStartedFirst }
+    /// Whether some of what was asked for is left to the next plan: machines go or are rolled once those that are lost have left etcd,
+    /// and are changed in place once they serve.
+    private(set) var isFirstPart = false
 
     /// Whether every control plane node has the spec's release in the end.
     var isUpgraded: Bool {
@@ -80,8 +77,10 @@ struct ControlPlaneRoster: Equatable {
             left.removeAll { idle.contains($0.name) }
         }
         kept = left.map(\.design)
-        isRepairedFirst = scope.removes && isRepaired && left.count > max(1, spec.count)
-        if isRepairedFirst { warnings.append("control plane machines above the count go once those that are lost have left etcd") }
+        if scope.removes, isRepaired, left.count > max(1, spec.count) {
+            isFirstPart = true
+            warnings.append("control plane machines above the count go once those that are lost have left etcd")
+        }
 
         var names = NameSource(
             MachineRole.controlPlanePool, role: .controlPlane, zones: spec.zones, instanceType: spec.instanceType, input: input,
@@ -95,7 +94,7 @@ struct ControlPlaneRoster: Equatable {
         guard case .roll(let selection) = scope else { return }
         guard !isRepaired else {
             if left.contains(where: { selection.reason($0, differs: Outdated.reason($0, spec, input.desired.spec)) != nil }) {
-                isRepairedFirst = true
+                isFirstPart = true
                 warnings.append("machines are rolled once the control plane nodes that are lost have been replaced")
             }
             return
@@ -109,7 +108,7 @@ struct ControlPlaneRoster: Equatable {
                     // What a cloud was asked for once is asked for again as it was.
                     guard entry.providerID != nil else {
                         // It comes with its earlier release, and gets the spec's before any worker does.
-                        if entry.version != nil { isStartedFirst = true }
+                        if entry.version != nil { isFirstPart = true }
                         continue
                     }
                     try changeInPlace(InPlaceChange(old, instanceType: spec.instanceType, input: input))
@@ -151,7 +150,7 @@ struct ControlPlaneRoster: Equatable {
         guard change.turn == .afterStart else { return changes.append(change) }
         kept = kept.map { $0.name == name ? change.started : $0 }
         outdated.removeAll { $0.name == name }
-        if change.started != change.design { isStartedFirst = true }
+        if change.started != change.design { isFirstPart = true }
     }
 
     private mutating func refuseReplacingTheOnly(_ entry: MachineEntry, _ selection: RollSelection, differs: Reason?) throws {
