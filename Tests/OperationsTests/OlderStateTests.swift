@@ -27,12 +27,6 @@ import Testing
         return try #require(bench.world.with { $0.networks[uid]?.routes })
     }
 
-    private func putBack(_ copy: FolderCopy, in bench: Bench) throws {
-        try FileManager.default.removeItem(atPath: bench.store.root)
-        try FileManager.default.createDirectory(atPath: bench.store.root, withIntermediateDirectories: false)
-        try copy.write(to: bench.store.root)
-    }
-
     private func secrets(_ bench: Bench) async throws -> ClusterSecrets {
         try ClusterSecrets(decoding: try #require(try await bench.store.readSecrets("demo")))
     }
@@ -73,7 +67,7 @@ import Testing
             let copy = try FolderCopy(of: bench.store.root)
             _ = try await bench.update(Fixtures.cluster(workers: 2))
             let (before, state) = (try await routes(bench), try await bench.state())
-            try putBack(copy, in: bench)
+            try bench.putBack(copy)
             try await expectRefusedAndTakenIn(bench, "demo-nodes-a-2 was created after it")
             #expect(try await routes(bench) == before)
             let after = try await bench.state()
@@ -89,7 +83,7 @@ import Testing
             larger.spec.pools[0].instanceType = "local.medium"
             larger.spec.pools[0].update.strategy = .inPlace
             _ = try await RollCluster(bench.context)("demo", spec: larger, yes: true) { _ in }
-            try putBack(copy, in: bench)
+            try bench.putBack(copy)
             if isStopped { bench.world.reboot() }
             let plan = try await bench.update().plan
             #expect(plan.warnings.contains { $0.contains("rolling-update") }, "\(plan.warnings)")
@@ -105,7 +99,7 @@ import Testing
         try await Bench.withCluster { bench in
             let copy = try FolderCopy(of: bench.store.root)
             _ = try await bench.update(Fixtures.cluster(workers: 2))
-            try putBack(copy, in: bench)
+            try bench.putBack(copy)
             bench.world.fail { what, _ in what.hasPrefix("deleteMachine") ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil }
             await #expect(throws: (any Error).self) { _ = try await bench.delete() }
             bench.world.fail(nil)
@@ -125,7 +119,7 @@ import Testing
             _ = try await bench.update(Fixtures.cluster(workers: 1))
             _ = try await bench.update(Fixtures.cluster(workers: 2))
             #expect(try await routes(bench)["\(gone.podCIDR)"] == "demo-nodes-a-3")
-            try putBack(copy, in: bench)
+            try bench.putBack(copy)
             try await expectRefusedAndTakenIn(bench, "demo-nodes-a-3 was created after it")
             #expect(try await routes(bench)["\(gone.podCIDR)"] == "demo-nodes-a-3")
             #expect(try await bench.state().machines["demo-nodes-a-2"] == nil)
@@ -138,7 +132,7 @@ import Testing
             let copy = try FolderCopy(of: bench.store.root)
             _ = try await RollCluster(bench.context)("demo", options: .init(selection: .all), yes: true) { _ in }
             let machines = try await bench.state().machines
-            try putBack(copy, in: bench)
+            try bench.putBack(copy)
             try await expectRefusedAndTakenIn(bench, "were created after it")
             #expect(try await Set(bench.state().machines.keys) == Set(machines.keys))
             _ = try await bench.update(nil)
@@ -155,7 +149,7 @@ import Testing
             _ = try await RotateCluster(bench.context)("demo", [.encryptionKey], yes: true) { _ in }
             let latest = try await secrets(bench)
             if isWholeStore {
-                try putBack(copy, in: bench)
+                try bench.putBack(copy)
             } else {
                 try old.write(to: URL(filePath: "\(bench.store.root)/demo/secrets.enc"))
             }
@@ -172,7 +166,7 @@ import Testing
             let kinds = Set(KeyRotation.Kind.allCases).subtracting([.loginKey])
             _ = try await RotateCluster(bench.context)("demo", kinds, yes: true) { _ in }
             let latest = try await secrets(bench)
-            try putBack(copy, in: bench)
+            try bench.putBack(copy)
             try await expectRefusedAndTakenIn(bench, "were created after it")
             #expect(try await secrets(bench).versionID == latest.versionID)
         }
@@ -184,7 +178,7 @@ import Testing
             let copy = try FolderCopy(of: bench.store.root)
             _ = try await RotateCluster(bench.context)("demo", [.loginKey], yes: true) { _ in }
             let latest = try await secrets(bench)
-            try putBack(copy, in: bench)
+            try bench.putBack(copy)
             bench.world.changes.clear()
             var context = bench.context
             for recovery in [nil, RecoveryRequest()] {
@@ -216,7 +210,7 @@ import Testing
             bench.world.fail(nil)
             let begun = try await secrets(bench)
             #expect(begun.rotation?.stage == .keysUsed)
-            try putBack(copy, in: bench)
+            try bench.putBack(copy)
             try await expectRefusedAndTakenIn(bench, "they were rotated since")
             #expect(try await secrets(bench) == begun)
             _ = try await RotateCluster(bench.context)("demo", [], yes: true) { _ in }
@@ -231,7 +225,7 @@ import Testing
             let copy = try FolderCopy(of: bench.store.root)
             _ = try await RotateCluster(bench.context)("demo", [.encryptionKey], yes: true) { _ in }
             let kits = bench.world.with { $0.machines.mapValues(\.recoveryKit) }
-            try putBack(copy, in: bench)
+            try bench.putBack(copy)
             // Earlier releases of Slipway note nothing there.
             bench.world.network(try await bench.uid) { $0.tags[Tag.secrets] = nil }
             bench.world.reboot()
@@ -253,7 +247,7 @@ import Testing
             let made = try await BackupCluster(bench.context)("demo")
             let copy = try FolderCopy(of: bench.store.root)
             _ = try await RotateCluster(bench.context)("demo", [.encryptionKey], yes: true) { _ in }
-            try putBack(copy, in: bench)
+            try bench.putBack(copy)
             for name in try await bench.state().machines.keys where name.contains("control-plane") {
                 bench.world.with { $0.machines[name] = nil }
             }

@@ -62,6 +62,13 @@ struct Bench: Sendable {
     /// Another store on the same world.
     func other(store name: String) -> Bench { Bench(folder: folder, world: world, store: name) }
 
+    /// Puts an older copy in the place of the store.
+    func putBack(_ copy: FolderCopy) throws {
+        try FileManager.default.removeItem(atPath: store.root)
+        try FileManager.default.createDirectory(atPath: store.root, withIntermediateDirectories: false)
+        try copy.write(to: store.root)
+    }
+
     var context: OperationContext {
         OperationContext(
             run: clock.context, store: store,

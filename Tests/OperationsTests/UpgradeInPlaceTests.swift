@@ -158,9 +158,7 @@ import Testing
             let copy = try FolderCopy(of: bench.store.root)
             await upgrade(bench, failingAt: "run on demo-control-plane-a-2: systemctl stop")
             try await bench.world.stopMachine(try await bench.state().identity, name: Self.otherWorker)
-            try FileManager.default.removeItem(atPath: bench.store.root)
-            try FileManager.default.createDirectory(atPath: bench.store.root, withIntermediateDirectories: false)
-            try copy.write(to: bench.store.root)
+            try bench.putBack(copy)
             var context = bench.context
             context.recovery = RecoveryRequest()
             _ = try await UpdateCluster(context)("demo", yes: true) { _ in }
@@ -184,9 +182,7 @@ import Testing
             let copy = try FolderCopy(of: bench.store.root)
             try await upgrade(bench)
             _ = try await StopCluster(bench.context)("demo", yes: true) { _ in }
-            try FileManager.default.removeItem(atPath: bench.store.root)
-            try FileManager.default.createDirectory(atPath: bench.store.root, withIntermediateDirectories: false)
-            try copy.write(to: bench.store.root)
+            try bench.putBack(copy)
             bench.world.changes.clear()
             await #expect(throws: (any Error).self) { try await StartCluster(bench.context)("demo", yes: true) { _ in } }
             #expect(!bench.world.changes.all.contains { $0.hasPrefix("upload to") })
@@ -201,9 +197,7 @@ import Testing
         try await Self.hosts.copy { bench in
             let copy = try FolderCopy(of: bench.store.root)
             try await upgrade(bench)
-            try FileManager.default.removeItem(atPath: bench.store.root)
-            try FileManager.default.createDirectory(atPath: bench.store.root, withIntermediateDirectories: false)
-            try copy.write(to: bench.store.root)
+            try bench.putBack(copy)
             let error = try await expectError(.refused) { try await bench.update() }
             #expect(error.cause.contains("was upgraded to Kubernetes 1.36.3 after it") && error.hint?.hasSuffix("--recover") == true)
             var context = bench.context
