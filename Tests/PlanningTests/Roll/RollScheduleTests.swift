@@ -31,7 +31,7 @@ import Testing
             return world.observation.cluster.nodes.count { members.contains($0.name) && $0.isReady && !$0.unschedulable }
         }
 
-        /// As the driver checks it, just before it cordons.
+        /// Stands in for the driver's check just before it cordons, which `CordonTests` tests. Here only the plan's guards are on trial.
         func mayCordon(_ step: Step) -> Bool {
             let nodes = world.observation.cluster.nodes
             guard let node = nodes.first(where: { $0.name == step.address.name }), node.isReady, !node.unschedulable else { return true }
