@@ -249,8 +249,11 @@ import Testing
             _ = try await world.network(cluster)
             _ = try await world.create(cluster, "a")
             let processes = try world.processes(cluster, "a")
-            for pid in try processes.cgroups.members(processes.cgroup) {
-                guard let facts = ProcessFacts.read("\(pid)"), facts.command == "systemd-nspawn" else { continue }
+            let supervisors = try processes.cgroups.members(processes.cgroup).filter {
+                ProcessFacts.read("\($0)")?.command == "systemd-nspawn"
+            }
+            #expect(!supervisors.isEmpty, "there is no process to look at")
+            for pid in supervisors {
                 #expect(getsid(pid) != getsid(0))
                 #expect(getpgid(pid) != getpgid(0))
                 #expect(try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/\(pid)/cwd") == "/")
