@@ -1,5 +1,6 @@
 import ClusterModel
 import Foundation
+import TestSupport
 import Testing
 
 @testable import AWSAPI
@@ -25,12 +26,19 @@ import Testing
         #expect(throws: XMLReader.Problem.self) { try XMLReader.read(Array(text.utf8)) }
     }
 
-    @Test func bytesAtRandomAreReadOrRefused() {
-        var generator = SystemRandomNumberGenerator()
+    @Test func textAtRandomCrashesNothingAndIsReadBackOnceEscaped() throws {
+        var generator = SeededGenerator(seed: 1)
         let pieces = ["<", ">", "/", "a", "&", ";", "!", "[", "]", "-", "?", "\"", "'", " ", "CDATA", "#", "\u{0}", "é"]
-        for _ in 0..<20_000 {
-            let text = (0..<Int.random(in: 0...30, using: &generator)).map { _ in pieces.randomElement(using: &generator) ?? "" }.joined()
-            _ = try? XMLReader.read(Array(text.utf8))
+        let references = ["<": "&lt;", ">": "&gt;", "&": "&amp;", "\"": "&quot;", "'": "&apos;", "é": "&#xE9;"]
+        for _ in 0..<4000 {
+            let count = Int.random(in: 0...30, using: &generator)
+            let chosen = (0..<count).map { _ in generator.pick(pieces) }
+            let text = chosen.joined()
+            // Outside of an element, nearly all of them are refused at their first byte.
+            for document in [text, "<a>\(text)</a>"] { _ = try? XMLReader.read(Array(document.utf8)) }
+            let escaped = chosen.map { references[$0] ?? $0 }.joined()
+            let read = try XMLReader.read(Array("<a>\(escaped)</a>".utf8))
+            try #require(read.text == text)
         }
     }
 
