@@ -168,27 +168,15 @@ private struct ScriptedDriver: Driver {
     }
 
     @Test func runsIndependentStepsAtTheSameTime() async throws {
-        let both = Rendezvous(count: 2)
+        let started = Mutex(0)
         try await _ = engine(journal: NotedJournal()) { _, _ in
-            await both.arrive()
-            return .changed
-        }.run(Plans.plan([Plans.step("a"), Plans.step("b")]))
-    }
-
-    /// Lets nobody pass until all have come.
-    private actor Rendezvous {
-        private var missing: Int
-        private var waiting: [CheckedContinuation<Void, Never>] = []
-
-        init(count: Int) { missing = count }
-
-        func arrive() async {
-            missing -= 1
-            if missing == 0 {
-                for one in waiting { one.resume() }
-                return
+            started.withLock { $0 += 1 }
+            // Looks are counted, not seconds: on a busy host they take longer, and so may the other step.
+            for _ in 0..<3000 {
+                if started.withLock({ $0 }) == 2 { return .changed }
+                try await Task.sleep(for: .milliseconds(10))
             }
-            await withCheckedContinuation { waiting.append($0) }
-        }
+            throw SlipwayError(.failed, doing: "waiting for the other step", cause: "it has not started")
+        }.run(Plans.plan([Plans.step("a"), Plans.step("b")]))
     }
 }
