@@ -14,23 +14,29 @@ struct FaultTests {
         var topology = AWSTopology.public
         var testDescription: String { "\(kind.rawValue), \(topology.rawValue) subnets" }
 
-        static let daily = [Trial(kind: .throttled), Trial(kind: .failed), Trial(kind: .failed, topology: .private)]
+        static let daily = [Trial(kind: .throttled), Trial(kind: .lost), Trial(kind: .failed, topology: .private)]
         static let all = AWSTopology.allCases.flatMap { topology in Faults.Kind.allCases.map { Trial(kind: $0, topology: topology) } }
     }
 
-    /// Each day what AWS did not take up, on every twelfth call; all calls, and answers that are lost, in the long tests.
+    /// All calls in the long tests. Each day a sample, the largest of lost answers: only they can make something twice.
     @Test(arguments: Length.isLong ? Trial.all : Trial.daily)
     func `Converges, makes nothing twice and leaves nothing behind`(_ trial: Trial) async throws {
         let account = try await Account()
         let before = try await account.listing()
         let spec = trial.topology == .private ? PrivateNetworkTests.spec(.one) : Sample.spec()
         var struck: [String] = []
-        let step = Length.isLong ? 1 : trial.topology == .private ? 24 : 12
+        let step = Length.isLong ? 1 : trial.kind == .lost ? 12 : 24
         for number in stride(from: 0, to: 1000, by: step) {
             let faults = Faults(trial.kind, at: number)
             try await life(account, spec, faults)
             guard let hit = faults.hit else { break }
             struck.append(hit)
+        }
+        if trial.kind == .lost, !struck.contains("RunInstances") {
+            // A second machine costs the most, so no sample leaves it out.
+            let faults = Faults(.lost, at: 0, of: "RunInstances")
+            try await life(account, spec, faults)
+            struck.append(try #require(faults.hit))
         }
         #expect(struck.count > 40 / step, "only \(struck.count) calls were struck")
         print("AWS, one call \(trial.testDescription): \(struck.count) of \(struck.count) calls converge")

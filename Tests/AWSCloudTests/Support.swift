@@ -101,11 +101,14 @@ final class Faults: Sendable {
     let kind: Kind
     /// Counted from 0, over mutating requests only.
     let number: Int
+    /// The only operation whose requests count; nil for all.
+    private let only: String?
     private let state = Mutex((count: 0, hit: String?.none))
 
-    init(_ kind: Kind, at number: Int) {
+    init(_ kind: Kind, at number: Int, of only: String? = nil) {
         self.kind = kind
         self.number = number
+        self.only = only
     }
 
     /// The operation that failed; nil while none has.
@@ -113,7 +116,8 @@ final class Faults: Sendable {
     var count: Int { state.withLock { $0.count } }
 
     func strikes(_ operation: String) -> Bool {
-        state.withLock { state in
+        guard only == nil || only == operation else { return false }
+        return state.withLock { state in
             defer { state.count += 1 }
             guard state.count == number else { return false }
             state.hit = operation
