@@ -190,33 +190,47 @@ import Testing
         }
     }
 
-    /// Killed at any change, the same command ends what was begun, and begins nothing again.
-    @Test func whereverItStopsItContinues() async throws {
-        let changes = try await Self.made.copy { bench in
-            bench.world.changes.clear()
-            _ = try await rotate(bench, Set(KeyRotation.Kind.allCases))
-            return bench.world.changes.all.count
+    /// Rotates everything in a run that the failpoints may kill.
+    /// - Returns: what the next run finds.
+    private func rotateAll(_ bench: Bench, through failpoints: Failpoints) async throws -> Bench {
+        let world = SimulatedWorld(copying: bench.world, failpoints: failpoints)
+        var context = Bench(folder: bench.folder, world: world, store: "state", clock: bench.clock).context
+        context.store = FailpointStore(bench.store, failpoints: failpoints)
+        do {
+            _ = try await RotateCluster(context)("demo", Set(KeyRotation.Kind.allCases), yes: true) { _ in }
+        } catch {
+            guard failpoints.isDead else { throw error }
         }
-        #expect(changes > 20)
-        for stop in stride(from: 1, through: changes, by: 7) {
+        return Bench(folder: bench.folder, world: SimulatedWorld(copying: world), store: "state", clock: bench.clock)
+    }
+
+    /// Killed when a stage is stored and no machine has it yet, or at effects and records in between, the same command ends what was
+    /// begun, and begins nothing again.
+    @Test func whereverItStopsItContinues() async throws {
+        let all = Failpoints()
+        _ = try await Self.made.copy { bench in try await rotateAll(bench, through: all) }
+        let names = all.names
+        let stored: [Int] = names.indices.filter { names[$0] == "secrets: recorded" }.map { $0 + 1 }
+        let first = try #require(stored.first)
+        // With the last one the rotation is over.
+        let end = try #require(stored.last)
+        #expect(stored.count > 3)
+        let parts = Length.isLong ? 60 : 6
+        let spread: [Int] = (1..<parts).map { part in first + part * (end - first) / parts }
+        for last in Set(stored.dropLast()).union(spread).sorted() {
             try await Self.made.copy { bench in
-                let count = Mutex(0)
-                bench.world.fail { _, isAfter in
-                    let number = count.withLock { count in
-                        if !isAfter { count += 1 }
-                        return count
-                    }
-                    return number >= stop ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil
-                }
-                await #expect(throws: (any Error).self, "change \(stop)") { _ = try await rotate(bench, Set(KeyRotation.Kind.allCases)) }
-                bench.world.fail(nil)
-                let begun = try await secrets(bench)
-                try await expectError(.refused) { _ = try await rotate(bench, [.authorities]) }
-                _ = try await rotate(bench)
-                let ended = try await secrets(bench)
-                #expect(ended.rotation == nil && ended.encryptionKeys.count == 2, "stopped at change \(stop)")
-                #expect(begun.trusted(.etcd).contains(ended.trusted(.etcd)), "stopped at change \(stop)")
-                #expect(try await bench.validate() == [:], "stopped at change \(stop)")
+                let failpoints = Failpoints(last: last)
+                let next = try await rotateAll(bench, through: failpoints)
+                let place = "killed at \(last), \(failpoints.names.last ?? "")"
+                try #require(failpoints.isDead, "there was no point \(last)")
+                let begun = try await secrets(next)
+                try await expectError(.refused) { _ = try await rotate(next, [.authorities]) }
+                _ = try await rotate(next, Set(KeyRotation.Kind.allCases))
+                let ended = try await secrets(next)
+                #expect(ended.rotation == nil && ended.encryptionKeys.count == 2, "\(place)")
+                #expect(begun.trusted(.etcd).contains(ended.trusted(.etcd)), "\(place)")
+                #expect(trusted(next) == [ended.trusted(.kubernetes)], "\(place)")
+                #expect(try await next.validate() == [:], "\(place)")
             }
         }
     }
