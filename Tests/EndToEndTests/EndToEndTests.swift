@@ -16,12 +16,9 @@ struct EndToEndTests {
     func createMakesAHealthyCluster() async throws {
         try await onBench { bench in
             let store = bench.standingStore
-            try await store.create(Standing.name) { program in
-                while program.isRunning {
-                    await bench.arguments.look()
-                    try await Task.sleep(for: .milliseconds(200))
-                }
-            }.expect(0)
+            let create = Store.createArguments(Standing.name, mirror: bench.mirror) + ["-o", "json"]
+            let created = try await bench.arguments.run(create, in: store)
+            bench.say("\(text(created.seconds))  0  slipway create cluster \(Standing.name)")
             try await store.expectHealthy(Standing.name)
             let machines = try await store.machines(Standing.name)
             try check(machines.map(\.role).sorted() == ["control-plane", "worker"], "the machines are \(machines)")

@@ -59,13 +59,55 @@ struct SecretSearch: Sendable {
     private static let marks = ["PRIVATE KEY-----", "UFJJVkFURSBLRV", "BSSVZBVEUgS0VZ", "QUklWQVRFIEtFW"]
 }
 
-/// The arguments of every process of the host, gathered while something runs.
+/// The arguments of processes of the host, gathered while Slipway runs.
 actor ArgumentWatch {
     private(set) var seen: Set<String> = []
 
-    func look() {
-        for name in HostMachines.names(in: "/proc") where Int32(name) != nil {
-            seen.insert(HostMachines.text("/proc/\(name)/cmdline"))
+    /// Runs Slipway, which must succeed. Programs that it starts note their own arguments, as most end too soon to be seen. All
+    /// others, as those on machines, are looked at five times a second.
+    nonisolated func run(_ arguments: [String], in store: Store) async throws -> ProgramResult {
+        let bench = store.bench
+        let notes = "\(bench.folder)/arguments"
+        let (source, library) = ("\(notes).c", "\(notes).so")
+        try FileManager.default.createDirectory(atPath: notes, withIntermediateDirectories: true)
+        try Data(Self.recorder.utf8).write(to: URL(filePath: source))
+        let compiler = try unwrap(Setup.find("gcc") ?? Setup.find("clang"), "there is no C compiler on PATH")
+        let definitions = ["-DNOTES=\"\(notes)\"", "-DTESTS=\(getpid())"]
+        try await bench.run(compiler, definitions + ["-shared", "-fPIC", "-o", library, source]).expect(0)
+
+        var environment = store.environment
+        environment["LD_PRELOAD"] = library
+        let result = try await bench.run(bench.binary, arguments, environment: environment) { program in
+            while program.isRunning {
+                await self.add(HostMachines.names(in: "/proc").filter { Int32($0) != nil }.map { HostMachines.text("/proc/\($0)/cmdline") })
+                try await Task.sleep(for: .milliseconds(200))
+            }
         }
+        try result.expect(0)
+        let noted = HostMachines.names(in: notes).map { HostMachines.text("\(notes)/\($0)") }
+        try check(noted.contains { $0.contains("ip\0") }, "no run of ip(8) is among the \(noted.count) that noted their arguments")
+        await add(noted)
+        return result
     }
+
+    private func add(_ lines: [String]) { seen.formUnion(lines) }
+
+    /// A library for the loader to put into each program. Wrappers on PATH would not do: Slipway looks in fixed folders.
+    private static let recorder = """
+        #include <stdlib.h>
+        #include <string.h>
+        #include <unistd.h>
+
+        __attribute__((constructor)) static void note(int count, char **words) {
+            // Only Slipway hands it on. Its programs may start others under another root, which lacks this file.
+            if (getppid() != TESTS) unsetenv("LD_PRELOAD");
+            char path[] = NOTES "/XXXXXX";
+            int file = mkstemp(path);
+            if (file < 0) abort();
+            for (int i = 0; i < count; i++)
+                if (write(file, words[i], strlen(words[i]) + 1) < 0) abort();
+            close(file);
+        }
+
+        """
 }
