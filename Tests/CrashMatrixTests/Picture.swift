@@ -1,4 +1,5 @@
 import ClusterModel
+import Glibc
 import SimulatedCloud
 
 /// What is there in the end, without what differs between two clusters anyway.
@@ -16,8 +17,9 @@ struct Picture: Equatable {
             lines.append(
                 "\(name) services \(machine.services.sorted { $0.key.rawValue < $1.key.rawValue }.map { "\($0.key) \($0.value)" })")
             // Each restore has an id of its own, and each run of an upgrade begins with a backup.
+            // A regular expression is slow, and hardly any file has an id.
             let files = machine.files.keys.filter { !$0.hasSuffix(".db.gz") }
-                .map { $0.replacing(/\d{8}T\d{6}Z-[0-9a-f]{4}\b/, with: "ID") }.sorted()
+                .map { strstr($0, "Z-") == nil ? $0 : $0.replacing(/\d{8}T\d{6}Z-[0-9a-f]{4}\b/, with: "ID") }.sorted()
             lines.append("\(name) runs \(machine.kubeletRelease ?? "no kubelet"), starts \(machine.enabled.map(\.rawValue).sorted())")
             lines.append("\(name) files \(files) damaged \(machine.damagedFiles.sorted())")
             lines.append(

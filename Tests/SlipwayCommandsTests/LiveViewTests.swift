@@ -38,7 +38,8 @@ import Testing
     static func middle(workers: Int) -> LiveView {
         let plan = plan(workers: workers)
         var view = LiveView(plan: plan)
-        func steps(of machine: String) -> [Step] { plan.steps.filter { $0.address.name.split(separator: "/")[0] == machine } }
+        let byMachine = Dictionary(grouping: plan.steps) { String($0.address.name.split(separator: "/")[0]) }
+        func steps(of machine: String) -> [Step] { byMachine[machine] ?? [] }
         func run(_ step: Step, from start: Double, to end: Double) {
             view.apply(event(.stepStarted, step, start))
             view.apply(event(.stepDone, step, end))
@@ -76,8 +77,9 @@ import Testing
     }
 
     @Test func whatIsGraveIsShownFirstHoweverLowTheWindow() {
+        let view = LiveViewTests.middle(workers: 120)
         for height in 1...40 {
-            let lines = LiveViewTests.middle(workers: 120).frame(Page(width: 80, color: false, height: height), height: height, elapsed: 30)
+            let lines = view.frame(Page(width: 80, color: false, height: height), height: height, elapsed: 30)
             #expect(lines.count <= height)
             if height >= 5 { #expect(lines.contains { $0.contains("demo-nodes-a-120") && $0.contains("no memory left") }, "\(height)") }
         }

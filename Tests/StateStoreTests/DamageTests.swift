@@ -7,7 +7,7 @@ import Testing
 @Suite struct DamageTests {
     /// A document, the journal that follows it, and the states after 0, 1, 2, ... records.
     private struct History {
-        var document: [UInt8]
+        var document: StateDocument
         var journal: [UInt8] = []
         var states: [ClusterState]
         /// Where each line ends, its newline included.
@@ -15,7 +15,7 @@ import Testing
 
         init(_ changes: [StateChange]) throws {
             let initial = StateDocument(try Sample.state())
-            document = try initial.bytes()
+            document = try StateDocument(initial.bytes())
             states = [initial.state]
             var state = initial.state
             for (index, change) in changes.enumerated() {
@@ -30,7 +30,7 @@ import Testing
         }
 
         func load(_ journal: some Sequence<UInt8>) throws -> ClusterState {
-            var document = try StateDocument(document)
+            var document = self.document
             try document.replay(Journal(Array(journal)))
             return document.state
         }
