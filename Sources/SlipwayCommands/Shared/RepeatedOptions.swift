@@ -41,7 +41,7 @@ enum RepeatedOptions {
         let letters = Set(names.filter { !$0.hasPrefix("--") }.map { $0.dropFirst().prefix(1) })
         let mayRepeat =
             Set(names).count < names.count || names.contains { $0.hasPrefix("--") && letters.contains($0.dropFirst(2).prefix(1)) }
-        guard mayRepeat, let options = try? options(of: words) else { return arguments }
+        guard mayRepeat, let options = options(of: words) else { return arguments }
         var uses: [String: [Use]] = [:]
         var index = 0
         while index < words.count {
@@ -71,9 +71,11 @@ enum RepeatedOptions {
         return result.compactMap { $0 }
     }
 
+    private static let tool: Tool? = try? JSONDecoder().decode(Tool.self, from: Data(Slipway._dumpHelp().utf8))
+
     /// Those with one value of the command that the words name.
-    private static func options(of words: ArraySlice<String>) throws -> [Argument] {
-        var command = try JSONDecoder().decode(Tool.self, from: Data(Slipway._dumpHelp().utf8)).command
+    private static func options(of words: ArraySlice<String>) -> [Argument]? {
+        guard var command = tool?.command else { return nil }
         for word in words {
             guard let next = command.subcommands?.first(where: { $0.commandName == word }) else { break }
             command = next
