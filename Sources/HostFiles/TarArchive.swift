@@ -27,7 +27,17 @@ public struct TarArchive: Sendable {
                 .failed, doing: "writing a tar archive", cause: "a path or an owner is too long for the format: \(path), \(owner)")
         }
         var header = [UInt8](repeating: 0, count: 512)
-        func put(_ text: some Sequence<UInt8>, at offset: Int) { for (index, byte) in text.enumerated() { header[offset + index] = byte } }
+        // The checksum counts its own field as blanks.
+        var sum = 8 * 0x20
+        // Most of a header is zeros, and without optimization a loop over all of it, or any generic one, is slow.
+        func put(_ text: [UInt8], at offset: Int) {
+            var index = 0
+            while index < text.count {
+                header[offset + index] = text[index]
+                sum += Int(text[index])
+                index += 1
+            }
+        }
         func octal(_ number: Int, digits: Int) -> [UInt8] {
             let text = Array(String(number, radix: 8).utf8)
             return [UInt8](repeating: 0x30, count: digits - text.count) + text
@@ -39,13 +49,11 @@ public struct TarArchive: Sendable {
         put(octal(content.count, digits: 11), at: 124)
         put(octal(0, digits: 11), at: 136)  // time
         put([kind.rawValue], at: 156)
-        put(link.utf8, at: 157)
-        put("ustar\u{0}00".utf8, at: 257)
-        put(owner.utf8, at: 265)
-        put(owner.utf8, at: 297)
+        put(Array(link.utf8), at: 157)
+        put(Array("ustar\u{0}00".utf8), at: 257)
+        put(Array(owner.utf8), at: 265)
+        put(Array(owner.utf8), at: 297)
         put(prefix, at: 345)
-        // The checksum counts its own field as blanks.
-        let sum = header.reduce(8 * 0x20) { $0 + Int($1) }
         put(octal(sum, digits: 6) + [0, 0x20], at: 148)
         bytes += header
         bytes += content

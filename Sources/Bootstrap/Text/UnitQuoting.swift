@@ -37,9 +37,9 @@ public enum UnitQuoting {
     }
 
     private static func isPlain(_ byte: UInt8) -> Bool {
-        switch byte {
-        case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"), UInt8(ascii: "0")...UInt8(ascii: "9"): true
-        default: "-_./:,=@+*".utf8.contains(byte)
-        }
+        if byte >= UInt8(ascii: "a"), byte <= UInt8(ascii: "z") { return true }
+        if byte >= UInt8(ascii: "A"), byte <= UInt8(ascii: "Z") { return true }
+        if byte >= UInt8(ascii: "0"), byte <= UInt8(ascii: "9") { return true }
+        return "-_./:,=@+*".utf8.contains(byte)
     }
 }

@@ -7,15 +7,27 @@ public struct IPv4Address: Hashable, Comparable, Sendable {
 
     /// Parses dotted-quad notation. Leading zeros are refused, as some parsers read them as octal.
     public init?(_ text: some StringProtocol) {
-        let parts = text.split(separator: ".", omittingEmptySubsequences: false)
-        guard parts.count == 4 else { return nil }
+        // A plain loop: without optimization `split` is slow, and states are full of addresses.
+        let bytes = Array(text.utf8)
         var value: UInt32 = 0
-        for part in parts {
-            guard !part.isEmpty, part.utf8.allSatisfy({ (48...57).contains($0) }), part == "0" || !part.hasPrefix("0"),
-                let octet = UInt8(part)
-            else { return nil }
-            value = value << 8 | UInt32(octet)
+        var index = 0
+        var octets = 0
+        while octets < 4 {
+            let start = index
+            var octet: UInt32 = 0
+            while index < bytes.count, bytes[index] != UInt8(ascii: ".") {
+                guard bytes[index] >= 48, bytes[index] <= 57, index == start || octet > 0 else { return nil }
+                octet = octet * 10 + UInt32(bytes[index] - 48)
+                guard octet < 256 else { return nil }
+                index += 1
+            }
+            guard index > start else { return nil }
+            value = value * 256 + octet
+            octets += 1
+            index += 1
         }
+        // The last octet ended with the text, not with a dot.
+        guard index > bytes.count else { return nil }
         rawValue = value
     }
 

@@ -5,7 +5,7 @@ public enum SlipwayVersion {
     /// Whether this is an earlier release. What stands behind the three numbers names a build, and locks nobody out. Nor does a text that is
     /// no version.
     public static func isOlder(than other: String) -> Bool {
-        guard let own = numbers(of: text), let others = numbers(of: other) else { return false }
+        guard other != text, let own = numbers(of: text), let others = numbers(of: other) else { return false }
         return own.lexicographicallyPrecedes(others)
     }
 
