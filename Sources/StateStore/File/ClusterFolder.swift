@@ -27,7 +27,13 @@ struct ClusterFolder: Sendable, Equatable {
     static func abandonedName(_ name: String, id: String) -> String { "abandoned-\(id)-\(name)" }
 
     /// Nil for another file.
-    static func serial(ofBackup name: String) -> Int? { name.wholeMatch(of: /state-([0-9]{12,})\.json/).flatMap { Int($0.1) } }
+    static func serial(ofBackup name: String) -> Int? {
+        guard name.hasPrefix("state-"), name.hasSuffix(".json") else { return nil }
+        let digits = name.dropFirst("state-".count).dropLast(".json".count)
+        // `Int` takes nothing but digits, and a sign before them.
+        guard digits.utf8.count >= 12, !digits.hasPrefix("+"), !digits.hasPrefix("-") else { return nil }
+        return Int(digits)
+    }
 
     func backup(serial: Int) -> String { "\(backups)/\(Self.backupName(serial: serial))" }
     func run(_ id: String) -> String { "\(runs)/\(id).jsonl" }

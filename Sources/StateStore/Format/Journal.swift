@@ -23,7 +23,7 @@ struct Journal: Equatable {
     /// - Parameter upgrades: what reads records of earlier versions.
     init(_ bytes: [UInt8], upgrades: FormatUpgrades = .record) throws {
         var start = bytes.startIndex
-        while let end = bytes[start...].firstIndex(of: JournalRecord.newline) {
+        while let end = bytes[start...].position(of: JournalRecord.newline) {
             guard let content = JournalRecord.content(of: bytes[start..<end]) else { throw damage("its checksum does not match") }
             records.append(try record(content, upgrades))
             start = end + 1

@@ -35,7 +35,7 @@ struct JournalRecord: Codable, Sendable, Equatable {
     static func content(of line: ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
         var rest = line
         func take(_ expected: [UInt8]) -> Bool {
-            guard rest.starts(with: expected) else { return false }
+            guard rest.begins(with: expected) else { return false }
             rest = rest.dropFirst(expected.count)
             return true
         }
@@ -44,7 +44,7 @@ struct JournalRecord: Codable, Sendable, Equatable {
         rest = rest.dropFirst(sumBytes * 2)
         guard take(middle), rest.last == end[0] else { return nil }
         rest = rest.dropLast()
-        guard StateCoding.checksum(rest, bytes: sumBytes).utf8.elementsEqual(sum) else { return nil }
+        guard sum.begins(with: Array(StateCoding.checksum(rest, bytes: sumBytes).utf8)) else { return nil }
         return rest
     }
 }

@@ -52,7 +52,7 @@ public enum StateCoding {
         if content.withContiguousStorageIfAvailable({ hash.update(bufferPointer: UnsafeRawBufferPointer($0)) }) == nil {
             hash.update(data: Data(content))
         }
-        return hash.finalize().prefix(bytes).hexadecimal
+        return hash.finalize().withUnsafeBytes { UnsafeRawBufferPointer(rebasing: $0.prefix(bytes)).hexadecimal }
     }
 
     /// One event as a line of a run's log, with its newline. Standard output shows events in the same form.

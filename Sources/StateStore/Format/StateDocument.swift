@@ -68,20 +68,20 @@ struct StateDocument: Sendable, Equatable {
 
     /// The version and the bytes of the body, found to be as they were written.
     private static func content(of bytes: [UInt8], _ upgrades: FormatUpgrades) throws -> (version: Int, content: ArraySlice<UInt8>) {
-        guard bytes.starts(with: head) else { throw foreign(bytes, upgrades) }
+        guard bytes[...].begins(with: head) else { throw foreign(bytes, upgrades) }
         var rest = bytes.dropFirst(head.count)
         let digits = rest.prefix { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }
         rest = rest.dropFirst(digits.count)
-        guard let version = Int(String(decoding: digits, as: UTF8.self)), rest.starts(with: sum), "\(version)".utf8.elementsEqual(digits)
+        guard let version = Int(String(decoding: digits, as: UTF8.self)), rest.begins(with: sum), "\(version)".utf8.elementsEqual(digits)
         else { throw foreign(bytes, upgrades) }
         rest = rest.dropFirst(sum.count)
         let checksum = rest.prefix(sumDigits)
         rest = rest.dropFirst(sumDigits)
-        guard checksum.count == sumDigits, rest.starts(with: middle), rest.count >= middle.count + end.count,
+        guard checksum.count == sumDigits, rest.begins(with: middle), rest.count >= middle.count + end.count,
             rest.suffix(end.count).elementsEqual(end)
         else { throw version > upgrades.current ? newer(version, upgrades) : .document(cause: "the file is incomplete") }
         let content = rest.dropFirst(middle.count).dropLast(end.count)
-        guard StateCoding.checksum(content).utf8.elementsEqual(checksum) else {
+        guard checksum.begins(with: Array(StateCoding.checksum(content).utf8)) else {
             throw version > upgrades.current ? newer(version, upgrades) : .document(cause: "its checksum does not match")
         }
         if version != upgrades.current, let inside = versionInside(content), inside != version { throw contradiction(version, inside) }

@@ -1,0 +1,21 @@
+import Glibc
+
+/// Without optimization the standard library's searches go through generic code for each byte. The C library's do not.
+extension ArraySlice<UInt8> {
+    /// The same as `starts(with:)`.
+    func begins(with prefix: [UInt8]) -> Bool {
+        guard prefix.count <= count else { return false }
+        return withUnsafeBytes { (bytes: UnsafeRawBufferPointer) -> Bool in
+            guard let start = bytes.baseAddress else { return true }
+            return memcmp(start, prefix, prefix.count) == 0
+        }
+    }
+
+    /// The same as `firstIndex(of:)`.
+    func position(of byte: UInt8) -> Int? {
+        withUnsafeBytes { (bytes: UnsafeRawBufferPointer) -> Int? in
+            guard let start = bytes.baseAddress, let found = memchr(start, Int32(byte), bytes.count) else { return nil }
+            return startIndex + start.distance(to: UnsafeRawPointer(found))
+        }
+    }
+}
