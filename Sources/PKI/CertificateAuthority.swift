@@ -73,7 +73,7 @@ public struct CertificateAuthority: Sendable {
     public init(certificatePEM: String, key: Secret) throws {
         let doing = "reading a certificate authority"
         let hint = "Restore the cluster's secrets from a backup of the state store."
-        guard let certificate = try? Certificate(pemEncoded: certificatePEM) else {
+        guard let certificate = try? Certificate.read(pem: certificatePEM) else {
             throw SlipwayError(.failed, doing: doing, cause: "the certificate is not one PEM certificate", hint: hint)
         }
         // The parser's own error is not passed on: it might quote what it read.

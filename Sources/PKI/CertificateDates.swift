@@ -18,7 +18,7 @@ public enum CertificateDates {
         // A file may hold a key, too: neither the text nor the parser's message goes into the error.
         let documents = (try? PEMDocument.parseMultiple(pemString: pem)) ?? []
         guard let document = documents.first(where: { $0.discriminator == Certificate.defaultPEMDiscriminator }),
-            let certificate = try? Certificate(pemDocument: document)
+            let certificate = try? Certificate.read(document)
         else {
             throw SlipwayError(
                 .failed, doing: "reading a certificate's dates", cause: "there is no PEM certificate that can be read",

@@ -115,6 +115,12 @@ private struct PartReader {
     }
 
     mutating func readAuthority(certificate: String, key: String) -> CertificateAuthority? {
+        if let pem = parts[certificate], let secret = parts[key],
+            let authority = try? CertificateAuthority(certificatePEM: pem.revealText(), key: secret)
+        {
+            return authority
+        }
+        // Each part is read by itself only to say which one is wrong.
         let pem = read(certificate) { secret in (try? CertificateDates.notAfter(pem: secret.revealText())).map { _ in secret } }
         let secret = read(key) { secret in (try? P256.Signing.PrivateKey(pemRepresentation: secret.revealText())).map { _ in secret } }
         guard let pem, let secret else { return nil }

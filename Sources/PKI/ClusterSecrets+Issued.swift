@@ -5,8 +5,8 @@ import X509
 extension ClusterSecrets {
     /// Whether `pem` was issued by the cluster's authority for exactly this request. Says nothing of its dates.
     public func issued(_ pem: String, for request: CertificateRequest) -> Bool {
-        guard let certificate = try? Certificate(pemEncoded: pem),
-            let issuer = try? Certificate(pemEncoded: authority(request.authority).certificatePEM),
+        guard let certificate = try? Certificate.read(pem: pem),
+            let issuer = try? Certificate.read(pem: authority(request.authority).certificatePEM),
             issuer.publicKey.isValidSignature(certificate.signature, for: certificate),
             let subject = try? request.subject, certificate.subject == subject
         else { return false }
