@@ -9,7 +9,9 @@ extension SSHKeyPair {
     private static let footer = "-----END OPENSSH PRIVATE KEY-----"
 
     /// The public key as it travels in the protocol: what is hashed for the fingerprint.
-    var publicBlob: [UInt8] {
+    var publicBlob: [UInt8] { Self.blob(of: publicKey) }
+
+    private static func blob(of publicKey: [UInt8]) -> [UInt8] {
         var wire = SSHWireWriter()
         wire.write(Self.keyType)
         wire.write(publicKey)
@@ -17,7 +19,10 @@ extension SSHKeyPair {
     }
 
     /// The private key as the content of a key file that OpenSSH and libssh2 read. The same key gives the same bytes.
-    public var privateKeyFile: Secret {
+    public var privateKeyFile: Secret { keyFile }
+
+    static func keyFile(publicKey: [UInt8], seed: Secret) -> Secret {
+        let publicBlob = blob(of: publicKey)
         var inner = SSHWireWriter()
         // Twice the same number: with it a reader tells a wrong passphrase. Any number does where there is none.
         let check = SHA256.hash(data: publicBlob).prefix(4)

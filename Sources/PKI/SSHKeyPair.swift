@@ -12,12 +12,15 @@ public struct SSHKeyPair: Sendable {
     let publicKey: [UInt8]
     /// The 32 bytes that the private key is made from (RFC 8032).
     let seed: Secret
+    /// `privateKeyFile`, written once: every command on a machine asks for it.
+    let keyFile: Secret
 
     /// Makes a new pair from the system's random generator.
     public init() {
         let key = Curve25519.Signing.PrivateKey()
         publicKey = [UInt8](key.publicKey.rawRepresentation)
         seed = Secret([UInt8](key.rawRepresentation))
+        keyFile = Self.keyFile(publicKey: publicKey, seed: seed)
     }
 
     /// The pair that belongs to a seed. Nil unless it has 32 bytes.
@@ -25,6 +28,7 @@ public struct SSHKeyPair: Sendable {
         guard let key = try? Curve25519.Signing.PrivateKey(rawRepresentation: seed.reveal()) else { return nil }
         publicKey = [UInt8](key.publicKey.rawRepresentation)
         self.seed = seed
+        keyFile = Self.keyFile(publicKey: publicKey, seed: seed)
     }
 
     /// The line for `authorized_keys` and `known_hosts`, without a newline.
