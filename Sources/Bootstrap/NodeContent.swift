@@ -19,7 +19,7 @@ public struct NodeContent: Codable, Sendable, Equatable {
     /// - Parameter digests: what knows the digest of this machine already, or keeps it.
     /// - Throws: `SlipwayError` (`bug`) when a late value is neither symbolic nor well formed.
     public static func render(_ input: NodeContentInput, digests: NodeDigests = NodeDigests()) throws -> NodeContent {
-        var content = try NodeRenderer(input).content()
+        var content = try digests.content(of: input)
         content.specDigest =
             input.late.isSymbolic
             ? content.digest(secretsVersion: input.secretsVersion) : try digests.specDigest(of: input)

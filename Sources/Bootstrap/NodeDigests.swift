@@ -21,8 +21,18 @@ public final class NodeDigests: Sendable {
     static let renderedWhole = 3
 
     private let known = Mutex<[NodeContentInput: Alike]>([:])
+    /// Contents name their secrets and hold none.
+    private let contents = Memo<NodeContentInput, NodeContent>(limit: 128)
 
     public init() {}
+
+    /// What `NodeRenderer` renders, without a digest.
+    func content(of input: NodeContentInput) throws -> NodeContent {
+        // Only the digest depends on it.
+        var key = input
+        key.secretsVersion = ""
+        return try contents.value(for: key) { try NodeRenderer(key).content() }
+    }
 
     /// The same as `NodeContent.specDigest(of:)`.
     public func specDigest(of input: NodeContentInput) throws -> String {
@@ -37,7 +47,7 @@ public final class NodeDigests: Sendable {
             known.withLock { $0[key, default: Alike()].pattern = .some(pattern) }
             if let pattern { return pattern.digest(machine: input.machine, range: input.podCIDR) }
         }
-        let digest = try NodeContent.specDigest(of: input)
+        let digest = try content(of: input).digest(secretsVersion: input.secretsVersion)
         known.withLock { $0[key, default: Alike()].whole[input] = digest }
         return digest
     }

@@ -1,3 +1,4 @@
+import Bootstrap
 import ClusterModel
 import Engine
 import Foundation
@@ -70,12 +71,17 @@ struct Bench: Sendable {
     }
 
     var context: OperationContext {
-        OperationContext(
+        var context = OperationContext(
             run: clock.context, store: store,
             infrastructure: { [world] _ in
                 Infrastructure(cloud: world, hosts: world, assets: { _, _ in world.assets }, connect: { world.connect($0) })
             }, interrupt: interrupt, emit: { [events] in events.add($0) })
+        context.digests = Self.digests
+        return context
     }
+
+    /// Most tests have the same machines, which are rendered once for all of them.
+    private static let digests = NodeDigests()
 
     // MARK: Operations
 
