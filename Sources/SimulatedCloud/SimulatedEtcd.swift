@@ -102,15 +102,18 @@ public struct SimulatedEtcd: Codable, Sendable, Equatable {
     }
 
     /// As `member list` prints it in JSON.
-    var listing: String {
-        struct Listed: Encodable {
-            var ID: UInt64
-            var name: String
-            var peerURLs: [String]
-            var isLearner: Bool
+    var listed: JSONValue {
+        let entries = members.map { member -> JSONValue in
+            [
+                "ID": .int(Int(member.id)), "name": .string(member.name), "peerURLs": [.string(member.url)],
+                "isLearner": .bool(member.isLearner),
+            ]
         }
-        let listed = members.map { Listed(ID: $0.id, name: $0.name, peerURLs: [$0.url], isLearner: $0.isLearner) }
-        guard let json = try? JSONEncoder().encode(["members": listed]) else { preconditionFailure("members are encodable") }
+        return ["members": .array(entries)]
+    }
+
+    var listing: String {
+        guard let json = try? JSONEncoder().encode(listed) else { preconditionFailure("members are encodable") }
         return String(decoding: json, as: UTF8.self)
     }
 

@@ -15,12 +15,9 @@ public struct SimulatedFile: Codable, Sendable, Equatable {
         if keepsText || bytes.count <= 64 {
             text = String(decoding: bytes, as: UTF8.self)
         } else if bytes.count < 1 << 16 {
-            let whole = String(decoding: bytes, as: UTF8.self)
-            if let begin = whole.range(of: "-----BEGIN CERTIFICATE-----"), let end = whole.range(of: "-----END CERTIFICATE-----\n"),
-                begin.lowerBound < end.lowerBound
-            {
-                text = String(whole[begin.lowerBound..<end.upperBound])
-            }
+            let (begin, end) = ("-----BEGIN CERTIFICATE-----", "-----END CERTIFICATE-----\n")
+            let pieces = String(decoding: bytes, as: UTF8.self).pieces(between: end)
+            if pieces.count > 1, let body = pieces[0].text(after: begin) { text = begin + body + end }
         }
     }
 

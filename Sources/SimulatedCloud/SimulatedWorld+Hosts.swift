@@ -65,12 +65,12 @@ extension SimulatedWorld.Machine {
     /// Whether a public key in root's `authorized_keys` is that of the identity, whose file holds it unencrypted.
     func letsIn(_ identity: Secret) -> Bool {
         // One that was only made to resemble another has no such file.
-        guard let lines = files[NodePaths.authorizedKeys]?.text.split(separator: "\n") else { return true }
-        let body = identity.revealText().split(separator: "\n").filter { !$0.hasPrefix("-----") }.joined()
+        guard let lines = files[NodePaths.authorizedKeys]?.text.words(between: "\n") else { return true }
+        let body = identity.revealText().pieces(between: "\n").filter { !$0.hasPrefix("-----") }.joined()
         guard let file = Data(base64Encoded: body) else { return false }
         return lines.contains { line in
-            let fields = line.split(separator: " ")
-            return fields.count > 1 && Data(base64Encoded: String(fields[1])).map { file.range(of: $0) != nil } ?? false
+            let fields = line.words(between: " ")
+            return fields.count > 1 && Data(base64Encoded: fields[1]).map { file.range(of: $0) != nil } ?? false
         }
     }
 }
@@ -108,7 +108,7 @@ enum MachineScript {
         if script.has(RecoveryKit.checksumPath), script != RecoveryKit.digestScript, script != RecoveryKit.readScript {
             return "keep the recovery kit"
         }
-        return script.replacing("\n", with: " ")
+        return script.pieces(between: "\n").joined(separator: " ")
     }
 
     static func answer(
@@ -204,7 +204,7 @@ enum MachineScript {
             return said(paths.compactMap { path in machine.files[path].map { "\($0.sha256)  \(path)\n" } }.joined())
         }
         if script.has("for turn in") {
-            let asked = script.split(separator: "sick=\"$sick ").dropFirst().map { String($0.prefix { $0 != "\"" }) }
+            let asked = script.words(between: "sick=\"$sick ").dropFirst().map { $0.text(beforeAnyOf: "\"") }
             let mayRest = script.has("grep -q =inactive")
             let hasQuorum = contents.hasQuorum(machine.cluster, moment)
             let sick = asked.filter { name in
@@ -263,8 +263,7 @@ enum MachineScript {
     }
 
     private static func words(_ script: String, after command: String) -> [String] {
-        guard let range = script.firstRange(of: command) else { return [] }
-        return script[range.upperBound...].prefix { !"\n;&>".contains($0) }.split(separator: " ").map(String.init)
+        script.text(after: command)?.text(beforeAnyOf: "\n;&>").words(between: " ") ?? []
     }
 
     private static func said(_ text: String) -> HostResult { HostResult(exitStatus: 0, output: Array(text.utf8), errorOutput: []) }
@@ -275,7 +274,7 @@ enum MachineScript {
 enum ContentManifestScript {
     /// A field of the manifest that it writes; nil when it is another script.
     static func field(_ name: String, _ script: String) -> String? {
-        guard script.has(ContentManifest.checksumsPath), let key = script.firstRange(of: "\"\(name)\":\"") else { return nil }
-        return String(script[key.upperBound...].prefix { $0 != "\"" })
+        guard script.has(ContentManifest.checksumsPath) else { return nil }
+        return script.text(after: "\"\(name)\":\"")?.text(beforeAnyOf: "\"")
     }
 }

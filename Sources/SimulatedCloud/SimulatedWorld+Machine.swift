@@ -9,7 +9,7 @@ extension SimulatedWorld.Machine {
     var binariesVersion: String { installed.first ?? "" }
 
     /// The lines of the note that says which programs are there.
-    private var installed: [String] { text(NodePaths.binariesVersion).split(separator: "\n").map(String.init) }
+    private var installed: [String] { text(NodePaths.binariesVersion).words(between: "\n") }
 
     /// What the observation script prints.
     func facts(_ cluster: SimulatedEtcd, hasQuorum: Bool, _ moment: Moment) -> String {
@@ -39,7 +39,7 @@ extension SimulatedWorld.Machine {
         }
         var etcd: Etcd?
         if answersEtcdctl(moment), let own = etcdID {
-            let members = hasQuorum ? try? JSONDecoder().decode(JSONValue.self, from: Data(cluster.listing.utf8)) : nil
+            let members: JSONValue? = hasQuorum ? cluster.listed : nil
             let leader = hasQuorum ? cluster.voters.map(\.id).min() ?? 0 : 0
             etcd = Etcd(status: [["Status": Status(header: ["member_id": own], leader: leader)]], members: members)
         }
@@ -104,14 +104,14 @@ extension SimulatedWorld.Machine {
     /// What the script prints that asks for certificates: those of which every file is here.
     func certificates(_ script: String) -> String {
         var answer = ""
-        for block in script.components(separatedBy: "if [ -s ").dropFirst() {
-            let lines = block.split(separator: "\n").map(String.init)
+        for block in script.pieces(between: "if [ -s ").dropFirst() {
+            let lines = block.words(between: "\n")
             let quote = CharacterSet(charactersIn: "'")
-            guard let inUse = lines.first?.split(separator: " ").first.map({ String($0).trimmingCharacters(in: quote) }),
+            guard let inUse = lines.first?.words(between: " ").first.map({ $0.trimmingCharacters(in: quote) }),
                 let name = lines.first(where: { $0.hasPrefix("echo ") }).map({ $0.dropFirst(5).trimmingCharacters(in: ["\""]) }),
                 let sums = lines.first(where: { $0.hasPrefix("sha256sum ") }), files[inUse] != nil
             else { continue }
-            let paths = sums.split(separator: " ").map { String($0).trimmingCharacters(in: quote) }.filter { $0.hasPrefix("/") }
+            let paths = sums.words(between: " ").map { $0.trimmingCharacters(in: quote) }.filter { $0.hasPrefix("/") }
             answer += name + "\n"
             for path in paths where path != "/dev/null" { answer += files[path].map { "\($0.sha256)  \(path)\n" } ?? "" }
             answer += text(inUse)

@@ -160,7 +160,7 @@ public final class SimulatedWorld: Sendable {
     /// Counts the call, lets its time pass, and says what goes wrong with it.
     private func travel(_ work: SimulatedWork, _ what: String) async throws -> Fault? {
         // Without the script, in which there may be digests of what is random.
-        let subject = String(what.prefix { $0 != ":" })
+        let subject = what.text(beforeAnyOf: ":")
         counts.withLock { $0[work, default: 0] += 1 }
         let moment = moment
         if let end = moment.end(of: work, subject) {
