@@ -38,7 +38,16 @@ enum Sample {
     static let version = KubernetesVersion(major: 1, minor: 20, patch: 2)
     static let kubelet = "v1.20.2/bin/linux/amd64/kubelet"
     /// More than one piece of a stream, and not a round number.
-    static let binary = (0..<3_000_001).map { UInt8(truncatingIfNeeded: $0 &* 31 &+ $0 >> 8) }
+    static let binary: [UInt8] = {
+        // Without optimization `map` takes seconds for it.
+        var bytes = [UInt8](repeating: 0, count: 3_000_001)
+        var index = 0
+        while index < bytes.count {
+            bytes[index] = UInt8((index * 31 + index / 256) % 256)
+            index += 1
+        }
+        return bytes
+    }()
     static let pause: [UInt8] = Array("#!/bin/pause\n".utf8)
     static let image = ContainerImage(registry: "registry.example", "names/server", tag: "v1")
     static let imageFile = "slipway/linux/amd64/images/registry.example/names/server/v1.tar"

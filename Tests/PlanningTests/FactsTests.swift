@@ -110,7 +110,7 @@ import Testing
             for path in JSON.leaves(tree) {
                 // The trap alone must not be a fact; then all of them are set at once.
                 guard let value = JSON.value(tree, path), let trap = Self.trap(value),
-                    let one = try? JSON.decode(JSON.set(tree, path, trap)),
+                    let one = try? JSON.decode(JSON.set(tree, path, trap), changedAt: path, from: world.observation),
                     Self.facts(world, one) == facts
                 else { continue }
                 trapped = JSON.set(trapped, path, trap)
@@ -162,7 +162,8 @@ import Testing
             for path in JSON.leaves(tree) where !counting.contains(Self.kind(path)) && tries[Self.kind(path), default: 0] < 3 {
                 tries[Self.kind(path), default: 0] += 1
                 for candidate in candidates {
-                    guard candidate != JSON.value(tree, path), let changed = try? JSON.decode(JSON.set(tree, path, candidate)),
+                    guard candidate != JSON.value(tree, path),
+                        let changed = try? JSON.decode(JSON.set(tree, path, candidate), changedAt: path, from: world.observation),
                         Self.facts(world, changed) != facts
                     else { continue }
                     guard try Self.outcome(world, changed) == before else {
@@ -192,6 +193,21 @@ private enum JSON {
 
     static func decode(_ tree: JSONValue) throws -> Observation {
         try JSONDecoder().decode(Observation.self, from: JSONEncoder().encode(tree))
+    }
+
+    /// The same for a tree that differs from `original` in one leaf. Only the part with that leaf is read, which is several times as fast.
+    static func decode(_ tree: JSONValue, changedAt path: [String], from original: Observation) throws -> Observation {
+        func part<Part: Decodable>(_ type: Part.Type, depth: Int) throws -> Part {
+            try JSONDecoder().decode(type, from: JSONEncoder().encode(value(tree, Array(path.prefix(depth))) ?? JSONValue.null))
+        }
+        var observation = original
+        switch path[0] {
+        case "cloud": observation.cloud = try part(CloudObservation.self, depth: 1)
+        case "hosts": observation.hosts[path[1]] = try part(HostObservation.self, depth: 2)
+        case "cluster": observation.cluster = try part(ClusterObservation.self, depth: 1)
+        default: observation = try decode(tree)
+        }
+        return observation
     }
 
     static func leaves(_ value: JSONValue) -> [[String]] {

@@ -72,7 +72,7 @@ import Testing
                 let page = try String(
                     contentsOfFile: "\(shell.folder)/man1/\((["slipway"] + path).joined(separator: "-")).1", encoding: .utf8)
                 // Every option of the help is in the page, and the other way round.
-                let help = await shell.run(path + ["--help"]).output
+                let help = await HelpTests.help(path, in: shell)
                 for option in help.matches(of: /(?m)^  (?:-[a-z], )?(--[a-z-]+)/).map({ String($0.1) }) {
                     #expect(page.contains(ManPage.escaped(option)), "\(path): \(option)")
                 }

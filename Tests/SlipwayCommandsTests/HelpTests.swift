@@ -1,6 +1,7 @@
 import ArgumentParser
 import Foundation
 import SimulatedCloud
+import Synchronization
 import TestSupport
 import Testing
 
@@ -18,9 +19,20 @@ import Testing
         return found
     }()
 
+    private static let pages = Mutex<[[String]: String]>([:])
+
+    /// What `--help` prints in a shell of the usual width. The parser is slow to write it, so tests that only read it share it.
+    static func help(_ path: [String], in shell: Shell) async -> String {
+        if let page = pages.withLock({ $0[path] }) { return page }
+        let page = await shell.run(path + ["--help"]).output
+        pages.withLock { $0[path] = page }
+        return page
+    }
+
     @Test(arguments: commands) func helpIsAsWanted(_ path: [String]) async throws {
         try await Shell.with { shell in
             let run = await shell.run(path + ["--help"])
+            HelpTests.pages.withLock { $0[path] = run.output }
             #expect(run.code == 0)
             #expect(run.messages.isEmpty)
             expectFits(run.output, 80)
@@ -36,7 +48,7 @@ import Testing
             var wide = shell
             wide.width = 1000
             let unwrapped: [String] = await wide.run(path + ["--help"]).output.components(separatedBy: "\n")
-            let narrow: [String] = await shell.run(path + ["--help"]).output.components(separatedBy: "\n")
+            let narrow: [String] = await HelpTests.help(path, in: shell).components(separatedBy: "\n")
             for line in unwrapped.prefix(while: { !$0.hasPrefix("USAGE:") }) where line.hasPrefix("  ") {
                 #expect(line.count < 80, "\(line)")
                 #expect(narrow.contains(line), "\(line)")
@@ -46,7 +58,7 @@ import Testing
 
     @Test(arguments: commands) func commonOptionsComeLast(_ path: [String]) async throws {
         try await Shell.with { shell in
-            let help = await shell.run(path + ["--help"]).output
+            let help = await HelpTests.help(path, in: shell)
             guard help.contains("\n  --state <") else { return }
             let last: String = help.components(separatedBy: "\n\n").last ?? ""
             #expect(last.hasPrefix("COMMON OPTIONS:\n"))

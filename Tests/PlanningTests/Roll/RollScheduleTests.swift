@@ -27,8 +27,8 @@ import Testing
         }
 
         var serving: Int {
-            let members = Set(world.state.machines.values.filter { $0.pool == pool.name }.map(\.name))
-            return world.observation.cluster.nodes.count { members.contains($0.name) && $0.isReady && !$0.unschedulable }
+            let (machines, name) = (world.state.machines, pool.name)
+            return world.observation.cluster.nodes.count { !$0.unschedulable && machines[$0.name]?.design.pool == name && $0.isReady }
         }
 
         /// Stands in for the driver's check just before it cordons, which `CordonTests` tests. Here only the plan's guards are on trial.
@@ -54,7 +54,7 @@ import Testing
                 let started = schedule.next()
                 creating += started.count { $0.action.name == .createMachine }
                 running += started
-                let machines = world.state.machines.values.count { $0.pool == pool.name }
+                let machines = world.state.machines.values.count { $0.design.pool == pool.name }
                 #expect(machines + creating <= mostMachines, "surge")
                 guard !running.isEmpty else { break }
                 let step = running.remove(at: Int.random(in: running.indices, using: &generator))
@@ -64,9 +64,9 @@ import Testing
                     complete = false
                     continue
                 }
-                let before = serving
+                let before = step.action.name == .cordonNode ? serving : nil
                 world.perform(step)
-                if step.action.name == .cordonNode, before > serving {
+                if let before, before > serving {
                     #expect(serving >= fewestServing, "availability")
                 }
                 schedule.finish(step.id, .done)
