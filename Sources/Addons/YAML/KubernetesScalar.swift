@@ -53,7 +53,9 @@ public enum KubernetesScalar {
     }
 
     private static func isDecimal(_ text: String) -> Bool {
-        text.wholeMatch(of: /[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?/) != nil
+        // The expression is compiled at each call, and most texts are words.
+        guard let first = text.utf8.first, first <= UInt8(ascii: "9") else { return false }
+        return text.wholeMatch(of: /[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?/) != nil
     }
 
     /// The text that a mapping's key becomes, as JSON has no others. Nil for what cannot be one.
