@@ -40,7 +40,7 @@ let systemPackage: Target.Dependency = .product(name: "SystemPackage", package: 
 
 /// Units and scripts of a node, under `templates/`.
 let nodeTemplates = [
-    "node-api-address.service", "node-api-address.sh", "node-api-ready.sh", "node-api-watch.service", "node-api-watch.sh",
+    "node-api-address.service", "node-api-address.sh", "node-api-probe.sh", "node-api-watch.service", "node-api-watch.sh",
     "node-containerd-config.sh", "node-containerd.service",
     "node-control-plane.service", "node-etcd-backup-send.sh", "node-etcd-backup.service", "node-etcd-backup.sh", "node-etcd-backup.timer",
     "node-etcd-defragment.sh", "node-etcd-start.sh",

@@ -2,7 +2,7 @@
 public enum NodeTemplates {
     public static var apiAddressUnit: String { text(PackageResources.node_api_address_service) }
     public static var apiAddressScript: String { text(PackageResources.node_api_address_sh) }
-    public static var apiReadyScript: String { text(PackageResources.node_api_ready_sh) }
+    public static var apiProbeScript: String { text(PackageResources.node_api_probe_sh) }
     public static var apiWatchUnit: String { text(PackageResources.node_api_watch_service) }
     public static var apiWatchScript: String { text(PackageResources.node_api_watch_sh) }
     public static var containerdUnit: String { text(PackageResources.node_containerd_service) }

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Holds the address of the cluster's API, unless another control plane node does or could do it better.
-# Usage: slipway-api-address hold|release. Environment: MACHINE_ADDRESS, API_ADDRESS, VRRP_ID, CHECK.
+# Usage: slipway-api-address hold|release. Environment: MACHINE_ADDRESS, API_ADDRESS, VRRP_ID, PROBE.
 #
 # The control plane nodes agree by VRRP, version 3, over multicast: none of them has to know the others, so their number can
 # change without a word to the rest. All have one priority, and none takes the address from a holder of the same. One whose API
@@ -30,22 +30,20 @@ release) exit 0 ;;
 esac
 run=/run/slipway/api-address
 mkdir -p "$run"
+echo 1 >"$run/unready"
+# Without its check this service starts again: the last answer would stay for ever.
+{
+    $PROBE "$run/unready" || true
+    kill $$
+} &
 cat >"$run/keepalived.conf" <<CONF
 global_defs {
   router_id $MACHINE_ADDRESS
   vrrp_version 3
-  enable_script_security
-  script_user root
   vrrp_garp_master_delay 1
 }
-vrrp_script ready {
-  script "$CHECK"
-  interval 1
-  timeout 6
-  rise 1
-  fall 1
-  weight -50
-  init_fail
+track_file unready {
+  file $run/unready
 }
 vrrp_instance api {
   state BACKUP
@@ -57,8 +55,8 @@ vrrp_instance api {
   virtual_ipaddress {
     $API_ADDRESS/32 dev $link
   }
-  track_script {
-    ready
+  track_file {
+    unready weight -50
   }
 }
 CONF

@@ -6,8 +6,8 @@ import HostFiles
 enum InotifyInstances {
     static let setting = "fs.inotify.max_user_instances"
 
-    /// Counted on a control plane machine that runs: systemd 5, kubelet 4, and 1 each for containerd, kube-proxy and the controller
-    /// manager.
+    /// Between a worker and a control plane machine: systemd 5, kubelet 4, 1 each for containerd and kube-proxy, and on the control
+    /// plane for the controller manager and keepalived.
     static let perMachine = 12
     /// Left to everybody else on the host.
     private static let others = 8

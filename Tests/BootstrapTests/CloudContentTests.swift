@@ -64,7 +64,7 @@ import Testing
         #expect(
             missing == [
                 NodePaths.unit("slipway-api-address.service"), NodePaths.script("slipway-api-address"),
-                NodePaths.script("slipway-api-ready"),
+                NodePaths.script("slipway-api-probe"),
             ])
         #expect(Set(content.files.map(\.path)).subtracting(local.files.map(\.path)).isEmpty)
         #expect(

@@ -74,7 +74,7 @@ import Testing
     @Test func aNodeThatIsNotReadyHasLessPriority() throws {
         defer { folder.remove() }
         let text = try script("slipway-api-address")
-        #expect(text.contains("\n  weight -50\n") && !text.contains("nopreempt"))
+        #expect(text.contains(" unready weight -50\n") && !text.contains("nopreempt"))
     }
 
     // MARK: Kubelet's certificate

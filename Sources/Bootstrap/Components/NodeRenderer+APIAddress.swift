@@ -5,10 +5,10 @@ extension NodeRenderer {
     /// The stable address of the API. Every control plane node has the same unit; VRRP decides which of them holds the address.
     mutating func addAPIAddress() throws {
         addScript("slipway-api-address", NodeTemplates.apiAddressScript, effect: .restart([.apiAddress]))
-        addScript("slipway-api-ready", NodeTemplates.apiReadyScript, effect: .nothing)
+        addScript("slipway-api-probe", NodeTemplates.apiProbeScript, effect: .restart([.apiAddress]))
         let client = "\(NodePaths.pki)/apiserver-kubelet-client"
-        let check = [
-            NodePaths.script("slipway-api-ready"), NodePaths.authority(.kubernetes), client + ".crt", client + ".key",
+        let probe = [
+            NodePaths.script("slipway-api-probe"), NodePaths.authority(.kubernetes), client + ".crt", client + ".key",
             "https://127.0.0.1:\(NodePorts.api)/readyz",
         ].joined(separator: " ")
         addUnit(
@@ -18,7 +18,7 @@ extension NodeRenderer {
                 values: [
                     "environment": environment([
                         ("MACHINE_ADDRESS", input.late.address), ("API_ADDRESS", input.late.apiAddress),
-                        ("VRRP_ID", String(virtualRouter)), ("CHECK", check),
+                        ("VRRP_ID", String(virtualRouter)), ("PROBE", probe),
                     ]),
                     "command": UnitQuoting.argument(NodePaths.script("slipway-api-address")),
                 ]))
