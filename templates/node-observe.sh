@@ -5,7 +5,13 @@
 set -u
 LC_ALL=C
 export LC_ALL
-json() { printf '%s' "$1" | tr -d '\000-\037' | sed -e 's/\\/\\\\/g' -e 's/"/\\"/g'; }
+# Most texts need no escape, and each program that is started for one takes processors from the machine's own work.
+json() {
+    case $1 in
+    *[!A-Za-z0-9./\ -]*) printf '%s' "$1" | tr -d '\000-\037' | sed -e 's/\\/\\\\/g' -e 's/"/\\"/g' ;;
+    *) printf '%s' "$1" ;;
+    esac
+}
 
 spec=$(sed -n 's/.*"specDigest" *: *"\([0-9a-f]*\)".*/\1/p' /etc/slipway/content.json 2>/dev/null | head -n 1)
 until=$(sed -n 's/.*"certificatesUntil" *: *"\([0-9]*\)".*/\1/p' /etc/slipway/content.json 2>/dev/null | head -n 1)
@@ -69,7 +75,8 @@ fi
 services=
 add() {
     if [ -n "$id" ] && [ "$load" != not-found ] && [ "$active" != "" ]; then
-        services="$services\"$(json "$id")\":\"$(json "$active")\","
+        # The name of one of our units, and one of systemd's words.
+        services="$services\"$id\":\"$active\","
     fi
     id= load= active=
 }
