@@ -9,10 +9,14 @@ import TestSupport
 /// drivers as on real machines, on the simulated cloud, which counts.
 enum CallsBench {
     static func run() async throws {
+        for hasAddons in [false, true] { try await run(hasAddons: hasAddons) }
+    }
+
+    private static func run(hasAddons: Bool) async throws {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-bench-\(UUID().uuidString)").path
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(atPath: folder) }
-        let world = SimulatedWorld()
+        let world = SimulatedWorld(isIsolated: !hasAddons)
         let context = OperationContext(
             run: TestClock().context, store: FileStateStore(root: "\(folder)/state", keyFile: KeyFile(path: "\(folder)/key")),
             infrastructure: { _ in
@@ -28,6 +32,9 @@ enum CallsBench {
         let made = world.calls.mapValues { $0 }.map { ($0.key, $0.value - before[$0.key, default: 0]) }.filter { $0.1 > 0 }
         let all = made.map(\.1).reduce(0, +)
         note(made.sorted { $0.0.rawValue < $1.0.rawValue }.map { "\($0.0.rawValue) \($0.1)" }.joined(separator: ", "))
-        Row(what: "calls of a second update of 3 + 3", value: "\(all)", goal: "at most 16", isMet: all <= 16).show()
+        Row(
+            what: "calls of a second update of 3 + 3, \(hasAddons ? "with" : "no") add-ons", value: "\(all)", goal: "at most 16",
+            isMet: all <= 16
+        ).show()
     }
 }

@@ -18,15 +18,16 @@ import Testing
 
     private static let six = CreatedCluster(cluster(workers: 3))
 
-    @Test func aSecondUpdateOfSixMachines() async throws {
-        try await Self.six.copy { bench in
+    /// With images the cluster gets the usual add-ons, whose objects are of twelve kinds.
+    @Test(arguments: [(false, 0), (true, 12)]) func aSecondUpdateOfSixMachines(hasAddons: Bool, lists: Int) async throws {
+        try await Bench.with(world: SimulatedWorld(isIsolated: !hasAddons)) { bench in
+            _ = try await bench.create(Self.cluster(workers: 3))
+            let before = bench.world.calls
             let result = try await bench.update()
             #expect(result.plan.isEmpty)
-            let calls: [SimulatedWork: Int] = [.preflight: 1, .observe: 1, .script: 6, .apiRead: 16]
-            #expect(bench.world.calls == calls)
-            // Besides these, one list for each kind that the add-ons have.
-            let reads = bench.world.reads.all("api ").filter { !$0.hasPrefix("api names of ") }.sorted()
-            #expect(reads == ["api add-ons", "api health", "api nodes", "api note"])
+            let made = bench.world.calls.merging(before, uniquingKeysWith: -).filter { $0.value > 0 }
+            // The API's health, its nodes, and two notes of what was applied.
+            #expect(made == [.preflight: 1, .observe: 1, .script: 6, .apiRead: 4 + lists])
         }
     }
 
