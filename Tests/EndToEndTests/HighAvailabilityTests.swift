@@ -13,7 +13,7 @@ struct HighAvailabilityTests {
     static let name = "ha"
     static let zones = ["local-a", "local-b", "local-c"]
     /// The goal is two seconds; this is what a busy machine of two cores is given.
-    static let longestGap = 30.0
+    static let longestGap = 15.0
 
     /// In the order of a create.
     private static let moments = [

@@ -11,7 +11,7 @@ import Testing
 struct RollingControlPlaneTests {
     static let name = "grow"
     /// The goal is two seconds; this is what a busy machine of two cores is given.
-    static let longestGap = 30.0
+    static let longestGap = 15.0
 
     @Test("one control plane node becomes three, and the first is not restarted")
     func oneBecomesThree() async throws {

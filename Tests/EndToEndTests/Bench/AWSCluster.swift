@@ -121,7 +121,7 @@ struct AWSCluster: Sendable {
             }
         }
         let counted = try RollReport.expectNoFailure(all, in: try RollReport.window(of: rolls), bench)
-        try check(counted.count { $0.client == "balancer" } >= 500, "too few requests went through the load balancer")
+        try check(counted.count { $0.client == "balancer" } * 20 >= counted.count, "too few requests went through the load balancer")
         try check(fewest >= Traffic.replicas - 1, "only \(fewest) pods were available")
         let new = try await machines("nodes")
         try check(new.count == 3 && Set(new).isDisjoint(with: old), "the pool is now \(new)")
