@@ -1,6 +1,8 @@
 public enum CloudProvider: String, Codable, Sendable, CaseIterable {
     case local
     case aws
+    /// Hosts that people already have, reached over SSH alone.
+    case hosts
     /// A world in memory or in a file, for tests and rehearsals. Works, but is not offered.
     case simulated
     /// The same world with the limits of hosts that people already have: see `CloudTraits.makesMachines`.
@@ -8,8 +10,8 @@ public enum CloudProvider: String, Codable, Sendable, CaseIterable {
 
     /// Those that a person may choose from.
     public static let offered: [CloudProvider] = allCases.filter { !$0.isSimulated }
-    /// The same for help texts: `local or aws`.
-    public static let offeredText = offered.map(\.rawValue).joined(separator: " or ")
+    /// The same for help texts: `local, aws or hosts`.
+    public static let offeredText = offered.dropLast().map(\.rawValue).joined(separator: ", ") + " or \(offered.last?.rawValue ?? "")"
 
     public var isSimulated: Bool { self == .simulated || self == .simulatedHosts }
 
@@ -17,6 +19,7 @@ public enum CloudProvider: String, Codable, Sendable, CaseIterable {
         switch self {
         case .local: .local
         case .aws: .aws
+        case .hosts: .hosts
         case .simulated: .simulated
         case .simulatedHosts: .simulatedHosts
         }
@@ -50,6 +53,9 @@ public struct CloudTraits: Sendable {
     public var alwaysHasEgress: Bool
     /// Whether a new machine can be had beside those that run. Where none can, machines are upgraded and restarted where they are.
     public var makesMachines: Bool
+    /// Whether machines are hosts that belong to somebody. They keep their own host keys and logins, and no address leads to the API:
+    /// each node, and Slipway too, finds a ready API server by itself.
+    public var borrowsHosts: Bool
     public var hasSpotInstances: Bool
     /// Whether machines can be permitted to use other services of the cloud.
     public var machinesHaveRoles: Bool

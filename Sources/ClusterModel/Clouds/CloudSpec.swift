@@ -4,11 +4,14 @@ public struct CloudSpec: Codable, Sendable, Equatable {
     public var local: LocalCloudSpec?
     /// Settings of AWS; nil on other clouds.
     public var aws: AWSCloudSpec?
+    /// Settings of hosts that people already have; nil on other clouds.
+    public var hosts: HostsCloudSpec?
 
-    public init(provider: CloudProvider, local: LocalCloudSpec? = nil, aws: AWSCloudSpec? = nil) {
+    public init(provider: CloudProvider, local: LocalCloudSpec? = nil, aws: AWSCloudSpec? = nil, hosts: HostsCloudSpec? = nil) {
         self.provider = provider
         self.local = local
         self.aws = aws
+        self.hosts = hosts
     }
 
     /// Those of the cluster's cloud.
@@ -16,6 +19,7 @@ public struct CloudSpec: Codable, Sendable, Equatable {
         switch provider {
         case .local, .simulated, .simulatedHosts: return local ?? LocalCloudSpec()
         case .aws: return aws ?? AWSCloudSpec(region: "")
+        case .hosts: return hosts ?? HostsCloudSpec()
         }
     }
 
@@ -32,6 +36,7 @@ public struct CloudSpec: Codable, Sendable, Equatable {
         var copy = self
         copy.aws?.dnsName = nil
         copy.aws?.hostedZone = nil
+        copy.hosts?.apiAddress = nil
         return copy
     }
 }
@@ -50,6 +55,8 @@ public protocol CloudSettings: Sendable {
     var dnsName: String? { get }
     /// Nil where all machines are made from the same.
     var make: MachineMake? { get }
+    /// The largest packet of a pod, where the way between machines takes less than their links. Nil: as those.
+    var podMTU: Int? { get }
 
     /// The first field that differs from `old` and cannot change while there are machines or a network, with both values.
     func fixedChange(since old: CloudSpec, network: NetworkRecord?) -> Reason?
@@ -69,6 +76,7 @@ extension CloudSettings {
     public var bastionType: String? { nil }
     public var dnsName: String? { nil }
     public var make: MachineMake? { nil }
+    public var podMTU: Int? { nil }
     public func networkSummary(_ spec: ClusterSpec) throws -> String? { nil }
 }
 
@@ -94,6 +102,8 @@ public struct CloudPlace: Sendable, Hashable {
     public var provider: CloudProvider
     /// Nil on clouds without regions, and for the one that the surroundings name.
     public var region: String?
+    /// Nil on clouds that know their machines themselves.
+    public var inventory: HostInventory?
 
     public init(_ provider: CloudProvider, region: String? = nil) {
         self.provider = provider

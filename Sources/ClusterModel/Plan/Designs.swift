@@ -1,5 +1,5 @@
 /// A machine to be made, without its secrets.
-public struct MachineDesign: Codable, Sendable, Equatable {
+public struct MachineDesign: Codable, Sendable, Hashable {
     public var name: String
     public var pool: String
     public var zone: String
@@ -14,6 +14,8 @@ public struct MachineDesign: Codable, Sendable, Equatable {
     public var replaces: String?
     /// The Kubernetes release; nil for the spec's. Set while a cluster goes from one release to another.
     public var version: KubernetesVersion?
+    /// The host that it is, with its whole login. Nil where the cloud makes machines.
+    public var host: HostSpec?
 
     public init(
         name: String, pool: String, zone: String, role: MachineRole, ordinal: Int, instanceType: String, market: MachineMarket? = nil,

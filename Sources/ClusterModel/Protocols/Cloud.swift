@@ -33,6 +33,8 @@ public protocol Cloud: Sendable {
     /// All that this cloud holds for the cluster, by ownership tag, in a number of calls that does not grow with the
     /// machines. A cluster that has nothing there gives an empty observation.
     func observe(_ cluster: ClusterIdentity) async throws -> CloudObservation
+    /// The same for whoever cares about some machines only: a cloud that has to ask each one may say of the others what it knew before.
+    func observe(_ cluster: ClusterIdentity, only machines: Set<String>) async throws -> CloudObservation
 
     /// The tags of one machine, or of the network (`machine` is nil), as they are now; nil when there is none.
     func tags(_ cluster: ClusterIdentity, machine: String?) async throws -> [String: String]?
@@ -94,6 +96,10 @@ extension Cloud {
     public func obstacleToEgress() async -> String? { nil }
     public func obstacle(to addon: String) async -> String? { nil }
     public func architecture(of instanceType: String) async throws -> Architecture { .host }
+
+    public func observe(_ cluster: ClusterIdentity, only machines: Set<String>) async throws -> CloudObservation {
+        try await observe(cluster)
+    }
 
     public func targets(_ cluster: ClusterIdentity) async throws -> [String: TargetState] { [:] }
 

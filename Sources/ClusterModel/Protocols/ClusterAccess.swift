@@ -82,6 +82,8 @@ public struct APIEndpoint: Sendable {
     public var url: String
     /// Where to connect to instead of the URL's DNS name, which the server's certificate is still checked for. Nil: to the URL's.
     public var connectsTo: IPv4Address?
+    /// More servers of the same API. Requests go to one of them all that is ready.
+    public var others: [(url: String, connectsTo: IPv4Address?)] = []
     /// PEM of the certificate authority that the server's certificate is checked against.
     public var authority: String
     /// PEM of the client certificate.

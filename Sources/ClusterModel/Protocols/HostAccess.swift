@@ -9,11 +9,22 @@ public protocol HostAccess: Sendable {
     /// given its mode and owner (root), then renamed. Folders on the way are made with mode 755.
     func upload(_ content: HostFileContent, to path: String, mode: UInt16, on host: HostEndpoint, timeout: Duration) async throws
 
+    /// A port of this machine's 127.0.0.1 whose connections lead, through the login, to a port of the host's own 127.0.0.1. Nothing is
+    /// connected before somebody uses it. The same port for the same question, until `close`.
+    /// - Returns: nil where no other host is on the way, so that the host can be asked directly.
+    func tunnel(to port: UInt16, on host: HostEndpoint) async throws -> UInt16?
+
+    /// The endpoint as it is really logged in to, for another program that is to do the same.
+    func login(to host: HostEndpoint) async throws -> HostEndpoint
+
     /// Closes all connections.
     func close() async
 }
 
 extension HostAccess {
+    public func tunnel(to port: UInt16, on host: HostEndpoint) async throws -> UInt16? { nil }
+    public func login(to host: HostEndpoint) async throws -> HostEndpoint { host }
+
     public func run(_ script: String, on host: HostEndpoint, timeout: Duration = .seconds(60)) async throws -> HostResult {
         try await run(script, on: host, input: [], timeout: timeout)
     }
@@ -39,6 +50,10 @@ public struct HostEndpoint: Sendable, Equatable {
     /// The hosts that the way leads through: the first is reached from here, each next one from the one before. Each is verified and
     /// logged in to like any other; their own `via` counts for nothing.
     public var via: [HostEndpoint] = []
+    /// Nil on machines that Slipway has made, where it logs in as root with the cluster's key.
+    public var personal: PersonalLogin?
+    /// Lines of shell that run as root before every script and upload. They end it with `exit` where the host is not the one that is meant.
+    public var precondition: String?
 
     public init(
         machine: String, address: IPv4Address, port: UInt16 = 22, user: String = "root", acceptedFingerprints: [String], identity: Secret
@@ -63,6 +78,30 @@ public struct HostEndpoint: Sendable, Equatable {
     public var hostKeyFingerprint: String {
         get { acceptedFingerprints.first ?? "" }
         set { acceptedFingerprints = [newValue] }
+    }
+}
+
+/// What is special about a login with a person's own keys, to a host that is theirs. `HostEndpoint.identity` may then be empty or have a
+/// passphrase, and without accepted fingerprints the login ends with the key that the host shows.
+public struct PersonalLogin: Sendable, Equatable {
+    /// How scripts become root.
+    public enum Sudo: Sendable, Equatable {
+        case withoutPassword
+        /// It was proven before: sudo would take a script's lines for further tries.
+        case password(Secret)
+    }
+
+    /// The socket of the person's agent; nil without one.
+    public var agent: String?
+    /// The path that the identity was read from, where the person has named it: no other key is offered then.
+    public var namedIdentity: String?
+    /// Nil: scripts run as the user.
+    public var sudo: Sudo?
+
+    public init(agent: String? = nil, namedIdentity: String? = nil, sudo: Sudo? = nil) {
+        self.agent = agent
+        self.namedIdentity = namedIdentity
+        self.sudo = sudo
     }
 }
 

@@ -193,6 +193,8 @@ public struct ControlPlaneSpec: Codable, Sendable, Equatable {
     public var instanceType: String
     /// Nil: in place while there is one machine, which nothing could stand in for; by replacement otherwise.
     public var update: ControlPlaneUpdateSpec?
+    /// Those beyond `count` are spares. Nil where the cloud makes machines.
+    public var hosts: [HostSpec]?
 
     public init(count: Int, zones: [String], instanceType: String, update: ControlPlaneUpdateSpec? = nil) {
         self.count = count
@@ -230,6 +232,8 @@ public struct PoolSpec: Codable, Sendable, Equatable {
     /// Whether its machines are of capacity that the cloud can take back (`MachineMarket.spot`).
     public var spot: Bool
     public var update: UpdateSpec
+    /// Those beyond `count` are spares. Nil where the cloud makes machines.
+    public var hosts: [HostSpec]?
 
     public init(
         name: String, zones: [String], count: Int, instanceType: String, labels: [String: String] = [:], taints: [Taint] = [],

@@ -8,6 +8,7 @@ extension PoolSpec {
             labels: try fields.decode([String: String].self, forKey: .labels), taints: try fields.decode([Taint].self, forKey: .taints),
             spot: try fields.decodeIfPresent(Bool.self, forKey: .spot) ?? false,
             update: try fields.decode(UpdateSpec.self, forKey: .update))
+        hosts = try fields.decodeIfPresent([HostSpec].self, forKey: .hosts)
     }
 
     public func encode(to encoder: any Encoder) throws {
@@ -20,7 +21,8 @@ extension PoolSpec {
         try fields.encode(taints, forKey: .taints)
         if spot { try fields.encode(spot, forKey: .spot) }
         try fields.encode(update, forKey: .update)
+        try fields.encodeIfPresent(hosts, forKey: .hosts)
     }
 
-    private enum CodingKeys: CodingKey { case name, zones, count, instanceType, labels, taints, spot, update }
+    private enum CodingKeys: CodingKey { case name, zones, count, instanceType, labels, taints, spot, update, hosts }
 }

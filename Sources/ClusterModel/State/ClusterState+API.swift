@@ -3,6 +3,13 @@ extension ClusterState {
     /// which needs nobody's resolver to know a name of the spec's.
     public var apiURL: String? {
         guard let network else { return nil }
-        return desired.spec.cloud.settings.dnsName.map { "https://\($0):\(NodePorts.api)" } ?? network.accessURL
+        if let name = desired.spec.cloud.settings.dnsName { return "https://\(name):\(NodePorts.api)" }
+        guard desired.spec.cloud.provider.traits.borrowsHosts else { return network.accessURL }
+        return apiMachines.first?.loginAddress.map { "https://\($0):\(NodePorts.api)" }
+    }
+
+    /// The control plane machines that were made, oldest first.
+    public var apiMachines: [MachineEntry] {
+        machines.values.filter { $0.role == .controlPlane && $0.address != nil }.sorted { $0.ordinal < $1.ordinal }
     }
 }

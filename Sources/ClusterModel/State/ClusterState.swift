@@ -194,6 +194,7 @@ extension ClusterState {
         switch change {
         case .desired(let cluster):
             keepVersions(before: cluster)
+            keepLogins(of: cluster)
             desired = cluster
         case .etcd(let mark): if !mark.isBehind(etcd) { etcd = mark }
         case .network(let record): network = record

@@ -50,8 +50,8 @@ extension CloudTraits {
         // A /4 of it is a zone's subnet, and a subnet is a /28 at least.
         machineRangePrefixes: 16...24, reservedAddresses: nil, sharesAPIAddress: false,
         // User data can be read by whoever may describe instances, and by whatever runs on them.
-        hostKeysAreSeeds: true, sharesHost: false, alwaysHasEgress: true, makesMachines: true, hasSpotInstances: true,
-        machinesHaveRoles: true,
+        hostKeysAreSeeds: true, sharesHost: false, alwaysHasEgress: true, makesMachines: true, borrowsHosts: false,
+        hasSpotInstances: true, machinesHaveRoles: true,
         cloudController: "aws", accessNote: nil,
         changesNetworkPart: { name, desired, observed in
             // A record that is left over misleads users. A subnet that is left over does no harm, and machines may still be in it.

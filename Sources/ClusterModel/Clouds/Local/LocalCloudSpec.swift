@@ -38,7 +38,7 @@ extension CloudTraits {
         defaultZones: ["local-a"], zoneExample: "local-a", machineRangePrefixes: 16...28,
         // The network's own, its broadcast, the router's, the API's, and a few in reserve.
         reservedAddresses: 8, sharesAPIAddress: true, hostKeysAreSeeds: false, sharesHost: true, alwaysHasEgress: false,
-        makesMachines: true, hasSpotInstances: false, machinesHaveRoles: false, cloudController: nil,
+        makesMachines: true, borrowsHosts: false, hasSpotInstances: false, machinesHaveRoles: false, cloudController: nil,
         accessNote: "local machines are reached from this host only: the ranges open nothing",
         changesNetworkPart: { _, desired, _ in desired != nil }
     )

@@ -1,0 +1,76 @@
+/// The hosts that a cluster has or may get. No service lists them, so spec and state have to.
+public struct HostInventory: Sendable, Hashable {
+    /// A machine of the state.
+    public struct Member: Sendable, Hashable {
+        public var design: MachineDesign
+        /// Its line in the spec; the last one where that is gone.
+        public var host: HostSpec
+        /// Where the other hosts reach it; nil until it is claimed.
+        public var address: IPv4Address?
+        /// `SHA256:...` of the host key that it was claimed with.
+        public var hostKey: String?
+
+        public init(design: MachineDesign, host: HostSpec, address: IPv4Address? = nil, hostKey: String? = nil) {
+            self.design = design
+            self.host = host
+            self.address = address
+            self.hostKey = hostKey
+        }
+    }
+
+    public var settings: HostsCloudSpec
+    public var network: NetworkSpec
+    /// By address, each with its whole login.
+    public var listed: [IPv4Address: HostSpec]
+    /// Nil where there is no state: only the hosts say then whose they are.
+    public var cluster: ClusterIdentity?
+    /// By machine name.
+    public var members: [String: Member] = [:]
+    /// The person's word that hosts which do not answer are gone, though the spec lists them.
+    public var forgetsSilentHosts = false
+
+    /// Nil for a spec of another cloud.
+    public init?(_ spec: ClusterSpec, state: ClusterState? = nil) {
+        guard let settings = spec.cloud.hosts else { return nil }
+        self.settings = settings
+        network = spec.network
+        listed = spec.listedHosts
+        cluster = state?.identity
+        for entry in (state?.machines ?? [:]).values {
+            guard let host = entry.host else { continue }
+            members[entry.name] = Member(
+                design: entry.design, host: listed[host.address] ?? host, address: entry.address, hostKey: entry.hostKeyFingerprint)
+        }
+    }
+}
+
+extension ClusterState {
+    /// Where its cloud is asked.
+    public var place: CloudPlace { place(towards: desired) }
+
+    /// The same while it is brought to another spec.
+    public func place(towards desired: Cluster) -> CloudPlace {
+        var place = desired.spec.cloud.place
+        place.inventory = HostInventory(desired.spec, state: self)
+        return place
+    }
+
+    /// A host is cleaned after its line is gone, so each machine keeps the last line that it had.
+    mutating func keepLogins(of new: Cluster) {
+        let listed = new.spec.listedHosts
+        for (name, entry) in machines {
+            guard let line = entry.host.flatMap({ listed[$0.address] }) else { continue }
+            machines[name]?.host?.login = line.login
+            machines[name]?.host?.hostKey = line.hostKey ?? entry.host?.hostKey
+        }
+    }
+}
+
+extension ClusterSpec {
+    /// Where its cloud is asked while there is no state.
+    public var place: CloudPlace {
+        var place = cloud.place
+        place.inventory = HostInventory(self)
+        return place
+    }
+}
