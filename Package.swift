@@ -56,6 +56,13 @@ let localTemplates = [
     "local-start.sh", "local-system.conf",
 ]
 
+/// Scripts and units of hosts that people already have, under `templates/`.
+let hostTemplates = [
+    "host-api-proxy.service", "host-api-proxy.sh", "host-api-proxy.socket", "host-claim.sh", "host-common.sh", "host-inspect.sh",
+    "host-originals.sh", "host-pod-tunnel.service", "host-pod-tunnel.sh", "host-pod-tunnel.timer", "host-probe.pl", "host-release.sh",
+    "host-survey.sh",
+]
+
 let package = Package(
     name: "slipway",
     products: [.executable(name: "slipway", targets: ["slipway"])],
@@ -81,7 +88,7 @@ let package = Package(
         target(
             "SlipwayCommands",
             [
-                "Operations", "Engine", "Planning", "LocalCloud", "AWSCloud", "AWSAPI", "SSH", "KubernetesAPI", "Assets",
+                "Operations", "Engine", "Planning", "LocalCloud", "AWSCloud", "HostsCloud", "AWSAPI", "SSH", "KubernetesAPI", "Assets",
                 "StateStore", "PKI", "SpecFormat", "Bootstrap", "Addons", "HostFiles", "ClusterModel", argumentParser, yams, subprocess,
             ]),
         target(
@@ -107,13 +114,14 @@ let package = Package(
         .systemLibrary(name: "CLibSSH2", pkgConfig: "libssh2", providers: [.apt(["libssh2-1-dev"])]),
         target("AWSCloud", ["AWSAPI", "AWSRequests", "ClusterModel"]),
         target("LocalCloud", ["HostFiles", "ClusterModel", "Templates", subprocess, systemPackage, mustache, crypto]),
+        target("HostsCloud", ["Bootstrap", "ClusterModel", "Templates", subprocess, systemPackage, crypto]),
         // The spec as people write it: a new message or rule concerns only the commands.
         target("SpecFormat", ["Addons", "ClusterModel", yams]),
         target("Addons", ["ClusterModel", yams]),
         // Files, locks and archives on this host.
         target("HostFiles", ["ClusterModel"]),
         target("ClusterModel", []),
-        target("Templates", [], path: "templates", resources: (nodeTemplates + localTemplates).map { .embedInCode($0) }),
+        target("Templates", [], path: "templates", resources: (nodeTemplates + localTemplates + hostTemplates).map { .embedInCode($0) }),
         target("TestSupport", ["Addons", "HostFiles", "ClusterModel", crypto]),
         // Measures for `make bench`; in no product that is installed.
         .executableTarget(
@@ -139,6 +147,7 @@ let package = Package(
             "AWSCloud", ["AWSAPI", "AWSRequests", "Bootstrap", "SpecFormat", subprocess, systemPackage],
             exclude: ["account.py", "key_pair.py", "volume.py", "zones.py"]),
         tests("LocalCloud", ["Bootstrap", "HostFiles", subprocess]),
+        tests("HostsCloud", ["Bootstrap", "Templates", subprocess, systemPackage]),
         tests("Planning", ["Engine"]),
         tests("Engine", []),
         tests("Drivers", ["Bootstrap", "PKI", "SimulatedCloud"]),

@@ -30,6 +30,8 @@ public struct NodeContentInput: Sendable, Hashable {
     public var oidc: OIDCSpec?
     /// A name of the API that the spec chose, besides those that its network has.
     public var apiName: String?
+    /// The largest packet of a pod; nil: as the machine's links.
+    public var podMTU: Int?
     /// Changes when the cluster's secrets do.
     public var secretsVersion: String
     public var late: LateValues
@@ -71,6 +73,7 @@ public struct NodeContentInput: Sendable, Hashable {
             podCIDR: machine.podCIDR, taints: NodeDesigns.node(for: machine, of: spec, version: version).taints, network: spec.network,
             sshPublicKeys: spec.access.sshPublicKeys, secretsVersion: secretsVersion, late: late)
         apiName = spec.cloud.settings.dnsName
+        podMTU = spec.cloud.settings.podMTU
         dnsAddress = spec.dnsAddress
         registries = spec.registries ?? []
         backups = spec.backups ?? BackupSpec()

@@ -49,7 +49,8 @@ struct NodeRenderer {
         try copy.addProxy()
         try copy.addKubelet()
         copy.addCAs()
-        copy.addLogins()
+        // Who may log in to a host is for its owner to say.
+        if !input.provider.traits.borrowsHosts { copy.addLogins() }
         return NodeContent(
             files: copy.files.sorted { $0.path < $1.path }, folders: copy.folders.sorted { $0.path < $1.path },
             certificates: copy.certificates.sorted { $0.name < $1.name }, services: services, specDigest: "")

@@ -10,14 +10,25 @@ public actor APIConnection {
     /// A run may take longer than its certificate lives. Whoever asks for the connection has at least this long to use it.
     private static let leastLeft: Duration = .seconds(3600)
 
+    private struct Server: Equatable {
+        var url: String
+        var connectsTo: IPv4Address?
+    }
+
     private let secretsCache: SecretsCache
     private let run: RunContext
     private let connect: @Sendable (APIEndpoint) throws -> any ClusterAccess
-    private var current: (url: String, access: any ClusterAccess, until: Date)?
-    /// Those whose certificates end soon. Steps that began with them still use them.
+    private let login: MachineLogin?
+    private var current: (servers: [Server], access: any ClusterAccess, until: Date)?
+    /// Those whose certificates end soon, or whose servers have changed. Steps that began with them still use them.
     private var aged: [any ClusterAccess] = []
 
-    public init(secretsCache: SecretsCache, run: RunContext, connect: @escaping @Sendable (APIEndpoint) throws -> any ClusterAccess) {
+    /// - Parameter login: leads to the API servers of hosts that cannot be reached from here.
+    public init(
+        secretsCache: SecretsCache, run: RunContext, login: MachineLogin? = nil,
+        connect: @escaping @Sendable (APIEndpoint) throws -> any ClusterAccess
+    ) {
+        self.login = login
         self.secretsCache = secretsCache
         self.run = run
         self.connect = connect
@@ -30,31 +41,64 @@ public actor APIConnection {
                 .failed, at: Address(.cluster, state.name), doing: "connecting to the API", cause: "the cluster has no network yet",
                 hint: "run create or update first")
         }
-        let url = network.accessURL
-        if let access = lasting(at: url) { return access }
+        let servers = try await servers(of: state, network)
+        if let access = lasting(at: servers) { return access }
         let now = run.now()
-        let endpoint = try await secretsCache.secrets().adminEndpoint(url: url, ttl: APIConnection.certificateLifetime, now: now)
-        let access = try connect(endpoint)
+        let access = try await connect(to: servers, now: now)
         // Of two that came at once the first one's is everybody's.
-        if let first = lasting(at: url) {
+        if let first = lasting(at: servers) {
             await access.close()
             return first
         }
-        let old = current
-        current = (url, access, until: now.addingTimeInterval(APIConnection.certificateLifetime / .seconds(1)))
-        if let old, old.url == url { aged.append(old.access) } else { await old?.access.close() }
+        if let current { aged.append(current.access) }
+        current = (servers, access, until: now.addingTimeInterval(APIConnection.certificateLifetime / .seconds(1)))
         return access
     }
 
-    private func lasting(at url: String) -> (any ClusterAccess)? {
-        guard let current, current.url == url, current.until.timeIntervalSince(run.now()) > Self.leastLeft / .seconds(1) else { return nil }
+    private func lasting(at servers: [Server]) -> (any ClusterAccess)? {
+        guard let current, current.servers == servers, current.until.timeIntervalSince(run.now()) > Self.leastLeft / .seconds(1) else {
+            return nil
+        }
         return current.access
     }
 
+    private func connect(to servers: [Server], now: Date) async throws -> any ClusterAccess {
+        guard let first = servers.first else {
+            throw SlipwayError(.unreachable, doing: "connecting to the API", cause: "the cluster has no control plane machine")
+        }
+        var endpoint = try await secretsCache.secrets().adminEndpoint(url: first.url, ttl: APIConnection.certificateLifetime, now: now)
+        endpoint.connectsTo = first.connectsTo
+        endpoint.others = servers.dropFirst().map { ($0.url, $0.connectsTo) }
+        return try connect(endpoint)
+    }
+
+    /// The network's address; on hosts, which have none, every control plane machine.
+    private func servers(of state: ClusterState, _ network: NetworkRecord) async throws -> [Server] {
+        guard state.desired.spec.cloud.provider.traits.borrowsHosts else { return [Server(url: network.accessURL)] }
+        var servers: [Server] = []
+        // One that was rebuilt from what is left of it has no host.
+        for machine in state.apiMachines where machine.host != nil { servers.append(try await server(on: machine, state: state)) }
+        return servers
+    }
+
+    /// Its certificate is not for the address that it has outside, which may change; the machine's name is always in it.
+    private func server(on machine: MachineEntry, state: ClusterState) async throws -> Server {
+        guard let address = machine.address else {
+            throw SlipwayError(.unreachable, doing: "asking the API server", cause: "the API endpoint has no address yet")
+        }
+        if machine.host != nil, let login,
+            let port = try await login.hosts.tunnel(to: UInt16(NodePorts.api), on: login.endpoint(machine.name, state: state))
+        {
+            return Server(url: "https://\(machine.name):\(port)", connectsTo: IPv4Address("127.0.0.1"))
+        }
+        let host = machine.accessAddress == nil ? "\(address)" : machine.name
+        return Server(url: "https://\(host):\(NodePorts.api)", connectsTo: machine.accessAddress)
+    }
+
     /// How one control plane node's own API server is.
-    public func health(of machine: MachineEntry) async -> APIHealth {
+    public func health(of machine: MachineEntry, state: ClusterState) async -> APIHealth {
         do {
-            return try await asking(machine) { await $0.health() }
+            return try await asking(machine, state: state) { await $0.health() }
         } catch {
             return APIHealth(status: .unreachable, details: [SlipwayError(wrapping: error, doing: "asking the API server").cause])
         }
@@ -62,17 +106,9 @@ public actor APIConnection {
 
     /// Asks one control plane node's own API server, at the machine's address.
     public func asking<Answer: Sendable>(
-        _ machine: MachineEntry, _ question: @Sendable (any ClusterAccess) async throws -> Answer
+        _ machine: MachineEntry, state: ClusterState, _ question: @Sendable (any ClusterAccess) async throws -> Answer
     ) async throws -> Answer {
-        guard let address = machine.address else {
-            throw SlipwayError(.unreachable, doing: "asking the API server", cause: "the API endpoint has no address yet")
-        }
-        // Its certificate is not for the address that it has outside, which may change; the machine's name is always in it.
-        let host = machine.accessAddress == nil ? "\(address)" : machine.name
-        let url = "https://\(host):\(NodePorts.api)"
-        var endpoint = try await secretsCache.secrets().adminEndpoint(url: url, ttl: APIConnection.certificateLifetime, now: run.now())
-        endpoint.connectsTo = machine.accessAddress
-        let access = try connect(endpoint)
+        let access = try await connect(to: [server(on: machine, state: state)], now: run.now())
         do {
             let answer = try await question(access)
             await access.close()

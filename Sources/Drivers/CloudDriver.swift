@@ -138,6 +138,9 @@ public struct CloudDriver: Driver {
                     ? RequiredTools.check(
                         for: design.role, version: design.version ?? spec.kubernetesVersion, sharesAPIAddress: cloud.sharesAPIAddress)
                     : nil, wantedFiles: binaries, wantedNotes: notes, cloud: spec.cloud.making(make)))
+        if design.host != nil, let own = record.tags[Tag.hostKey] {
+            try await context.record(.hostKeyPinned(name: design.name, fingerprint: own))
+        }
         try await context.record(.machineMade(record))
         return .changed
     }
@@ -163,7 +166,7 @@ public struct CloudDriver: Driver {
 
     private func entry(_ design: MachineDesign, _ make: MachineMake?, cluster: ClusterIdentity, hostKey: String) -> MachineEntry {
         var entry = MachineEntry(
-            design, make: make, token: "\(cluster.uid)-\(design.name)", hostKeyFingerprint: hostKey)
+            design, make: make, token: "\(cluster.uid)-\(design.name)", hostKeyFingerprint: design.host == nil ? hostKey : nil)
         if design.role.isOfNodes { entry.isNew = true }
         return entry
     }

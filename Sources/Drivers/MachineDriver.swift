@@ -33,7 +33,8 @@ public struct MachineDriver: Driver {
         self.secretsCache = secretsCache
         self.cloud = cloud
         self.digests = digests
-        watch = watchesBoots ? cloud.map { BootWatch($0) } : nil
+        // A host has nobody to tell of it but itself.
+        watch = watchesBoots && cloud?.provider.traits.borrowsHosts != true ? cloud.map { BootWatch($0) } : nil
     }
 
     public func perform(_ step: Step, in context: StepContext) async throws -> StepOutcome {
@@ -149,6 +150,7 @@ public struct MachineDriver: Driver {
         let controlPlane = state.machines.values.filter { $0.role == .controlPlane }.map(\.name)
         let isSpare = state.machines[machine]?.isNode == true && controlPlane.contains { $0 != machine }
         guard isSpare, state.etcd.isInitialised else { return "" }
+        if let host = state.machines[machine]?.host { return "; if \(host.address) is gone for good, remove its line from the spec" }
         return "; if it does, replace it: slipway rolling-update cluster \(state.name) --machine \(machine) --yes"
     }
 

@@ -12,7 +12,9 @@ enum NodeContents {
                 .failed, at: Address(.host, machine), doing: "rendering its content",
                 cause: "the machine or its network has not been created yet")
         }
-        let late = LateValues(address: address, providerID: providerID, network: network)
+        var late = LateValues(address: address, providerID: providerID, network: network)
+        // People reach the API of a host where they log in to it.
+        if entry.host != nil { late.accessAddress = entry.accessAddress }
         return try NodeContentInput(
             cluster: state.identity, spec: state.desired.spec, machine: entry.design, secretsVersion: secretsVersion, late: late
         )

@@ -66,17 +66,23 @@ public struct AdminAccess: Sendable {
     /// A host and the line that a `known_hosts` file has for it.
     public struct KnownHost: Sendable {
         public var endpoint: HostEndpoint
-        public var line: String
+        /// Nil for a person's own host, of which only the key's fingerprint is known.
+        public var line: String?
     }
 
     /// Where and as whom to log in to a machine: the hosts that the way leads through, and the machine itself last.
     public func login(_ name: String, machine: String) async throws -> [KnownHost] {
         let (state, secrets) = try await read(name)
-        let place = state.desired.spec.cloud.place
+        let place = state.place
         guard !place.provider.isSimulated else {
             throw SlipwayError(.refused, at: Address(.machine, machine), doing: "logging in", cause: "simulated machines have no shell")
         }
         let infrastructure = try context.infrastructure(place)
+        if state.machines[machine]?.host != nil {
+            let clients = ClusterClients(infrastructure, secrets: secrets.encoded(), run: context.run)
+            let host = try await infrastructure.hosts.login(to: clients.login.endpoint(machine, state: state))
+            return (host.via + [host]).map { KnownHost(endpoint: $0) }
+        }
         // Where it is reached from outside may have changed since it was noted.
         let bastion = state.machines[machine].flatMap { state.bastion(to: $0) }
         let isApart = [state.machines[machine], bastion].contains { $0?.accessAddress != nil }

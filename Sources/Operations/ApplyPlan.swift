@@ -14,7 +14,7 @@ public struct ApplyPlan: Sendable {
         return try await context.locked(name, "plan") { session in
             let stored = try await session.known().desired
             let desired = (spec ?? stored).resolved(as: stored)
-            return try await ClusterSession.open(context, session, place: desired.spec.cloud.place) { open in
+            return try await ClusterSession.open(context, session, place: session.known().place(towards: desired)) { open in
                 try await planned(towards: desired, by: open, drain: drain)
             }
         }

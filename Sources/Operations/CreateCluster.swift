@@ -24,7 +24,7 @@ public struct CreateCluster: Sendable {
             if previewed, let stored, try await forget(stored, for: cluster, in: session) { return nil }
             let isNew = await session.state == nil
             // What cannot be made here is not stored either.
-            if yes, isNew { try await context.infrastructure(cluster.spec.cloud.place).cloud.preflight(cluster) }
+            if yes, isNew { try await context.infrastructure(cluster.spec.place).cloud.preflight(cluster) }
             try await refuseSecond(cluster, state: await session.state, yes: yes)
             if isNew { try await ImageShelf(cluster.name, in: context.store).check(cluster) }
             try await store(cluster, in: session)
@@ -60,7 +60,7 @@ public struct CreateCluster: Sendable {
         guard state.map({ $0.network == nil && $0.machines.isEmpty }) ?? true else { return }
         let found: ClusterFootprint?
         do {
-            let cloud = try context.infrastructure(cluster.spec.cloud.place).cloud
+            let cloud = try context.infrastructure(cluster.spec.place).cloud
             found = try await LostCluster(name: cluster.name, store: context.store).find(in: cloud, doing: "creating the cluster")
         } catch  where !yes {
             // A preview may be asked for by somebody who may not look everywhere.

@@ -22,7 +22,8 @@ public struct DeleteCluster: Sendable {
     ) async throws -> OperationResult {
         try await context.locked(name, "delete") { session in
             let state = await session.state
-            let place = state?.desired.spec.cloud.place ?? lostAt
+            var place = state?.place ?? lostAt
+            place.inventory?.forgetsSilentHosts = forgetsMachines
             let cloud = try context.infrastructure(place).cloud
             let identity = if let state { state.identity } else { try await lost(name, in: cloud, uid: uid, yes: yes) }
             let seen = try await cloud.observe(identity)
@@ -30,7 +31,7 @@ public struct DeleteCluster: Sendable {
                 try await Whereabouts.check(state, seen: seen, by: cloud, doing: "planning the delete", forgetting: true)
             }
             let plan = try Planner.delete(
-                identity, state: state, observation: seen, volumes: try await cloud.volumes(identity), deletingVolumes: deletingVolumes)
+                identity, state: state, observation: seen, volumes: try await cloud.volumes(identity), deletingVolumes: deletingVolumes, on: cloud.provider)
             preview(plan)
             guard yes, !plan.isEmpty else { return OperationResult(plan: plan, report: nil) }
             // Without a state there is nothing to write down: the tags say again what is left after a kill.

@@ -22,6 +22,9 @@ struct FencedCloud: Cloud {
     func instanceTypes() async throws -> [InstanceOffer] { try await base.instanceTypes() }
     func architecture(of instanceType: String) async throws -> Architecture { try await base.architecture(of: instanceType) }
     func observe(_ cluster: ClusterIdentity) async throws -> CloudObservation { try await base.observe(cluster) }
+    func observe(_ cluster: ClusterIdentity, only machines: Set<String>) async throws -> CloudObservation {
+        try await base.observe(cluster, only: machines)
+    }
     func clusters() async throws -> [ClusterFootprint] { try await base.clusters() }
     func consoleTail(_ cluster: ClusterIdentity, name: String, lines: Int) async throws -> [String] {
         try await base.consoleTail(cluster, name: name, lines: lines)

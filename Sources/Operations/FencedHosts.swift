@@ -13,5 +13,7 @@ struct FencedHosts: HostAccess {
         try await fence.acting(for: timeout) { try await base.upload(content, to: path, mode: mode, on: host, timeout: timeout) }
     }
 
+    func tunnel(to port: UInt16, on host: HostEndpoint) async throws -> UInt16? { try await base.tunnel(to: port, on: host) }
+    func login(to host: HostEndpoint) async throws -> HostEndpoint { try await base.login(to: host) }
     func close() async { await base.close() }
 }

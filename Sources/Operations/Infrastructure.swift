@@ -9,6 +9,8 @@ public struct Infrastructure: Sendable {
     public var connect: @Sendable (APIEndpoint) throws -> any ClusterAccess
     /// Mirrors that this host has: the release that each was made for, and its folder.
     public var mirrors: @Sendable () -> [KubernetesVersion: String]
+    /// For a cloud that does not know its machines itself: the cloud of some hosts, and the way to them.
+    public var ofHosts: (@Sendable (HostInventory) -> (cloud: any Cloud, hosts: any HostAccess))?
 
     public init(
         cloud: any Cloud, hosts: any HostAccess, assets: @escaping @Sendable (String, Architecture) throws -> any AssetSource,
@@ -20,5 +22,13 @@ public struct Infrastructure: Sendable {
         self.assets = assets
         self.connect = connect
         self.mirrors = mirrors
+    }
+
+    /// The same for these hosts. Logins and connections are shared with every other.
+    func with(_ inventory: HostInventory?) -> Infrastructure {
+        guard let inventory, let ofHosts else { return self }
+        var copy = self
+        (copy.cloud, copy.hosts) = ofHosts(inventory)
+        return copy
     }
 }

@@ -16,7 +16,7 @@ extension Inspect {
     /// All that Slipway can install on its cloud, and what else of Slipway's is in the cluster.
     public func addons(_ name: String) async throws -> [AddonSummary] {
         let state = try await context.recoveredState(of: name)
-        let infrastructure = try context.infrastructure(state.desired.spec.cloud.place)
+        let infrastructure = try context.infrastructure(state.place)
         let clients = ClusterClients(infrastructure, secrets: try await context.store.readSecrets(name), run: context.run)
         let (notes, lost) = try await clients.closing {
             let located = state.refreshed(by: try await infrastructure.cloud.observe(state.identity))

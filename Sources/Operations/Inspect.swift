@@ -75,13 +75,13 @@ public struct Inspect: Sendable {
     /// Every machine of the state and of the cloud.
     public func machines(_ name: String) async throws -> [MachineSummary] {
         let state = try await context.recoveredState(of: name)
-        let cloud = try context.infrastructure(state.desired.spec.cloud.place).cloud
+        let cloud = try context.infrastructure(state.place).cloud
         let records = try await cloud.observe(state.identity).machines
         let known = state.machines.values.map { entry in
             let record = records.first { $0.name == entry.name }
             return MachineSummary(
                 name: entry.name, pool: entry.pool, role: entry.role, zone: entry.zone, instanceType: entry.instanceType,
-                market: entry.market, status: record?.status.rawValue ?? (entry.providerID == nil ? "planned" : "gone"),
+                market: entry.market, status: record.map { $0.isSilent == true ? "silent" : $0.status.rawValue } ?? (entry.providerID == nil ? "planned" : "gone"),
                 address: entry.address.map { "\($0)" },
                 accessAddress: (record == nil ? entry.accessAddress : record?.accessAddress).map { "\($0)" }, podCIDR: "\(entry.podCIDR)",
                 providerID: entry.providerID,

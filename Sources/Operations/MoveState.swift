@@ -102,7 +102,7 @@ public struct MoveState: Sendable {
     private func tag(_ state: ClusterState, holding session: any StateSession, and target: any StateSession) async throws {
         guard state.network != nil || !state.machines.isEmpty else { return }
         do {
-            let infrastructure = try context.infrastructure(state.desired.spec.cloud.place)
+            let infrastructure = try context.infrastructure(state.place)
                 .behind(Fence(session, interrupt: context.interrupt)).behind(Fence(target, interrupt: context.interrupt))
             let seen = try await infrastructure.cloud.observe(state.identity)
             guard seen.network != nil else {

@@ -25,7 +25,7 @@ struct Observer: Sendable {
     }
 
     func observe(_ state: ClusterState, hasSecrets: Bool) async throws -> Observation {
-        let inCloud = try await cloud.observe(state.identity)
+        let inCloud = if let machines { try await cloud.observe(state.identity, only: machines) } else { try await cloud.observe(state.identity) }
         guard hasSecrets else { return Observation(cloud: inCloud) }
         // Who was stopped and started behind our back is elsewhere now.
         let located = state.refreshed(by: inCloud)
@@ -148,7 +148,7 @@ struct Observer: Sendable {
 
     /// Asked from here, or where that is not possible on the machine itself.
     private func ownAPI(of controlPlaneNode: MachineEntry, state: ClusterState) async -> APIHealth {
-        guard state.bastion(to: controlPlaneNode) != nil else { return await api.health(of: controlPlaneNode) }
+        guard state.bastion(to: controlPlaneNode) != nil else { return await api.health(of: controlPlaneNode, state: state) }
         do {
             let endpoint = try await login.endpoint(controlPlaneNode.name, state: state)
             let answer = try await hosts.run(APIReadiness.script, on: endpoint, timeout: timeout)

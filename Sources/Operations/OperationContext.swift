@@ -40,7 +40,7 @@ public struct OperationContext: Sendable {
     ) {
         self.run = run
         self.store = store
-        self.infrastructure = infrastructure
+        self.infrastructure = { place in try infrastructure(CloudPlace(place.provider, region: place.region)).with(place.inventory) }
         self.interrupt = interrupt
         self.emit = emit
         self.lockTimeout = lockTimeout

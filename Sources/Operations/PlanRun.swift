@@ -58,7 +58,7 @@ extension OperationContext {
         let desired = try run.desired(state)
         try OpenToWorld.check(desired, stored: state.desired, allowed: run.opensToWorld)
         if run.needsImages { try await ImageShelf(state.name, in: store).check(desired, stored: state.desired) }
-        return try await ClusterSession.open(self, session, place: desired.spec.cloud.place) { open in
+        return try await ClusterSession.open(self, session, place: state.place(towards: desired)) { open in
             if yes, run.checksCloud { try await open.cloud.preflight(desired) }
             var results: [OperationResult] = []
             for (index, planner) in run.planners.enumerated() {
@@ -70,8 +70,8 @@ extension OperationContext {
                 // Later plans depend on what comes of this one.
                 guard yes else { return results + [OperationResult(plan: plan, report: nil)] }
                 results.append(try await open.execute(plan, of: run, towards: desired))
-                // A bastion, then etcd, then the API: each lets more be looked at.
-                for _ in 1...3 where plan.isFirstPart == true {
+                // A bastion, then etcd, then the API: each lets more be looked at. A control plane host may have to leave and join again.
+                for _ in 1...3 + 2 * (desired.spec.controlPlane.hosts?.count ?? 0) where plan.isFirstPart == true {
                     plan = try await planner(open, desired, plan)
                     guard !plan.isEmpty else { continue }
                     preview(plan)

@@ -28,7 +28,7 @@ public struct RehearseCluster: Sendable {
         let secrets = stored == nil ? nil : try await context.store.readSecrets(name)
         var observation = Observation(cloud: CloudObservation())
         if let stored {
-            let clients = ClusterClients(try context.infrastructure(stored.desired.spec.cloud.place), secrets: secrets, run: context.run)
+            let clients = ClusterClients(try context.infrastructure(stored.place), secrets: secrets, run: context.run)
             observation = try await clients.closing { try await clients.observe(stored) }
         }
         let plan: Plan

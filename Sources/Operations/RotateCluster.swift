@@ -44,7 +44,7 @@ public struct RotateCluster: Sendable {
 
     private func refuseLosses(_ drain: DrainOverrides, in session: any StateSession) async throws {
         let desired = try await session.known().desired
-        try await ClusterSession.open(context, session, place: desired.spec.cloud.place) { open in
+        try await ClusterSession.open(context, session, place: session.known().place) { open in
             let roll = try? await open.plan(desired, drain: drain) { try Planner.roll($0, .all) }
             if let roll { try await open.refuseLosses(roll, accepting: nil) }
         }
@@ -83,7 +83,7 @@ public struct RotateCluster: Sendable {
         if kinds.contains(.serviceAccountKey) { try await checkTokens(state, secrets, refusal) }
         // Before anything new is stored: an older copy of the store would be refused by the first plan only. An earlier release of Slipway
         // may have forgotten how often the secrets had changed.
-        let seen = try await ClusterSession.open(context, session, place: state.desired.spec.cloud.place) { try await $0.observe() }
+        let seen = try await ClusterSession.open(context, session, place: state.place) { try await $0.observe() }
         let latest = (seen.hosts.values.compactMap(\.facts?.secrets) + [seen.cloud.latestSecrets].compactMap(\.self))
             .max { $0.generation < $1.generation }
         return try (latest.map(secrets.following) ?? secrets).introducing(kinds, clusterName: state.name, now: context.run.now())
@@ -224,7 +224,7 @@ public struct RotateCluster: Sendable {
         _ state: ClusterState, _ secrets: ClusterSecrets, _ question: (any ClusterAccess) async throws -> Answer
     ) async throws -> Answer {
         let clients = ClusterClients(
-            try context.infrastructure(state.desired.spec.cloud.place), secrets: secrets.encoded(), run: context.run)
+            try context.infrastructure(state.place), secrets: secrets.encoded(), run: context.run)
         return try await clients.closing { try await question(try await clients.api.access(state)) }
     }
 }

@@ -90,7 +90,7 @@ public struct UpgradeCluster: Sendable {
         }
         // One that was begun is finished first.
         let isMixed = state.isBetweenReleases
-        let source = try context.infrastructure(state.desired.spec.cloud.place).assets(
+        let source = try context.infrastructure(state.place).assets(
             options.assets ?? state.desired.spec.assets.source, .host)
         if let wanted = options.version {
             guard SupportedVersions.supports(wanted) else { throw refusal(name, "Kubernetes \(wanted) is not supported") }
@@ -128,7 +128,7 @@ public struct UpgradeCluster: Sendable {
     /// Nothing is touched while somebody uses what the release no longer has.
     private func refuseRemoved(_ state: ClusterState, _ version: KubernetesVersion, allowed: Bool) async throws {
         guard !allowed, state.etcd.isInitialised, let secrets = try await context.store.readSecrets(state.name) else { return }
-        let infrastructure = try context.infrastructure(state.desired.spec.cloud.place)
+        let infrastructure = try context.infrastructure(state.place)
         let clients = ClusterClients(infrastructure, secrets: secrets, run: context.run)
         let found = try await clients.closing {
             let located = state.refreshed(by: try await infrastructure.cloud.observe(state.identity))

@@ -15,7 +15,7 @@ public struct ValidateCluster: Sendable {
     public func callAsFunction(_ name: String, spec: Cluster? = nil) async throws -> ValidationReport {
         let state = try await context.recoveredState(of: name)
         let secrets = try await context.store.readSecrets(name)
-        let clients = ClusterClients(try context.infrastructure(state.desired.spec.cloud.place), secrets: secrets, run: context.run)
+        let clients = ClusterClients(try context.infrastructure(state.place), secrets: secrets, run: context.run)
         return try await clients.closing {
             let observation = try await clients.observe(state, .systemPods)
             let desired = (spec ?? state.desired).resolved(as: state.desired)

@@ -46,7 +46,9 @@ struct Converge {
         self.input = input
         self.version = version
         controlPlane = fleet.controlPlane.map { MachineSituation($0, input: input) }
-        workers = fleet.workers.map { MachineSituation($0, input: input) }
+        let allWorkers = fleet.workers.map { MachineSituation($0, input: input) }
+        workers = allWorkers.filter { !Self.isLeftAlone($0) }
+        warnings = allWorkers.filter(Self.isLeftAlone).map(Self.warning(onSilent:))
         situations = Dictionary((controlPlane + workers).map { ($0.design.name, $0) }, uniquingKeysWith: { first, _ in first })
         control = fleet.controlPlaneRoster
         mark = ControlPlaneRules.mark(input)
@@ -67,6 +69,7 @@ struct Converge {
         try ControlPlaneRules.check(input, mark: mark)
         try refuseUnknown()
         try planSecrets()
+        if forgetsNodes { ground += planReturnedHosts() }
         try planNetwork()
         planBastions()
         guard !bastions.comesFirst else {
@@ -90,7 +93,10 @@ struct Converge {
         let ready = readyForAddons
         if nextAddons == nil { planAddons(input.content.addons, after: ready) }
         if removesAddons { planAddonRemovals(after: ready) }
-        if forgetsNodes { planForgottenNodes() }
+        if forgetsNodes {
+            planForgottenNodes()
+            planNodesOfReturnedHosts()
+        }
         planUnfinishedUpgrades()
         planLeavingControlPlane()
         try planControlPlaneSwaps()
@@ -176,7 +182,7 @@ struct Converge {
             prepared[machine.design.name] = [
                 builder.add(
                     address, .cloud(.createMachine(design: machine.design)), after: ground,
-                    reason: Reason("machine", new: machine.design.instanceType))
+                    reason: Reason("machine", new: machine.design.host.map { "\($0.address)" } ?? machine.design.instanceType))
             ]
         }
     }

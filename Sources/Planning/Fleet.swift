@@ -21,7 +21,7 @@ struct Fleet: Equatable {
 
     /// Whether some of what was asked for can only be planned once this plan is applied.
     var isFirstPart: Bool {
-        bastions.comesFirst || controlPlaneRoster.isFirstPart || rosters.contains(where: \.isStartedFirst)
+        bastions.comesFirst || controlPlaneRoster.isFirstPart || rosters.contains(where: \.isFirstPart)
     }
 
     /// - Throws: `.invalidSpec` when the pod range is used up; what a pool's roster throws.

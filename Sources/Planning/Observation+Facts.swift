@@ -43,9 +43,11 @@ extension PlanningInput {
 extension MachineRecord {
     /// - Parameter isKnown: whether the state says all else about it.
     fileprivate func considered(isKnown: Bool) -> MachineRecord {
-        MachineRecord(
+        var record = MachineRecord(
             name: name, providerID: "", zone: "", role: .worker, instanceType: "", address: IPv4Address(rawValue: 0), status: status,
             tags: isKnown ? [:] : tags.filter { $0.key == Tag.podCIDR })
+        record.isSilent = isSilent
+        return record
     }
 }
 

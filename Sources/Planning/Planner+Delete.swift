@@ -7,7 +7,7 @@ extension Planner {
     /// - Throws: `.refused` while the spec's deletion protection is on, or without a state the tag's.
     public static func delete(
         _ cluster: ClusterIdentity, state: ClusterState?, observation: CloudObservation, volumes: [VolumeRecord] = [],
-        deletingVolumes: Bool = false
+        deletingVolumes: Bool = false, on provider: CloudProvider = .local
     ) throws -> Plan {
         if let state, state.desired.spec.deletionProtection {
             throw SlipwayError(
@@ -61,7 +61,7 @@ extension Planner {
                 reason: Reason("state and secrets", old: "stored"))
         }
         return Plan(
-            intent: .delete, cluster: cluster, steps: builder.steps, warnings: remarks(on: volumes, deletingVolumes: deletingVolumes))
+            intent: .delete, cluster: cluster, steps: builder.steps.worded(for: provider), warnings: remarks(on: volumes, deletingVolumes: deletingVolumes))
     }
 
     /// Which volumes stay, and why.

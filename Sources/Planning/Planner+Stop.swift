@@ -8,7 +8,8 @@ extension Planner {
         try refuseDeleting(state)
         let machines = observation.cloud.machines.sorted { $0.name < $1.name }
         try machines.refuseUnknown()
-        let running = machines.filter { $0.status == .running }
+        let silent = machines.filter { $0.isSilent == true && $0.role == .worker }
+        let running = machines.filter { $0.status == .running && ($0.isSilent != true || $0.role != .worker) }
         try refuseStopping(running.filter { $0.market == .spot }, of: state.name)
         let controlPlane = running.filter { $0.role == .controlPlane }
         let reason = Reason("status", old: "running", new: "stopped")
@@ -33,7 +34,9 @@ extension Planner {
         let ended = controlPlane.map { stop($0, after: quiet) }
         // Last: what is done on the others leads through it.
         for bastion in running where bastion.role == .bastion { _ = stop(bastion, after: workers + ended) }
-        return Plan(intent: .stop, cluster: state.identity, steps: builder.steps)
+        return Plan(
+            intent: .stop, cluster: state.identity, steps: builder.steps,
+            warnings: silent.map { "\($0.name) does not answer: what runs on it is not stopped" })
     }
 
     /// A spot instance is only ever ended, and who stops a cluster wants it back.

@@ -86,7 +86,7 @@ public enum Planner {
         let aged = converge.builder.steps.isEmpty || intent != .create ? [] : warnings(on: converge.version, input)
         let isFirstPart = fleet.isFirstPart || !asleep.isEmpty || isHeldUp || isBlind
         return Plan(
-            intent: intent, cluster: input.state.identity, steps: converge.builder.steps,
+            intent: intent, cluster: input.state.identity, steps: converge.builder.steps.worded(for: input.desired.spec.cloud.provider),
             tokens: [
                 TokenGrant(.etcdMembership, count: 1), TokenGrant(.unavailable(pool: MachineRole.controlPlanePool), count: 1),
             ] + converge.grants, warnings: aged + converge.warnings + fleet.controlPlaneRoster.warnings + forecast.warnings,

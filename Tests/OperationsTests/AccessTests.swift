@@ -39,7 +39,7 @@ import Testing
             #expect(way.count == 1)
             let record = bench.world.with { $0.machines[Bench.worker]?.record }
             #expect(login.endpoint.address == record?.address && login.endpoint.hostKeyFingerprint == record?.tags[Tag.hostKey])
-            #expect(login.line.hasPrefix("\(login.endpoint.address) ssh-ed25519 "))
+            #expect(login.line?.hasPrefix("\(login.endpoint.address) ssh-ed25519 ") == true)
             try await expectError(.notFound) { _ = try await AdminAccess(bench.context).login("demo", machine: "stranger") }
         }
     }

@@ -44,7 +44,7 @@ import Testing
             let way = try await AdminAccess(bench.context).login("demo", machine: Bench.worker)
             #expect(way.map(\.endpoint.machine) == [Self.bastion, Bench.worker])
             #expect(way.last?.endpoint.via.map(\.machine) == [Self.bastion])
-            for hop in way { #expect(hop.line.hasPrefix("\(hop.endpoint.address) ssh-ed25519 ")) }
+            for hop in way { #expect(hop.line?.hasPrefix("\(hop.endpoint.address) ssh-ed25519 ") == true) }
             #expect(try await AdminAccess(bench.context).login("demo", machine: Self.bastion).count == 1)
             let entry = try #require(state.machines[Self.bastion])
             #expect(entry.hostKey.flatMap { HostKeyRenewal.fingerprint(of: $0) } == entry.hostKeyFingerprint, "its key is its own")

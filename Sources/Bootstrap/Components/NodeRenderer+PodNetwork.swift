@@ -44,20 +44,18 @@ extension NodeRenderer {
 
     /// The runtime sets up the loopback link by itself.
     private var conflist: JSONValue {
-        [
-            "cniVersion": "0.4.0",
-            "name": "slipway",
-            "plugins": [
-                [
-                    "type": "bridge", "bridge": .string(PodBridge.name), "isGateway": true, "hairpinMode": true, "ipMasq": false,
-                    "ipam": [
-                        "type": "host-local",
-                        "ranges": [[["subnet": .string(input.podCIDR.description), "gateway": .string(input.bridgeAddress.description)]]],
-                        "routes": [["dst": "0.0.0.0/0"]],
-                    ],
-                ],
-                ["type": "portmap", "capabilities": ["portMappings": true]],
+        var bridge: [String: JSONValue] = [
+            "type": "bridge", "bridge": .string(PodBridge.name), "isGateway": true, "hairpinMode": true, "ipMasq": false,
+            "ipam": [
+                "type": "host-local",
+                "ranges": [[["subnet": .string(input.podCIDR.description), "gateway": .string(input.bridgeAddress.description)]]],
+                "routes": [["dst": "0.0.0.0/0"]],
             ],
+        ]
+        bridge["mtu"] = input.podMTU.map { .int($0) }
+        return [
+            "cniVersion": "0.4.0", "name": "slipway",
+            "plugins": [.object(bridge), ["type": "portmap", "capabilities": ["portMappings": true]]],
         ]
     }
 }

@@ -109,6 +109,9 @@ public struct Reason: Codable, Sendable, Equatable {
     public var old: String?
     public var new: String?
 
+    /// What becomes of a deleted machine that was somebody's host.
+    public static let hostIsGivenBack = "its host is given back"
+
     public init(_ field: String, old: String? = nil, new: String? = nil) {
         self.field = field
         self.old = old

@@ -273,6 +273,8 @@ public struct MachineRecord: Codable, Sendable, Equatable {
     /// Where to log in from outside of the network; nil when at `address` as well. May be another one after a stop and a start.
     public var accessAddress: IPv4Address?
     public var status: Status
+    /// True of a host that does not answer. It counts as running: nobody else can say.
+    public var isSilent: Bool?
     public var tags: [String: String]
 
     public init(

@@ -8,16 +8,23 @@ import Synchronization
 
 /// One request, one answer, in bounded time and size. Knows HTTP and TLS, but nothing of Kubernetes.
 final class APITransport: Sendable {
-    /// `https://ADDRESS:PORT`
-    let server: String
+    /// `https://ADDRESS:PORT` of each.
+    private let servers: [String]
+    /// Of several, the one that was ready when they were last asked; nil once it has failed.
+    private let chosen = Mutex<String?>(nil)
     private let http: HTTPClient
     private let limits: KubernetesClient.Limits
     private let isClosed = Mutex(false)
 
     init(endpoint: APIEndpoint, limits: KubernetesClient.Limits) throws {
-        let server = endpoint.url.hasSuffix("/") ? String(endpoint.url.dropLast()) : endpoint.url
-        guard let url = URL(string: server), url.scheme == "https", let host = url.host, !host.isEmpty, url.path.isEmpty else {
-            throw KubernetesAPIError.impossible("'\(endpoint.url)' is not of the form https://ADDRESS:PORT")
+        var overrides: [String: String] = [:]
+        servers = try ([(endpoint.url, endpoint.connectsTo)] + endpoint.others).map { text, address in
+            let server = text.hasSuffix("/") ? String(text.dropLast()) : text
+            guard let url = URL(string: server), url.scheme == "https", let host = url.host, !host.isEmpty, url.path.isEmpty else {
+                throw KubernetesAPIError.impossible("'\(text)' is not of the form https://ADDRESS:PORT")
+            }
+            overrides[host] = address?.description
+            return server
         }
         var configuration = HTTPClient.Configuration(tlsConfiguration: try TLSConfiguration.identity(of: endpoint))
         // With HTTP/2 all calls share one connection, and one that died silently (a machine gone, an address moved)
@@ -28,14 +35,16 @@ final class APITransport: Sendable {
         configuration.proxy = nil
         configuration.timeout.connect = TimeAmount(limits.connect)
         // The name in the URL stays what the certificate is checked for.
-        if let address = endpoint.connectsTo { configuration.dnsOverride = [host: address.description] }
+        configuration.dnsOverride = overrides
         // Further attempts are the client's to make: here "connection refused" has to come out at once.
         configuration.connectionPool.retryConnectionEstablishment = false
         configuration.connectionPool.idleTimeout = .seconds(30)
         http = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
-        self.server = server
         self.limits = limits
     }
+
+    /// For messages.
+    var server: String { chosen.withLock { $0 } ?? servers.joined(separator: ", ") }
 
     deinit {
         // The library stops the program when a client is dropped while open; whoever forgot to close us loses nothing.
@@ -55,11 +64,49 @@ final class APITransport: Sendable {
     /// Sends a request and reads the whole answer, whatever its status. Throws `KubernetesAPIError`, or
     /// `CancellationError`.
     func exchange(_ request: APIRequest, within time: Duration) async throws -> APIAnswer {
+        if servers.count == 1, let only = servers.first { return try await exchange(request, with: only, within: time) }
+        let deadline = ContinuousClock.now + time
+        let server = if let known = chosen.withLock({ $0 }) { known } else { try await choose(within: min(time, limits.connect)) }
+        var isServed = false
+        defer { chosen.withLock { $0 = isServed ? $0 ?? server : $0 == server ? nil : $0 } }
+        let answer = try await exchange(request, with: server, within: deadline - .now)
+        isServed = answer.status < 500
+        return answer
+    }
+
+    /// Asks all at once, so that a silent one costs no time: the first that is ready, or else one that can say why it is not.
+    private func choose(within time: Duration) async throws -> String {
+        try await withThrowingTaskGroup(of: (server: String, answer: Result<APIAnswer, KubernetesAPIError>).self) { group in
+            for server in servers {
+                group.addTask {
+                    do {
+                        return (server, .success(try await self.exchange(APIRequest(.get, "/readyz"), with: server, within: time)))
+                    } catch let error as KubernetesAPIError {
+                        return (server, .failure(error))
+                    }
+                }
+            }
+            defer { group.cancelAll() }
+            var answering: String?
+            var failure: KubernetesAPIError?
+            for try await (server, answer) in group {
+                switch answer {
+                case .success(let answer) where answer.status == 200: return server
+                case .success: answering = answering ?? server
+                case .failure(let error): failure = failure?.isTransient == true ? failure : error
+                }
+            }
+            guard let answering else { throw failure ?? .closed }
+            return answering
+        }
+    }
+
+    private func exchange(_ request: APIRequest, with server: String, within time: Duration) async throws -> APIAnswer {
         guard !isClosed.withLock({ $0 }) else { throw KubernetesAPIError.closed }
         guard time > .zero else { throw KubernetesAPIError.timedOut(limits.call) }
         do {
             // The library's deadline ends with the answer's head; ours has to hold for the body, too.
-            let answer = try await race(against: time) { try await self.exchange(request, by: .now() + TimeAmount(time)) }
+            let answer = try await race(against: time) { try await self.exchange(request, with: server, by: .now() + TimeAmount(time)) }
             guard let answer else { throw KubernetesAPIError.timedOut(limits.call) }
             return answer
         } catch let error as KubernetesAPIError {
@@ -70,7 +117,7 @@ final class APITransport: Sendable {
         }
     }
 
-    private func exchange(_ request: APIRequest, by deadline: NIODeadline) async throws -> APIAnswer {
+    private func exchange(_ request: APIRequest, with server: String, by deadline: NIODeadline) async throws -> APIAnswer {
         var message = HTTPClientRequest(url: server + request.target)
         message.method = HTTPMethod(rawValue: request.method.rawValue)
         message.headers.add(name: "Accept", value: request.accepts)

@@ -13,7 +13,7 @@ struct ControlPlaneMachines: Sendable {
 
     /// - Parameter secrets: of the cluster; nobody answers without them.
     init(_ state: ClusterState, secrets: [String: Secret]?, context: OperationContext) async throws {
-        let infrastructure = try context.infrastructure(state.desired.spec.cloud.place)
+        let infrastructure = try context.infrastructure(state.place)
         clients = ClusterClients(infrastructure, secrets: secrets, run: context.run)
         let seen = try await infrastructure.cloud.observe(state.identity)
         self.state = state.refreshed(by: seen)

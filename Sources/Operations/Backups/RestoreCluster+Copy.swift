@@ -75,7 +75,7 @@ extension OperationContext {
     /// Writes a copy's Secrets again: from then on they cannot be read with the original's key.
     func rewriteSecrets(in session: any StateSession) async throws {
         let state = try await session.known()
-        let infrastructure = try self.infrastructure(state.desired.spec.cloud.place)
+        let infrastructure = try self.infrastructure(state.place)
         let clients = ClusterClients(infrastructure, secrets: try await session.secrets(), run: run)
         try await clients.closing { try await clients.api.access(state).rewriteSecrets() }
     }

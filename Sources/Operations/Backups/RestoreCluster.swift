@@ -198,7 +198,7 @@ public struct RestoreCluster: Sendable {
         let shelf = BackupShelf(name, in: context.store)
         let records = try await shelf.records(uid: nil)
         guard let record = records.chosen(wanted) else { return }
-        let cloud = try context.infrastructure(record.desired.spec.cloud.place).cloud
+        let cloud = try context.infrastructure(record.desired.spec.place).cloud
         guard try await !cloud.clusters().contains(where: { $0.identity == record.cluster }) else { return }
         guard yes else { throw wouldBeCreated(name, "the cluster no longer exists: it would be re-created from", record) }
         guard let sealed = try await shelf.secrets(of: record) else { throw missing(record.id, of: name, known: []) }

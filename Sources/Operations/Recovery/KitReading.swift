@@ -10,8 +10,8 @@ struct KitReading: Sendable {
     let hosts: any HostAccess
     /// Tried in this order where a machine lets the first not in.
     let identities: [Secret]
-    /// As `Cloud.hostKeysAreSeeds`: then machines are known by keys of their own.
-    let hostKeysAreSeeds: Bool
+    /// Whether machines are known by keys of their own, and not by those that the secrets give them.
+    let hasOwnHostKeys: Bool
     /// Which logins lead through; nil where control plane nodes are reached directly.
     var bastion: MachineRecord?
     /// How long one machine may take to answer.
@@ -75,7 +75,7 @@ struct KitReading: Sendable {
             return .without(why: "its recovery kit is of cluster \(kit.cluster.name) (\(kit.cluster.uid))")
         }
         guard let secrets = try? ClusterSecrets(decoding: kit.secrets),
-            hostKeysAreSeeds || secrets.hostKey(for: controlPlaneNode.name).fingerprint == pin
+            hasOwnHostKeys || secrets.hostKey(for: controlPlaneNode.name).fingerprint == pin
         else {
             return .without(why: "the secrets in its recovery kit are not those that its host key was derived from")
         }

@@ -50,7 +50,7 @@ public struct RecoverCluster: Sendable {
 
     /// Whether the cluster has something that came after this. False where it cannot be asked: whoever needs it is told why.
     private func isOlder(_ state: ClusterState, _ secrets: [String: Secret]) async -> Bool {
-        guard !state.deleting, state.movingTo == nil, let infrastructure = try? context.infrastructure(state.desired.spec.cloud.place),
+        guard !state.deleting, state.movingTo == nil, let infrastructure = try? context.infrastructure(state.place),
             let mark = try? ClusterSecrets(decoding: secrets).mark
         else { return false }
         let clients = ClusterClients(infrastructure, secrets: secrets, run: context.run)
@@ -79,12 +79,12 @@ public struct RecoverCluster: Sendable {
     private func recoverState(of name: String, spec: Cluster?, after old: ClusterState? = nil, into session: any StateSession) async throws
     {
         let (cluster, open) =
-            if let old { (old.identity, try context.infrastructure(old.desired.spec.cloud.place)) } else {
+            if let old { (old.identity, try context.infrastructure((spec ?? old.desired).spec.place)) } else {
                 try await find(name, spec: spec)
             }
         let infrastructure = open.behind(Fence(session, interrupt: context.interrupt))
         let stored = try await knownSecrets(of: cluster, in: session)
-        let identities = [stored?.sshKey.privateKeyFile, request.sshKey].compactMap(\.self)
+        let identities = identities(stored, on: infrastructure.cloud)
         guard !identities.isEmpty else {
             throw Self.noKey(
                 name, on: infrastructure.cloud, "the state and the secrets are lost, and no key is here that its machines let in")
@@ -212,9 +212,9 @@ public struct RecoverCluster: Sendable {
     }
 
     private func recoverSecrets(of state: ClusterState, into session: any StateSession) async throws {
-        let infrastructure = try context.infrastructure(state.desired.spec.cloud.place).behind(Fence(session, interrupt: context.interrupt))
+        let infrastructure = try context.infrastructure(state.place).behind(Fence(session, interrupt: context.interrupt))
         let known = try await knownSecrets(of: state.identity, in: session)
-        let identities = [known?.sshKey.privateKeyFile, request.sshKey].compactMap(\.self)
+        let identities = identities(known, on: infrastructure.cloud)
         guard !identities.isEmpty else {
             throw Self.noKey(state.name, on: infrastructure.cloud, "the secrets are lost, and no key is here that its machines let in")
         }
@@ -235,12 +235,17 @@ public struct RecoverCluster: Sendable {
 
     // MARK: Parts
 
+    /// The keys to try. On people's hosts their own login serves, whichever key is named.
+    private func identities(_ secrets: ClusterSecrets?, on cloud: any Cloud) -> [Secret] {
+        cloud.provider.traits.borrowsHosts ? [Secret([])] : [secrets?.sshKey.privateKeyFile, request.sshKey].compactMap(\.self)
+    }
+
     /// Where its tags are.
     private func find(_ name: String, spec: Cluster?) async throws -> (ClusterIdentity, Infrastructure) {
         let lost = LostCluster(name: name, store: context.store)
         var clouds: [any Cloud] = []
         var unanswered: SlipwayError?
-        let places = spec.map { [$0.spec.cloud.place] } ?? request.places
+        let places = spec.map { [$0.spec.place] } ?? request.places
         for place in places {
             do {
                 let infrastructure = try context.infrastructure(place)
@@ -275,7 +280,7 @@ public struct RecoverCluster: Sendable {
         if isWaking { seen = try await infrastructure.cloud.observe(cluster) }
         let controlPlane = seen.machines.filter { $0.role == .controlPlane && $0.status == .running }
         let reading = KitReading(
-            cluster: cluster, hosts: infrastructure.hosts, identities: identities, hostKeysAreSeeds: infrastructure.cloud.hostKeysAreSeeds,
+            cluster: cluster, hosts: infrastructure.hosts, identities: identities, hasOwnHostKeys: infrastructure.cloud.hostKeysAreSeeds || infrastructure.cloud.provider.traits.borrowsHosts,
             bastion: seen.machines.first { $0.role == .bastion && $0.status == .running })
         var answers: [String: KitReading.Answer]?
         if isWaking {

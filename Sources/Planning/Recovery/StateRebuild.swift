@@ -21,7 +21,16 @@ public struct StateRebuild: Sendable {
         let tags = cloud.network?.tags ?? [:]
         state.etcd = try NetworkMarks.etcd(tags, of: cluster.name)
         state.highWater = try NetworkMarks.highWater(tags, of: cluster.name)
-        for record in cloud.machines { enter(try Self.entry(record, of: cluster)) }
+        let listed = desired.spec.listedHosts
+        for record in cloud.machines {
+            var entry = try Self.entry(record, of: cluster)
+            if desired.spec.cloud.provider.traits.borrowsHosts {
+                var host = listed[record.loginAddress] ?? desired.spec.withWholeLogin(HostSpec(address: record.loginAddress))
+                if host.zoneName != record.zone { host.zone = record.zone }
+                entry.host = host
+            }
+            enter(entry)
+        }
     }
 
     private static func entry(_ record: MachineRecord, of cluster: ClusterIdentity) throws -> MachineEntry {

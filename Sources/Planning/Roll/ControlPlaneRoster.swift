@@ -56,16 +56,28 @@ struct ControlPlaneRoster: Equatable {
             return (machine.condition != .alive || isBroken) && members?.contains(name) == true
         }
         let isRepaired = !lost.allSatisfy { entry in members.map { !$0.contains(entry.name) } ?? false }
+        let hosts = PoolHosts(MachineRole.controlPlanePool, of: input.desired.spec)
+        func isUnlisted(_ entry: MachineEntry) -> Bool { hosts?.lists(entry.design) == false }
         if scope.removes, !isRepaired {
             let dead = Set(left.filter { isDead(retirement($0, Reason("control plane"))) }.map(\.name))
-            for victim in Self.surplus(of: left, dead: dead, spec: spec, scope: scope, input: input) {
+            let listed = left.filter { !isUnlisted($0) }
+            var unlisted = left.filter(isUnlisted)
+            // A host that gets another zone or address leaves before it joins again. One at a time, so that the others keep their quorum.
+            if let hosts, listed.count + hosts.free(besides: input.takenHosts).count < spec.count, input.state.etcd.isInitialised {
+                try Self.refuseRejoiningTheOnly(left, unlisted: unlisted, canJoin: !hosts.free(besides: input.takenHosts).isEmpty)
+                unlisted = Array(unlisted.prefix(left.count < spec.count ? 0 : 1))
+                isFirstPart = true
+            }
+            for victim in unlisted + Self.surplus(of: listed, dead: dead, spec: spec, scope: scope, input: input) {
                 // Without a quorum nobody can leave: one that is only stopped may be what it lacks, and is started first.
                 let isStopped = input.seen.machines[victim.name]?.status == .stopped
                 guard !isStopped || members != nil else { continue }
                 left.removeAll { $0.name == victim.name }
                 let reason =
-                    scope.reason(victim, differs: Outdated.reason(victim, spec, input.desired.spec))
-                    ?? Reason("control plane", old: "above the count")
+                    isUnlisted(victim)
+                    ? .unlisted(victim)
+                    : scope.reason(victim, differs: Outdated.reason(victim, spec, input.desired.spec))
+                        ?? Reason("control plane", old: "above the count")
                 let machine = retirement(victim, reason)
                 if isDead(machine) { self.dead.append(machine) } else { leaving.append(machine) }
                 ranges.handOn(victim.podCIDR, by: isDead(machine) ? .lost : .replaced)
@@ -77,7 +89,7 @@ struct ControlPlaneRoster: Equatable {
             left.removeAll { idle.contains($0.name) }
         }
         kept = left.map(\.design)
-        if scope.removes, isRepaired, left.count > max(1, spec.count) {
+        if scope.removes, isRepaired, left.count > max(1, spec.count) || left.contains(where: isUnlisted) {
             isFirstPart = true
             warnings.append("control plane machines above the count go once those that are lost have left etcd")
         }
@@ -86,12 +98,13 @@ struct ControlPlaneRoster: Equatable {
             MachineRole.controlPlanePool, role: .controlPlane, zones: spec.zones, instanceType: spec.instanceType, input: input,
             occupied: left.map(\.zone))
         let lacking = max(0, spec.count - left.count)
-        for _ in 0..<(scope == .repair ? min(lost.count, lacking) : lacking) { added.append(try names.next(ranges: &ranges)) }
+        if scope.removes, lacking > names.room { isFirstPart = true }
+        for _ in 0..<min(names.room, scope == .repair ? min(lost.count, lacking) : lacking) { added.append(try names.next(ranges: &ranges)) }
 
         outdated = left.compactMap { entry in
             Outdated.reason(entry, spec, input.desired.spec).map { Outdated(name: entry.name, reason: $0) }
         }
-        guard case .roll(let selection) = scope else { return }
+        guard case .roll(let selection) = scope, hosts == nil || !isFirstPart else { return }
         guard !isRepaired else {
             if left.contains(where: { selection.reason($0, differs: Outdated.reason($0, spec, input.desired.spec)) != nil }) {
                 isFirstPart = true
@@ -138,6 +151,14 @@ struct ControlPlaneRoster: Equatable {
         }
         let changed = Set((swaps.map(\.old) + dead).map(\.entry.name) + changes.map(\.machine.entry.name))
         outdated.removeAll { changed.contains($0.name) }
+    }
+
+    private static func refuseRejoiningTheOnly(_ machines: [MachineEntry], unlisted: [MachineEntry], canJoin: Bool) throws {
+        guard machines.count == 1, let only = unlisted.first, !canJoin, let host = only.host else { return }
+        throw SlipwayError(
+            .refused, at: Address(.machine, only.name), doing: "planning",
+            cause: "this is the only control plane node, and no host is free to take its place",
+            hint: "list \(host.address) as it was; or move the control plane to a free host first")
     }
 
     private mutating func changeInPlace(_ change: InPlaceChange) throws {

@@ -12,6 +12,8 @@ struct NameSource {
     private var waitingPool: String?
     private var ordinal: Int
     private var perZone: [String: Int]
+    /// Those that new machines get; nil where the cloud makes machines.
+    private var hosts: ArraySlice<HostSpec>?
 
     /// - Parameter occupied: the zones of the machines that stay.
     init(
@@ -28,6 +30,7 @@ struct NameSource {
         ordinal = max(input.state.highWater[pool] ?? 0, tag ?? 0)
         perZone = Dictionary(zones.map { ($0, 0) }, uniquingKeysWith: { first, _ in first })
         for zone in occupied { perZone[zone]? += 1 }
+        hosts = PoolHosts(pool, of: input.desired.spec)?.free(besides: input.takenHosts)[...]
         guard role == .controlPlane else { return }
         let members = Dictionary(grouping: input.state.machines.values, by: \.pool)
         let waiting = input.desired.spec.pools.first { spec in
@@ -36,6 +39,9 @@ struct NameSource {
         waitingPool = waiting?.name
     }
 
+    /// How many more machines there can be. A host that moves here is not free before its old machine is gone.
+    var room: Int { hosts?.count ?? .max }
+
     /// - Parameters:
     ///   - zone: nil for the emptiest, the first of the spec among equals.
     ///   - predecessors: whom it may have to wait for.
@@ -43,15 +49,22 @@ struct NameSource {
         zone: String? = nil, after predecessors: PodRanges.Predecessors = .lost, ranges: inout PodRanges
     ) throws -> MachineDesign {
         let emptiest = zones.min { perZone[$0, default: 0] < perZone[$1, default: 0] }
-        guard let chosen = zone ?? emptiest else {
+        guard room > 0 else {
+            throw SlipwayError(
+                .refused, doing: "planning pool '\(pool)'", cause: "all of its hosts are taken", hint: "list another host in the spec")
+        }
+        let host = hosts?.popFirst()
+        guard let chosen = host?.zoneName ?? zone ?? emptiest else {
             throw SlipwayError(.bug, doing: "planning pool '\(pool)'", cause: "the pool has no zones")
         }
         if zone == nil { perZone[chosen, default: 0] += 1 }
         ordinal += 1
         let range = try ranges.take(after: predecessors, remedy: remedy(predecessors))
-        return MachineDesign(
+        var design = MachineDesign(
             name: MachineName.text(cluster: cluster, pool: pool, zone: chosen, ordinal: ordinal), pool: pool, zone: chosen, role: role,
             ordinal: ordinal, instanceType: instanceType, market: market, podCIDR: range)
+        design.host = host
+        return design
     }
 
     /// The range itself cannot be changed.

@@ -23,8 +23,8 @@ struct PoolRoster: Equatable {
     private(set) var swaps: [Swap] = []
     /// Machines of `kept` that are changed in place, in this order.
     private(set) var changes: [InPlaceChange] = []
-    /// Whether there are more of these, which are only planned once they serve.
-    private(set) var isStartedFirst = false
+    /// Whether some of the work is only planned once machines serve, or once hosts are free.
+    private(set) var isFirstPart = false
     /// Machines that were to be changed in place and are started instead. Stopped ones are another size by then.
     private var started: [MachineDesign] = []
     /// Machines of `kept` that would have to be replaced or changed, and why.
@@ -63,6 +63,13 @@ struct PoolRoster: Equatable {
         }
         self.lost = lost.map { $0.retirement(Reason("machine", old: "lost: its cloud no longer has it"), input) }
 
+        if scope.removes, let hosts = PoolHosts(pool, of: input.desired.spec) {
+            for victim in members where !hosts.lists(victim.entry.design) {
+                leaving.append(victim.retirement(.unlisted(victim.entry), input))
+                if !victim.isCreated { ranges.handOn(victim.entry.podCIDR, by: .lost) }
+            }
+            members.removeAll { !hosts.lists($0.entry.design) }
+        }
         if scope.removes {
             var victims = Self.surplus(of: members, count: count, scope: scope)
             let names = Set(members.map(\.entry.name))
@@ -99,7 +106,8 @@ struct PoolRoster: Equatable {
             occupied: members.map(\.entry.zone))
         let lacking = max(0, count - members.count)
         var replaceable = Dictionary(grouping: lost.reversed(), by: \.entry.zone)
-        for _ in 0..<(scope == .repair ? min(lost.count, lacking) : lacking) {
+        isFirstPart = scope.removes && lacking > names.room
+        for _ in 0..<min(names.room, scope == .repair ? min(lost.count, lacking) : lacking) {
             var design = try names.next(ranges: &ranges)
             design.replaces = replaceable[design.zone]?.popLast()?.entry.name
             design.version = input.state.heldVersion
@@ -149,7 +157,7 @@ struct PoolRoster: Equatable {
                 case .now: changes.append(change)
                 case .afterStart:
                     started.append(change.started)
-                    if change.started != change.design { isStartedFirst = true }
+                    if change.started != change.design { isFirstPart = true }
                 case .never: members.append(member)
                 }
                 continue

@@ -21,9 +21,13 @@ struct DeleteClusterCommand: AsyncParsableCommand {
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @Option(help: ArgumentHelp("Where to look for a cluster whose state was lost: \(CloudProvider.offeredText).")) var cloud: String =
         CloudProvider.local.rawValue
+    @Option(
+        name: .shortAndLong, help: ArgumentHelp("The spec of a cluster whose state was lost: it lists the hosts.", valueName: "file"),
+        completion: .file())
+    var file: String?
     @Option(help: ArgumentHelp("The uid of a cluster whose state was lost, as shown in the error message.", valueName: "uid")) var uid:
         String?
-    @Flag(help: "Forget machines that the cloud does not show, though they may run in another account or on another host.")
+    @Flag(help: "Forget machines that the cloud does not show or hosts that do not answer, though they may still run.")
     var forgetMachines = false
     @Flag(help: "Also delete the volumes that were created for the cluster's claims, with their data.") var deleteVolumes = false
     @Flag(help: "Also delete the cluster's backups from the state store.") var deleteBackups = false
@@ -37,10 +41,11 @@ struct DeleteClusterCommand: AsyncParsableCommand {
                 .usage, doing: "reading --cloud", cause: "there is no cloud '\(cloud)'",
                 hint: "one of: \(CloudProvider.offered.map(\.rawValue).joined(separator: ", "))")
         }
+        let spec = try await SpecFile.readIfGiven(file, name: name, console: console)
         let preview = Preview(console: console, options: run)
         try await CommandContext.with(store, run: run) { context in
             let result = try await DeleteCluster(context)(
-                name, lostAt: CloudPlace(provider), uid: uid, forgetsMachines: forgetMachines, yes: run.yes, deletingVolumes: deleteVolumes,
+                name, lostAt: spec?.spec.place ?? CloudPlace(provider), uid: uid, forgetsMachines: forgetMachines, yes: run.yes, deletingVolumes: deleteVolumes,
                 deletingBackups: deleteBackups
             ) { preview.show($0) }
             try preview.finish(result)

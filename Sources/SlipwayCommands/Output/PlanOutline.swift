@@ -97,12 +97,12 @@ private struct MachineChange: Equatable {
         }.first
         if case .cloud(.createMachine(let design)) = steps.first(where: { $0.action.name == .createMachine })?.action {
             verb = .make
-            text = "\(Self.place): \(design.role.rawValue), \(StepText.size(design.instanceType, design.market))\(version ?? "")"
+            text = "\(Self.place): \(design.role.rawValue), \(StepText.size(of: design))\(version ?? "")"
             return
         }
         if let delete = steps.first(where: { $0.action.name == .deleteMachine }) {
             verb = .remove
-            text = "\(Self.place) with its disk\(drains)\(StepText.note(delete) ?? "")"
+            text = "\(Self.place)\(StepText.loss(delete))\(drains)\(StepText.note(delete) ?? "")"
             return
         }
         verb = steps.map { PlanVerb(of: $0.action) }.contains(.remove) ? .remove : .change

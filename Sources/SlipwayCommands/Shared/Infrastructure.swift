@@ -3,6 +3,7 @@ import AWSCloud
 import Assets
 import ClusterModel
 import Foundation
+import HostsCloud
 import KubernetesAPI
 import LocalCloud
 import Operations
@@ -13,16 +14,27 @@ extension Infrastructure {
     /// The one place where clouds, SSH and HTTP are chosen.
     static func real(_ place: CloudPlace, say: @escaping @Sendable (String) -> Void) throws -> Infrastructure {
         let cloud: any Cloud
+        let ssh = SSHHosts()
+        var ofHosts: (@Sendable (HostInventory) -> (cloud: any Cloud, hosts: any HostAccess))?
         switch place.provider {
         case .aws: cloud = try AWSCloud(settings: AWSSettings(), region: place.region, say: say)
         case .local: cloud = LocalCloud(progress: say)
+        case .hosts:
+            let logins = HostLogins(ssh: ssh, person: Operator(Surroundings.current))
+            cloud = HostsCloud(HostInventory(), logins: logins, say: say)
+            ofHosts = { inventory in
+                let cloud = HostsCloud(inventory, logins: logins, say: say)
+                return (cloud, cloud.access)
+            }
         case .simulated, .simulatedHosts:
             throw SlipwayError(.usage, doing: "choosing a cloud", cause: "this binary has no simulated cloud")
         }
         let sources = sources(say)
-        return Infrastructure(
-            cloud: cloud, hosts: SSHHosts(), assets: { try sources.source($0, $1) }, connect: { try KubernetesClient(endpoint: $0) },
+        var infrastructure = Infrastructure(
+            cloud: cloud, hosts: ssh, assets: { try sources.source($0, $1) }, connect: { try KubernetesClient(endpoint: $0) },
             mirrors: { MirrorFolder.known() })
+        infrastructure.ofHosts = ofHosts
+        return infrastructure
     }
 
     /// Whether this user may have clusters there: then it is searched for a cluster whose state is lost.
@@ -30,7 +42,8 @@ extension Infrastructure {
         switch provider {
         case .aws: (try? AWSSettings(Surroundings.current.environment))?.region != nil
         case .local: true
-        case .simulated, .simulatedHosts: false
+        // Only a spec says which hosts there are.
+        case .hosts, .simulated, .simulatedHosts: false
         }
     }
 

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterModel
+import Glibc
 import Operations
 
 struct SSHCommand: AsyncParsableCommand {
@@ -9,7 +10,7 @@ struct SSHCommand: AsyncParsableCommand {
         usage: "slipway ssh <name> <machine> [options] [-- <command> ...]",
         discussion: """
             Uses the OpenSSH client with the cluster's key (kept in memory by an agent of its own) and the machine's pinned host key. Your \
-            own configuration of ssh has no say in it.
+            own configuration of ssh has no say in it. On the cloud hosts it uses the spec's login instead, and runs a command with sudo.
 
             Examples:
               slipway ssh demo demo-nodes-a-1
@@ -23,8 +24,12 @@ struct SSHCommand: AsyncParsableCommand {
 
     func run() async throws {
         let way = try await CommandContext.with(store) { try await AdminAccess($0).login(name, machine: machine) }
-        guard let session = SSHSession(way) else { return }
-        let status = try session.run(command)
+        let status =
+            if way.last?.endpoint.personal != nil {
+                try HostShell(way: way.map(\.endpoint)).run(command, hasTerminal: isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1)
+            } else {
+                try SSHSession(way)?.run(command) ?? 0
+            }
         if status != 0 { throw Answer(code: status) }
     }
 }

@@ -72,7 +72,7 @@ struct SSHSession {
             // No configuration is read, neither the person's nor the system's: what holds for `Host *` there, as another key, a
             // proxy, a forwarded agent or a shared connection, is not meant for these machines.
             "-F", "/dev/null", "-o", "IdentityFile=none", "-o", "StrictHostKeyChecking=yes", "-o", "UserKnownHostsFile=/dev/null",
-            "-o", "GlobalKnownHostsFile=/dev/null", "-o", "KnownHostsCommand=/bin/echo \(host.line)", "-o", "LogLevel=ERROR",
+            "-o", "GlobalKnownHostsFile=/dev/null", "-o", "KnownHostsCommand=/bin/echo \(host.line ?? "")", "-o", "LogLevel=ERROR",
             "-o", "PreferredAuthentications=publickey", "-p", "\(host.endpoint.port)", "-l", host.endpoint.user,
         ]
     }

@@ -5,7 +5,8 @@ import Planning
 
 struct Validate: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Check a cluster's health, or a spec.", subcommands: [ValidateClusterCommand.self, ValidateSpecCommand.self])
+        abstract: "Check a cluster's health, a spec, or hosts.",
+        subcommands: [ValidateClusterCommand.self, ValidateSpecCommand.self, ValidateHostsCommand.self])
 }
 
 struct ValidateClusterCommand: AsyncParsableCommand {
@@ -49,5 +50,28 @@ struct ValidateSpecCommand: AsyncParsableCommand {
         let console = Console.current
         let cluster = try await SpecFile.read(file, console: console)
         console.say("the spec of cluster \(cluster.name) is valid")
+    }
+}
+
+struct ValidateHostsCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "hosts", abstract: "Check the hosts of a spec without changing them.",
+        usage: "slipway validate hosts -f <file> [options]",
+        discussion: """
+            Logs in to every host, spares too, and has each pair try the ports that it needs. Prints what is wrong and what helps. \
+            Exits with 2 when a host cannot be used.
+            """)
+
+    @Option(name: .shortAndLong, help: ArgumentHelp("The spec, a YAML file; - for standard input.", valueName: "file"), completion: .file())
+    var file: String
+    @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
+
+    func run() async throws {
+        let console = Console.current
+        let cluster = try await SpecFile.read(file, console: console)
+        let report = try await CommandContext.with(store) { try await ValidateHosts($0)(cluster) }
+        console.print(try Render.text("HostReport", report, as: output) { HostReportText.text(report) })
+        if !report.isReady { throw Answer.no }
     }
 }

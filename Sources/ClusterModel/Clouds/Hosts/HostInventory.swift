@@ -29,6 +29,13 @@ public struct HostInventory: Sendable, Hashable {
     /// The person's word that hosts which do not answer are gone, though the spec lists them.
     public var forgetsSilentHosts = false
 
+    /// Of no hosts at all.
+    public init() {
+        settings = HostsCloudSpec()
+        network = NetworkSpec(podCIDR: SpecDefaults.podCIDR, serviceCIDR: SpecDefaults.serviceCIDR)
+        listed = [:]
+    }
+
     /// Nil for a spec of another cloud.
     public init?(_ spec: ClusterSpec, state: ClusterState? = nil) {
         guard let settings = spec.cloud.hosts else { return nil }
@@ -39,7 +46,7 @@ public struct HostInventory: Sendable, Hashable {
         for entry in (state?.machines ?? [:]).values {
             guard let host = entry.host else { continue }
             members[entry.name] = Member(
-                design: entry.design, host: listed[host.address] ?? host, address: entry.address, hostKey: entry.hostKeyFingerprint)
+                design: entry.design, host: listed[host.address] ?? host, address: entry.address, hostKey: host.hostKey ?? entry.hostKeyFingerprint)
         }
     }
 }

@@ -1,0 +1,56 @@
+import ClusterModel
+
+/// The way to machines that are people's hosts. Drivers name a machine as on any cloud; the login is that of its line in the spec.
+struct BorrowedHosts: HostAccess {
+    let cloud: HostsCloud
+
+    private static let otherMachine = "this host is no longer that machine: its receipt is gone, or is another one"
+
+    func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
+        let result = try await cloud.logins.ssh.run(script, on: root(host, timeout), input: input, timeout: timeout)
+        guard result.exitStatus != 77 || !result.errorText.contains(Self.otherMachine) else {
+            throw SlipwayError(
+                .refused, at: Address(.host, host.machine), doing: "running a script on \(host.address)", cause: Self.otherMachine,
+                hint: "run the same command again: it plans by what is there now")
+        }
+        return result
+    }
+
+    func upload(_ content: HostFileContent, to path: String, mode: UInt16, on host: HostEndpoint, timeout: Duration) async throws {
+        try await cloud.logins.ssh.upload(content, to: path, mode: mode, on: root(host, timeout), timeout: timeout)
+    }
+
+    func tunnel(to port: UInt16, on host: HostEndpoint) async throws -> UInt16? {
+        try await cloud.logins.ssh.tunnel(to: port, on: login(to: host))
+    }
+
+    func login(to host: HostEndpoint) async throws -> HostEndpoint {
+        let line = try await line(of: host)
+        return try await cloud.logins.endpoint(of: line, claimedKey: cloud.claimedKey(of: line))
+    }
+
+    func close() async { await cloud.logins.ssh.close() }
+
+    /// An address outlives a machine: its host may be another machine by now, even of another cluster. So every script reads the receipt
+    /// before it does anything.
+    private func root(_ host: HostEndpoint, _ timeout: Duration) async throws -> HostEndpoint {
+        var endpoint = try await cloud.root(on: line(of: host), timeout: timeout)
+        endpoint.machine = host.machine
+        let mark =
+            cloud.inventory.cluster.map { "\"token\":\"\(HostReceipt.token(host.machine, of: $0))\"" } ?? "\"machine\":\"\(host.machine)\""
+        endpoint.precondition = """
+            slipway_receipt=
+            { read -r slipway_receipt <\(HostReceipt.path); } 2>/dev/null
+            case $slipway_receipt in *\(mark.shellQuoted)*) ;; *) echo \(Self.otherMachine.shellQuoted) >&2; exit 77 ;; esac
+            """
+        return endpoint
+    }
+
+    private func line(of host: HostEndpoint) async throws -> HostSpec {
+        guard let line = await cloud.members[host.machine]?.host ?? cloud.inventory.listed[host.address] else {
+            throw SlipwayError(
+                .notFound, at: Address(.host, host.machine), doing: "logging in", cause: "the spec lists no host \(host.address)")
+        }
+        return line
+    }
+}

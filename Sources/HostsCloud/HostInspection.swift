@@ -1,0 +1,27 @@
+import Bootstrap
+import ClusterModel
+
+/// What decides whether a host can become a node (`host-inspect.sh`).
+struct HostInspection: Sendable {
+    var lines: HostLines
+    var survey: HostSurvey
+    /// Programs that a node needs and the host lacks.
+    var missing: [RequiredTools.Missing]
+    /// How far its clock is ahead of this machine's, at least and at most, in seconds: the answer took its time.
+    var clockOffset: ClosedRange<Double>
+
+    /// - Parameter asked: from the question to the answer, in seconds since 1970.
+    init(_ output: String, survey: HostSurvey, asked: ClosedRange<Double>) {
+        lines = HostLines(output)
+        self.survey = survey
+        missing = RequiredTools.missing(in: lines.all("missing").joined(separator: "\n"))
+        let time = lines.first("time").flatMap { Double($0) } ?? asked.lowerBound
+        clockOffset = (time - asked.upperBound)...(time - asked.lowerBound)
+    }
+
+    /// `SHA256:...` of each, the one that a login would see first.
+    var hostKeys: [String] { lines.all("key") }
+    var addresses: [IPv4Address] { lines.rows("address").compactMap { $0.first.flatMap { IPv4Address($0) } } }
+
+    func has(_ program: String) -> Bool { lines.all("program").contains(program) }
+}

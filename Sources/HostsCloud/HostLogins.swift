@@ -1,0 +1,138 @@
+public import ClusterModel
+import Glibc
+
+/// Logs in to hosts as the person would, and becomes root there. One serves a whole command, so that nobody is asked anything twice.
+public actor HostLogins {
+    /// What errors say was being done when the login worked and sudo did not.
+    static let becomingRoot = "becoming root"
+    /// A look at a cluster asks each host several times. One that is silent is waited for only once in this time.
+    private static let silenceMemory: Duration = .seconds(30)
+
+    private struct Way: Hashable {
+        var host: HostSpec
+        var claimedKey: String?
+    }
+
+    nonisolated let ssh: any HostAccess
+    private let person: Operator
+    private var endpoints: [Way: HostEndpoint] = [:]
+    private var jumpHosts: [JumpHostSpec: HostEndpoint] = [:]
+    /// A refusal is kept, too: further tries with a wrong password could lock the account.
+    private var sudo: [Way: Result<PersonalLogin.Sudo?, SlipwayError>] = [:]
+    private var silences: [Way: (error: SlipwayError, until: ContinuousClock.Instant)] = [:]
+    private let asking = SerialQueue()
+    private var password: Secret??
+
+    public init(ssh: any HostAccess, person: Operator) {
+        self.ssh = ssh
+        self.person = person
+    }
+
+    /// Connects to nothing.
+    /// - Parameter claimedKey: the host key that the state has. The spec's counts before it, and `known_hosts` only without either.
+    func endpoint(of host: HostSpec, claimedKey: String?) async throws -> HostEndpoint {
+        let way = Way(host: host, claimedKey: claimedKey)
+        if let known = endpoints[way] { return known }
+        let login = host.login
+        var endpoint = try await endpoint(
+            JumpHostSpec(
+                address: "\(host.address)", user: login.user, port: login.port, identity: login.identity,
+                hostKey: host.hostKey ?? claimedKey))
+        for var hop in login.via ?? [] {
+            hop.user = hop.user ?? login.user
+            hop.identity = hop.identity ?? login.identity
+            let jumpHost = if let known = jumpHosts[hop] { known } else { try await self.endpoint(hop) }
+            jumpHosts[hop] = jumpHosts[hop] ?? jumpHost
+            endpoint.via.append(jumpHosts[hop] ?? jumpHost)
+        }
+        endpoints[way] = endpoint
+        return endpoint
+    }
+
+    /// The same with what makes its scripts root's.
+    func root(on host: HostSpec, claimedKey: String?, timeout: Duration) async throws -> HostEndpoint {
+        let way = Way(host: host, claimedKey: claimedKey)
+        if let silence = silences[way], ContinuousClock.now < silence.until { throw silence.error }
+        var endpoint = try await endpoint(of: host, claimedKey: claimedKey)
+        guard endpoint.user != HostLogin.defaultUser else { return endpoint }
+        let found = if let known = sudo[way] { known } else { try await findSudo(on: endpoint, timeout: timeout) }
+        sudo[way] = found
+        endpoint.personal?.sudo = try found.get()
+        return endpoint
+    }
+
+    func noteSilence(of host: HostSpec, claimedKey: String?, _ error: SlipwayError) {
+        let way = Way(host: host, claimedKey: claimedKey)
+        guard silences[way].map({ $0.until <= .now }) ?? true else { return }
+        silences[way] = (error, .now + Self.silenceMemory)
+    }
+
+    private func endpoint(_ hop: JumpHostSpec) async throws -> HostEndpoint {
+        let port = hop.port ?? HostLogin.defaultPort
+        let pins = if let key = hop.hostKey { [key] } else { await KnownHosts.fingerprints(of: hop.address, port: port, in: person.knownHosts) }
+        let (key, login) = try person.key(hop.identity)
+        var endpoint = HostEndpoint(
+            machine: hop.address, address: try Self.resolve(hop.address), port: UInt16(clamping: port),
+            user: hop.user ?? HostLogin.defaultUser, acceptedFingerprints: pins, identity: key)
+        endpoint.personal = login
+        return endpoint
+    }
+
+    private static func resolve(_ name: String) throws -> IPv4Address {
+        if let address = IPv4Address(name) { return address }
+        var hints = addrinfo()
+        hints.ai_family = AF_INET
+        var found: UnsafeMutablePointer<addrinfo>?
+        let status = getaddrinfo(name, nil, &hints, &found)
+        defer { freeaddrinfo(found) }
+        guard status == 0, let address = found?.pointee.ai_addr else {
+            throw SlipwayError(
+                .unreachable, doing: "finding the jump host", cause: "\(name) has no IPv4 address: \(String(cString: gai_strerror(status)))",
+                hint: "check the name in login.via")
+        }
+        return address.withMemoryRebound(to: sockaddr_in.self, capacity: 1) {
+            IPv4Address(rawValue: UInt32(bigEndian: $0.pointee.sin_addr.s_addr))
+        }
+    }
+
+    // MARK: sudo
+
+    /// A password is only sent where sudo wants one, or the script would get it as its input. And it is tried alone first.
+    private func findSudo(on host: HostEndpoint, timeout: Duration) async throws -> Result<PersonalLogin.Sudo?, SlipwayError> {
+        func refusal(_ cause: String, _ hint: String) -> Result<PersonalLogin.Sudo?, SlipwayError> {
+            .failure(SlipwayError(.refused, at: Address(.host, host.machine), doing: Self.becomingRoot, cause: cause, hint: hint))
+        }
+        let rule = "put this line into /etc/sudoers.d/\(host.user.replacing(".", with: "_")): \(host.user) ALL=(ALL) NOPASSWD: ALL"
+        let tried = try await ssh.run(
+            "[ \"$(id -u)\" != 0 ] || exit 3; command -v sudo >/dev/null || exit 4; sudo -k -n /bin/sh -c :", on: host, timeout: timeout)
+        switch tried.exitStatus {
+        case 0: return .success(.withoutPassword)
+        case 3: return .success(nil)
+        case 4: return refusal("\(host.user) is not root, and sudo is not installed", "install sudo, or log in as root: user: root")
+        default: break
+        }
+        guard tried.errorText.contains("password is required") else { return refusal(tried.lastWords, rule) }
+        try await asking.run { try await self.askForPassword() }
+        guard let password = password.flatMap(\.self) else {
+            return refusal(
+                "sudo wants the password of \(host.user), and there is no terminal to ask on",
+                "name a file with it in $\(Operator.sudoPasswordVariable), or \(rule)")
+        }
+        let proof = try await ssh.run(
+            "sudo -k -S -p '' /bin/sh -c :", on: host, input: password.reveal() + [UInt8(ascii: "\n")], timeout: .seconds(30))
+        guard proof.exitStatus != 0 else { return .success(.password(password)) }
+        let isWrong = proof.errorText.contains("incorrect password") || proof.errorText.contains("try again")
+        return isWrong ? refusal("sudo does not accept the password of \(host.user)", "give the right one, or \(rule)") : refusal(proof.lastWords, rule)
+    }
+
+    private func askForPassword() async throws {
+        if password == nil { password = .some(try await person.sudoPassword()) }
+    }
+}
+
+extension HostResult {
+    /// Why a script failed, in one line.
+    var lastWords: String {
+        errorText.split(separator: "\n").last.map(String.init) ?? "the command ended with status \(exitStatus)"
+    }
+}

@@ -1,0 +1,193 @@
+import ClusterModel
+
+/// What is wrong with one host that is to become a node. Pure.
+struct HostRules {
+    typealias Finding = HostReport.Finding
+
+    /// `ID VERSION_ID` of os-release(5).
+    static let systems = ["debian 12", "debian 13", "ubuntu 22.04", "ubuntu 24.04"]
+    /// Certificates are issued by this machine's clock, and are valid from five minutes before.
+    static let clockLimit = 60.0
+    /// A host that was sold with 2 GB shows less: its kernel has the rest.
+    static let leastMemoryMiB = 1700
+    static let leastDiskMiB = 10 << 10
+    /// Their packages start services at once, which is for the host's owner to allow.
+    private static let servicePackages: Set<String> = ["containerd", "etcd-server"]
+
+    let host: HostSpec
+    let role: MachineRole
+    let inventory: HostInventory
+    let facts: HostInspection
+    /// Of the cluster's other hosts; nil for the first one.
+    let architecture: Architecture?
+
+    var findings: [Finding] { [system, owner, address, ports, ranges, clock, firewall, modules, packages, size].flatMap(\.self) }
+
+    /// Where the other hosts are to reach it; nil unless exactly one of its addresses qualifies.
+    var clusterAddress: IPv4Address? { candidates.count == 1 ? candidates.first : nil }
+
+    private var candidates: [IPv4Address] {
+        if host.clusterAddress == nil, let network = inventory.settings.network { return facts.addresses.filter { network.contains($0) } }
+        return facts.addresses.filter { $0 == host.clusterAddress ?? host.address }
+    }
+
+    /// Those of TCP that other hosts connect to.
+    static func ports(of role: MachineRole, askedBy peer: MachineRole) -> [Int] {
+        guard role == .controlPlane else { return peer == .controlPlane ? [NodePorts.kubelet] : [] }
+        return [NodePorts.api] + (peer == .controlPlane ? [NodePorts.etcdClient, NodePorts.etcdPeer, NodePorts.kubelet] : [])
+    }
+
+    private var system: [Finding] {
+        var all: [Finding] = []
+        let supported = "use Debian 12 or 13, or Ubuntu 22.04 or 24.04"
+        if (facts.lines.number("systemd") ?? 0) < 247 {
+            all.append(Finding(.error, "system", "it does not run systemd 247 or later", remedy: supported))
+        } else if !Self.systems.contains(facts.lines.first("release") ?? "") {
+            all.append(Finding(.warning, "system", "Slipway is not made for \(facts.lines.first("system") ?? "its system")", remedy: supported))
+        }
+        if facts.survey.architecture == nil {
+            all.append(Finding(.error, "system", "its processor is \(facts.survey.processor)", remedy: "use an amd64 or arm64 host"))
+        } else if let own = facts.survey.architecture, let architecture, own != architecture {
+            all.append(
+                Finding(
+                    .error, "system", "it is \(own.rawValue), and the other hosts are \(architecture.rawValue)",
+                    remedy: "use hosts of one architecture"))
+        }
+        if facts.lines.first("selinux") != nil {
+            all.append(Finding(.warning, "system", "SELinux is enforcing, and Slipway brings no policy", remedy: "setenforce 0"))
+        }
+        return all
+    }
+
+    private var owner: [Finding] {
+        let signs = facts.lines.all("foreign")
+        guard !signs.isEmpty else { return [] }
+        return [
+            Finding(
+                .error, "owner", "it has another Kubernetes, etcd or container runtime: \(signs.joined(separator: "; "))",
+                remedy: "Slipway leaves that alone: remove it with its data, or use another host")
+        ]
+    }
+
+    private var address: [Finding] {
+        guard clusterAddress == nil, facts.has("ip") else { return [] }
+        let wanted =
+            if host.clusterAddress == nil, let network = inventory.settings.network {
+                "\(candidates.isEmpty ? "no address" : "\(candidates.count) addresses") in \(network)"
+            } else {
+                "no link with the address \(host.clusterAddress ?? host.address)"
+            }
+        let example = (candidates.first ?? facts.addresses.first).map { "\($0)" } ?? "ADDRESS"
+        return [
+            Finding(
+                .error, "address", "it has \(wanted); it has \(facts.addresses.map { "\($0)" }.joined(separator: ", "))",
+                remedy: "say where the other hosts reach it, on its line: clusterAddress: \(example)")
+        ]
+    }
+
+    private var ports: [Finding] {
+        let own = [NodePorts.etcdClient, NodePorts.etcdPeer, NodePorts.etcdMetrics, NodePorts.controllerManager, NodePorts.scheduler]
+        let tcp = [NodePorts.api, NodePorts.kubelet, NodePorts.kubeletHealth, NodePorts.proxyHealth] + (role == .controlPlane ? own : [])
+        let needed = Set(tcp.map { "tcp \($0)" } + (inventory.network.connectsPods ? ["udp \(inventory.settings.tunnel.port)"] : []))
+        // The probe of a check that was interrupted ends by itself.
+        let taken = facts.lines.rows("port").filter { needed.contains($0.prefix(2).joined(separator: " ")) && $0.last != ReachProbe.name }
+        return Set(taken).sorted { $0.lexicographicallyPrecedes($1) }.map { row in
+            Finding(
+                .error, "ports", "\(row[0].uppercased()) port \(row[1]) is in use by \(row.dropFirst(2).first ?? "the kernel")",
+                remedy: row[0] == "udp" ? "choose another: spec.cloud.hosts.tunnel.port" : "stop that program, or give it another port")
+        }
+    }
+
+    private var ranges: [Finding] {
+        // Wider ones are default routes, or the halves of one that VPNs set.
+        let routes = facts.lines.all("route").compactMap { IPv4CIDR($0) ?? IPv4CIDR("\($0)/32") }.filter { $0.prefix > 8 }
+        return [("podCIDR", inventory.network.podCIDR), ("serviceCIDR", inventory.network.serviceCIDR)].compactMap { field, range in
+            routes.first { $0.overlaps(range) }.map { route in
+                Finding(.error, "ranges", "it has a route to \(route), which overlaps \(range)", remedy: "choose another spec.network.\(field)")
+            }
+        }
+    }
+
+    private var clock: [Finding] {
+        let offset = facts.clockOffset
+        guard offset.lowerBound > Self.clockLimit || offset.upperBound < -Self.clockLimit else { return [] }
+        let distance = offset.lowerBound > 0 ? "\(Int(offset.lowerBound)) seconds ahead of" : "\(Int(-offset.upperBound)) seconds behind"
+        return [Finding(.error, "clock", "its clock is \(distance) this machine's", remedy: "where it is wrong: timedatectl set-ntp true")]
+    }
+
+    private var firewall: [Finding] {
+        guard inventory.network.connectsPods else { return [] }
+        return facts.lines.rows("firewall").map { row in
+            guard row.first == "nftables" else {
+                return Finding(
+                    .error, "firewall", "firewalld would drop the packets of pods",
+                    remedy: "firewall-cmd --permanent --zone=trusted --add-interface=cni0 --add-interface=slipway0 && firewall-cmd --reload")
+            }
+            return Finding(
+                .error, "firewall", "the table \(row.dropFirst().joined(separator: " ")) of nftables would drop the packets of pods",
+                remedy: "add to its input and forward chains: iifname { \"cni0\", \"slipway0\" } accept; "
+                    + "and to forward: ct state established,related accept; ct status dnat accept")
+        }
+    }
+
+    private var modules: [Finding] {
+        let lacking = facts.lines.all("module").filter { $0 != "vxlan" || inventory.network.connectsPods }
+        guard !lacking.isEmpty else { return [] }
+        return [
+            Finding(
+                .error, "modules", "its kernel lacks \(lacking.joined(separator: ", "))",
+                remedy: "install kmod and the modules of the running kernel; on Ubuntu: apt-get install linux-modules-extra-$(uname -r)")
+        ]
+    }
+
+    private var packages: [Finding] {
+        let names = Set(facts.missing.map(\.package)).sorted()
+        guard !names.isEmpty else { return [] }
+        let list = names.joined(separator: " ")
+        let services = names.filter(Self.servicePackages.contains)
+        if !services.isEmpty {
+            let units = services.map { $0 == "etcd-server" ? "etcd" : $0 }
+            return [
+                Finding(
+                    .error, "packages", "this release of Kubernetes runs on the system's own \(units.joined(separator: " and "))",
+                    remedy: "apt-get install \(list) && systemctl disable --now \(units.joined(separator: " ")), then empty "
+                        + units.map { "/var/lib/\($0)" }.joined(separator: " and "))
+            ]
+        }
+        // Without `ip` nobody can tell its addresses.
+        guard facts.has("apt-get"), facts.has("ip") else {
+            let programs = facts.missing.map(\.program).joined(separator: ", ")
+            return [Finding(.error, "packages", "it lacks \(programs)", remedy: "install them; on Debian: apt-get install \(list)")]
+        }
+        return [Finding(.warning, "packages", "Slipway will install \(list), and they stay", remedy: "or do it yourself: apt-get install \(list)")]
+    }
+
+    private var size: [Finding] {
+        let least = role == .controlPlane ? InstanceType.host.cpus : 1
+        let measures = [
+            (facts.lines.number("cpus"), least, "processors"), (facts.lines.number("memory"), Self.leastMemoryMiB, "MiB of memory"),
+            (facts.lines.number("disk"), Self.leastDiskMiB, "MiB free in /var/lib"),
+        ]
+        return measures.compactMap { found, least, unit in
+            guard let found, found < least else { return nil }
+            return Finding(.error, "size", "it has \(found) \(unit)", remedy: "give it \(least) or more")
+        }
+    }
+}
+
+extension HostReport.Finding {
+    static func owned(_ receipt: HostReceipt) -> Self {
+        Self(.error, "owner", receipt.owner, remedy: "remove it from that cluster first, or use another host")
+    }
+
+    /// For a host that nobody can look at.
+    init(_ error: SlipwayError) {
+        self.init(
+            .error, error.doing == HostLogins.becomingRoot ? "sudo" : "login", error.cause,
+            remedy: error.hint ?? "check that the host runs, and its line in the spec")
+    }
+
+    func refusal(of host: HostSpec) -> SlipwayError {
+        SlipwayError(.refused, at: Address(.host, "\(host.address)"), doing: "claiming it", cause: cause, hint: remedy)
+    }
+}

@@ -1,0 +1,134 @@
+public import ClusterModel
+import Foundation
+import Templates
+
+extension HostsCloud {
+    /// Packages may have to be installed.
+    private static let claimPatience: Duration = .seconds(900)
+
+    /// Claims the host of the design, or goes on with a claim that a run began.
+    /// - Throws: `.refused` for a host that is somebody else's, or that cannot be a node.
+    public func createMachine(_ request: MachineRequest) async throws -> MachineRecord {
+        let design = request.design
+        guard let line = design.host else { throw SlipwayError(.bug, doing: "claiming a host", cause: "\(design.name) names none") }
+        let host = inventory.listed[line.address] ?? line
+        try await survey([host])
+        let found = try (surveys[host.address] ?? .success(HostSurvey(""))).get()
+        let receipt =
+            if let own = receipt(on: host, of: design.name, in: request.cluster) { own } else {
+                try await newReceipt(for: request, on: host, found)
+            }
+        let tags = mergedTags(of: request.cluster)
+        let values = [("RECEIPT", try receipt.line), ("TAGS", try tags.line), ("MISSING", request.toolsCheck ?? ":")]
+        let result = try await attempt(
+            HostTemplates.claimScript, on: host, token: receipt.token, NodeFootprint.environment + values, timeout: Self.claimPatience)
+        if result.exitStatus == 77, let other = try HostSurvey("receipt \(result.text)").receipt {
+            throw HostReport.Finding.owned(other).refusal(of: host)
+        }
+        guard result.exitStatus == 0 else { throw result.failure(on: host, doing: "claiming it") }
+        amendSurvey(of: host) { survey in
+            survey.receipt = receipt
+            survey.tags = tags
+        }
+        members[design.name] = HostInventory.Member(design: design, host: host, address: receipt.address, hostKey: receipt.tags[Tag.hostKey])
+        isPublished = false
+        return MachineRecord(receipt, at: host.address, isStopped: false)
+    }
+
+    /// The preflight may be minutes old, or was not asked for: a host is looked at again just before it is claimed.
+    private func newReceipt(for request: MachineRequest, on host: HostSpec, _ survey: HostSurvey) async throws -> HostReceipt {
+        if let other = survey.receipt { throw HostReport.Finding.owned(other).refusal(of: host) }
+        let inspection = try await inspect(host, survey, tools: request.toolsCheck ?? ":")
+        let rules = HostRules(host: host, role: request.role, inventory: inventory, facts: inspection, architecture: memberArchitecture)
+        if let error = rules.findings.first(where: { $0.severity == .error }) { throw error.refusal(of: host) }
+        let pins = try await logins.endpoint(of: host, claimedKey: claimedKey(of: host)).acceptedFingerprints
+        var tags = request.tags
+        tags[Tag.hostKey] = inspection.hostKeys.first(where: pins.contains) ?? pins.first
+        return HostReceipt(
+            cluster: request.cluster, machine: request.name, token: HostReceipt.token(request.name, of: request.cluster), role: request.role,
+            zone: request.zone, address: rules.clusterAddress ?? host.address, since: Date().formatted(.iso8601), tags: tags)
+    }
+
+    /// Gives the host back, and says what differs from how it was.
+    public func deleteMachine(_ cluster: ClusterIdentity, name: String) async throws {
+        guard let host = try await host(of: name, in: cluster) else { return }
+        if try await answers(host, as: name, in: cluster, doing: "giving the host back"), let receipt = receipt(on: host, of: name, in: cluster) {
+            let values = [("NETWORK_UNITS", NodeFootprint.networkUnits.joined(separator: " ")), ("POD_RANGE", receipt.tags[Tag.podCIDR] ?? "")]
+            let output = try await run(
+                HostTemplates.releaseScript, on: host, token: receipt.token, NodeFootprint.environment + values,
+                doing: "giving the host back", timeout: .seconds(280))
+            say(Self.comparison(HostLines(output), of: host))
+            amendSurvey(of: host) { survey in (survey.receipt, survey.tags, survey.peersDigest, survey.isStopped) = (nil, nil, nil, false) }
+        } else if case .failure? = surveys[host.address] {
+            say(
+                "\(host.address) does not answer, and keeps what \(name) has put on it. If it comes back, "
+                    + (inventory.forgetsSilentHosts
+                        ? "clean it with: slipway delete cluster \(cluster.name) -f FILE --uid \(cluster.uid) --yes"
+                        : "list it again: the next update cleans it"))
+        }
+        members[name] = nil
+        unrouted.remove(name)
+    }
+
+    static func comparison(_ lines: HostLines, of host: HostSpec) -> String {
+        var parts = [("new: ", lines.all("new")), ("gone: ", lines.all("gone"))].filter { !$1.isEmpty }.map { title, things in
+            title + things.prefix(20).joined(separator: ", ") + (things.count > 20 ? ", and \(things.count - 20) more" : "")
+        }
+        let packages = lines.all("package")
+        if !packages.isEmpty { parts.append("packages stay: apt-get purge --autoremove \(packages.joined(separator: " "))") }
+        return "\(host.address) is given back" + (parts.isEmpty ? " as it was" : ". Since its claim, " + parts.joined(separator: "; "))
+    }
+
+    /// Stops Kubernetes and its pods, also for the next boot. The host itself goes on: nobody could switch it on again.
+    public func stopMachine(_ cluster: ClusterIdentity, name: String) async throws {
+        guard let host = members[name]?.host, try await answers(host, as: name, in: cluster, doing: "stopping it") else { return }
+        try await run(
+            "lock_ours\nstop_node\nput \"$kept/stopped\" 644 yes", on: host, token: HostReceipt.token(name, of: cluster), doing: "stopping it",
+            timeout: .seconds(280))
+        amendSurvey(of: host) { $0.isStopped = true }
+    }
+
+    /// The steps that follow start its services, in their order.
+    public func startMachine(_ cluster: ClusterIdentity, name: String) async throws -> MachineRecord {
+        let (host, receipt) = try await claimed(name, in: cluster, doing: "starting it")
+        try await run("lock_ours\nrm -f \"$kept/stopped\"\nsync \"$kept\"", on: host, token: receipt.token, doing: "starting it")
+        amendSurvey(of: host) { $0.isStopped = false }
+        return MachineRecord(receipt, at: host.address, isStopped: false)
+    }
+
+    public func tagMachine(_ cluster: ClusterIdentity, name: String, tags: [String: String]) async throws {
+        var (host, receipt) = try await claimed(name, in: cluster, doing: "tagging it")
+        receipt.tags.merge(tags) { _, new in new }
+        try await run("lock_ours\nput \"$receipt\" 644 \(try receipt.line.shellQuoted)", on: host, token: receipt.token, doing: "tagging it")
+        amendSurvey(of: host) { [receipt] in $0.receipt = receipt }
+    }
+
+    public func resizeMachine(_ cluster: ClusterIdentity, name: String, instanceType: String) throws {
+        throw SlipwayError(
+            .refused, at: Address(.machine, name), doing: "resizing it", cause: "a host has the size that it has",
+            hint: "list a larger host in its place")
+    }
+
+    /// The receipt, read just now.
+    private func claimed(_ name: String, in cluster: ClusterIdentity, doing: String) async throws -> (HostSpec, HostReceipt) {
+        if let host = try await host(of: name, in: cluster) {
+            try await survey([host])
+            _ = try surveys[host.address]?.get()
+            if let receipt = receipt(on: host, of: name, in: cluster) { return (host, receipt) }
+        }
+        throw SlipwayError(.failed, at: Address(.machine, name), doing: doing, cause: "no host says that it is this machine")
+    }
+
+    /// Asks the host now.
+    /// - Returns: false for one that is silent and that the person has given up.
+    /// - Throws: `.unreachable` for any other that is silent.
+    private func answers(_ host: HostSpec, as name: String, in cluster: ClusterIdentity, doing: String) async throws -> Bool {
+        try await survey([host])
+        guard case .failure(let error)? = surveys[host.address] else { return true }
+        guard inventory.listed[host.address] != nil, !inventory.forgetsSilentHosts else { return false }
+        throw SlipwayError(
+            .unreachable, at: Address(.machine, name), doing: doing, cause: error.cause,
+            hint: (error.hint.map { "\($0); " } ?? "")
+                + "if \(host.address) is gone for good, remove its line from the spec, or delete the cluster with --forget-machines")
+    }
+}

@@ -1,0 +1,33 @@
+import Crypto
+import Foundation
+import Subprocess
+
+/// The host keys that OpenSSH knows on this machine. Its own program searches the files, with their hashed names and patterns.
+enum KnownHosts {
+    /// `SHA256:...` of each key of the host; none where `ssh-keygen` is not installed.
+    static func fingerprints(of host: String, port: Int, in files: [String]) async -> [String] {
+        var lines = ""
+        for file in files where FileManager.default.isReadableFile(atPath: file) {
+            let found = try? await run(
+                .name("ssh-keygen"), arguments: ["-F", port == 22 ? host : "[\(host)]:\(port)", "-f", file],
+                output: .string(limit: 1 << 20), error: .discarded)
+            lines += found?.standardOutput ?? ""
+        }
+        return fingerprints(in: lines)
+    }
+
+    /// Of lines that are all about one host. A revoked key counts on none of them, and an authority is no host's key.
+    static func fingerprints(in lines: String) -> [String] {
+        var known: [String] = []
+        var revoked: Set<String> = []
+        for line in lines.split(whereSeparator: \.isNewline) where !line.hasPrefix("#") {
+            var words = line.split(whereSeparator: \.isWhitespace)[...]
+            let marker = words.first?.hasPrefix("@") == true ? words.popFirst() : nil
+            guard let blob = words.dropFirst(2).first.flatMap({ Data(base64Encoded: String($0)) }) else { continue }
+            let fingerprint = "SHA256:" + Data(SHA256.hash(data: blob)).base64EncodedString().prefix { $0 != "=" }
+            if marker == "@revoked" { revoked.insert(fingerprint) }
+            if marker == nil, !known.contains(fingerprint) { known.append(fingerprint) }
+        }
+        return known.filter { !revoked.contains($0) }
+    }
+}

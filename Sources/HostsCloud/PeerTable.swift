@@ -1,0 +1,78 @@
+import Bootstrap
+import ClusterModel
+import Crypto
+import Templates
+
+/// What each host knows of the others, and the units that make the pods' tunnel and the way to the API of it.
+struct PeerTable: Sendable {
+    private static let folder = "/var/lib/slipway-host"
+
+    private let cluster: ClusterIdentity
+    private let inventory: HostInventory
+    private let text: String
+    /// Over all that is the same on every host.
+    private let shared: String
+
+    /// - Parameter members: those that packets may be sent to.
+    init(_ members: [HostInventory.Member], of cluster: ClusterIdentity, inventory: HostInventory) {
+        self.cluster = cluster
+        self.inventory = inventory
+        text = members.sorted { $0.design.podCIDR.base < $1.design.podCIDR.base }.compactMap { member in
+            member.address.map { "\(member.design.podCIDR) \($0) \(member.design.role.rawValue)" }
+        }.joined(separator: "\n")
+        shared = Self.digest([text] + (Self.tunnelFiles + Self.proxyFiles).map(\.text))
+    }
+
+    private typealias File = (path: String, mode: String, text: String)
+
+    private static let tunnelFiles: [File] = [
+        ("\(NodePaths.scripts)/slipway-pod-tunnel", "755", HostTemplates.tunnelScript),
+        ("\(NodePaths.units)/slipway-pod-tunnel.service", "644", HostTemplates.tunnelUnit),
+        ("\(NodePaths.units)/slipway-pod-tunnel.timer", "644", HostTemplates.tunnelTimer),
+    ]
+    private static let proxyFiles: [File] = [
+        ("\(NodePaths.scripts)/slipway-api-proxy", "755", HostTemplates.proxyScript),
+        ("\(NodePaths.units)/slipway-api-proxy.service", "644", HostTemplates.proxyUnit),
+        ("\(NodePaths.units)/slipway-api-proxy.socket", "644", HostTemplates.proxySocket),
+    ]
+
+    private static func digest(_ parts: [String]) -> String { SHA256.hash(data: Array(parts.joined(separator: "\n").utf8)).hexadecimal }
+
+    private func settings(of member: HostInventory.Member) -> String {
+        let tunnel = inventory.settings.tunnel
+        return """
+            PEERS=\(Self.folder)/peers
+            ADDRESS=\(member.address.map { "\($0)" } ?? "")
+            RANGE=\(member.design.podCIDR)
+            POD_CIDR=\(inventory.network.podCIDR)
+            TUNNEL_ID=\(Int(cluster.uid.prefix(6), radix: 16) ?? 0)
+            TUNNEL_PORT=\(tunnel.port)
+            TUNNEL_MTU=\(tunnel.mtu)
+            """
+    }
+
+    /// What the host reports once `script(for:)` has run to its end.
+    func digest(for member: HostInventory.Member) -> String { Self.digest([shared, settings(of: member)]) }
+
+    /// Brings a host up to date. A proxy that runs goes on as it is: it reads the table when it needs another API server.
+    func script(for member: HostInventory.Member) -> String {
+        let hasTunnel = inventory.network.connectsPods
+        let hasProxy = member.design.role == .worker
+        let files: [File] =
+            [("\(Self.folder)/peers", "644", text), ("\(Self.folder)/settings", "644", settings(of: member))]
+            + (hasTunnel ? Self.tunnelFiles : []) + (hasProxy ? Self.proxyFiles : [])
+        let lasting = (hasTunnel ? ["slipway-pod-tunnel.timer"] : []) + (hasProxy ? ["slipway-api-proxy.socket"] : [])
+        // Without a digest an earlier run has ended early, and systemd may not have read the units.
+        var lines = ["lock_ours", "[ -e \"$kept/digest\" ] || changed=\(NodePaths.units)", "rm -f \"$kept/digest\""]
+        lines += files.map { "put \($0.path) \($0.mode) \(($0.text.hasSuffix("\n") ? String($0.text.dropLast()) : $0.text).shellQuoted)" }
+        lines.append("case $changed in *\(NodePaths.units)*) systemctl daemon-reload ;; esac")
+        if !lasting.isEmpty { lines.append("systemctl enable --quiet --no-reload --now \(lasting.shellWords)") }
+        if hasTunnel {
+            let unit = "slipway-pod-tunnel.service"
+            lines.append("systemctl enable --quiet --no-reload \(unit)")
+            lines.append("systemctl restart \(unit) || { journalctl --unit \(unit) --lines 5 --output cat >&2; exit 1; }")
+        }
+        lines.append("put \"$kept/digest\" 644 \(digest(for: member))")
+        return lines.joined(separator: "\n")
+    }
+}

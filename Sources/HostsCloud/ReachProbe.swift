@@ -1,0 +1,82 @@
+import ClusterModel
+import Templates
+
+/// Has new hosts and the cluster's other hosts try each other on the ports that they need (`host-probe.pl`).
+struct ReachProbe: Sendable {
+    /// What its process is called on a host.
+    static let name = "slipway-probe"
+    /// How long a way may take to work. It is only waited out where one does not.
+    static let seconds = 6
+
+    struct Peer: Sendable {
+        var host: HostSpec
+        var address: IPv4Address
+        var role: MachineRole
+        /// Kubernetes has the ports of the others. Their tunnel is closed to strangers, so it is only tried from their side.
+        var isNew: Bool
+    }
+
+    let peers: [Peer]
+    /// Nil where Slipway does not connect pods.
+    let tunnel: TunnelSpec?
+
+    /// `KIND:PORT`
+    private func ways(from one: Peer, to other: Peer) -> [String] {
+        guard one.address != other.address, other.isNew else { return [] }
+        return HostRules.ports(of: other.role, askedBy: one.role).map { "tcp:\($0)" }
+            + (tunnel.map { ["udp:\($0.port)", "large:\($0.port)"] } ?? [])
+    }
+
+    /// Only an API server that runs answers, so of a cluster's own ports a new host tries those.
+    func script(for own: Peer, servers: Set<IPv4Address>) -> String {
+        var orders = peers.flatMap { other in
+            ways(from: own, to: other).map { "try:\(other.address):\($0)" } + ways(from: other, to: own).map { "expect:\(other.address):\($0)" }
+        }
+        if own.isNew {
+            orders += HostRules.ports(of: own.role, askedBy: .controlPlane).map { "listen:tcp:\($0)" }
+            orders += tunnel.map { ["listen:udp:\($0.port)"] } ?? []
+            orders += servers.sorted().map { "try:\($0):tcp:\(NodePorts.api)" }
+        }
+        // A packet of the tunnel without its headers of IP and UDP.
+        let large = (tunnel?.mtu ?? 0) + TunnelSpec.overhead - 28
+        let program = "$0 = '\(Self.name)';\n" + HostTemplates.probeScript
+        return "perl -e \(program.shellQuoted) \(own.address) \(Self.seconds) \(large) \(orders.joined(separator: " "))"
+    }
+
+    /// What is wrong, by the address of the host that could not be reached.
+    /// - Parameter outputs: of each host's script, by its address.
+    func findings(_ outputs: [IPv4Address: String]) -> [IPv4Address: [HostReport.Finding]] {
+        var failed: [IPv4Address: [Way: [IPv4Address]]] = [:]
+        for (source, output) in outputs {
+            let lines = Set(output.split(separator: "\n"))
+            for words in lines.map({ $0.split(separator: " ") }) where words.count == 3 {
+                guard let target = IPv4Address(words[0]), let port = Int(words[2]) else { continue }
+                // Where no packet arrives, the size is not the reason.
+                if words[1] == "large", lines.contains("\(target) udp \(port)") { continue }
+                failed[target, default: [:]][Way(kind: String(words[1]), port: port), default: []].append(source)
+            }
+        }
+        return failed.mapValues { ways in
+            ways.sorted { ($0.key.port, $0.key.kind) < ($1.key.port, $1.key.kind) }.map { finding($0.key, from: $0.value.sorted()) }
+        }
+    }
+
+    private struct Way: Hashable {
+        var kind: String
+        var port: Int
+    }
+
+    private func finding(_ way: Way, from sources: [IPv4Address]) -> HostReport.Finding {
+        let names = sources.prefix(3).map { "\($0)" }.joined(separator: ", ") + (sources.count > 3 ? " and \(sources.count - 3) more" : "")
+        guard way.kind != "large" else {
+            let mtu = tunnel?.mtu ?? 0
+            return HostReport.Finding(
+                .error, "reach", "packets of \(mtu + TunnelSpec.overhead) bytes from \(names) do not arrive whole",
+                remedy: "take the smallest MTU on the way less \(TunnelSpec.overhead), for example: spec.cloud.hosts.tunnel.mtu: \(mtu - 100)")
+        }
+        return HostReport.Finding(
+            .error, "reach", "\(way.kind.uppercased()) port \(way.port) does not answer \(names)",
+            remedy: "open it to the cluster's hosts in every firewall on the way, for example: "
+                + "ufw allow proto \(way.kind) from \(sources.first.map { "\($0)" } ?? "") to any port \(way.port)")
+    }
+}

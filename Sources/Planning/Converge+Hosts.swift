@@ -1,0 +1,65 @@
+import ClusterModel
+
+/// What only hosts that people already have need of a plan.
+extension Converge {
+    /// Nobody can replace a silent host but its owner, and waiting for it would hold up all else. So it is left as it is.
+    static func isLeftAlone(_ machine: MachineSituation) -> Bool {
+        machine.record?.isSilent == true && machine.design.role == .worker && machine.entry?.isNew != true
+    }
+
+    static func warning(onSilent machine: MachineSituation) -> String {
+        "\(machine.design.name) does not answer and is left as it is (\(machine.unreachable ?? "nobody asked it")); "
+            + "if \(machine.design.host.map { "\($0.address)" } ?? "it") is gone for good, remove its line from the spec"
+    }
+
+    /// Hosts that were removed while they were silent, and are listed again. They still say that they are machines of the cluster.
+    private var returnedHosts: [MachineRecord] {
+        guard input.desired.spec.cloud.provider.traits.borrowsHosts else { return [] }
+        return input.observation.cloud.machines.filter { input.state.machines[$0.name] == nil }
+    }
+
+    /// They are cleaned before anything else, as a new machine may be about to get the same host.
+    /// - Returns: the steps.
+    mutating func planReturnedHosts() -> [String] {
+        returnedHosts.map { machine in
+            builder.add(
+                Address(.machine, machine.name), .cloud(.deleteMachine), guards: [.ownership],
+                reason: Reason("machine", old: "removed while its host did not answer"))
+        }
+    }
+
+    /// Their kubelets have registered again.
+    mutating func planNodesOfReturnedHosts() {
+        for machine in returnedHosts where input.seen.nodes[machine.name] != nil {
+            builder.add(
+                Address(.node, machine.name), .cluster(.deleteNode),
+                after: apiReady + [Step.id(Address(.machine, machine.name), .deleteMachine)], reason: Reason("node", old: "its machine is gone"))
+        }
+    }
+}
+
+extension PlanningInput {
+    /// The addresses of hosts that are machines, or about to be.
+    var takenHosts: Set<IPv4Address> {
+        Set(state.machines.values.filter { !$0.isLost(seen: seen.machines[$0.name]) }.compactMap { $0.host?.address })
+    }
+}
+
+extension [Step] {
+    /// The same where each deletion of a machine says that its host is given back, if that is what the cloud does.
+    func worded(for provider: CloudProvider) -> [Step] {
+        guard provider.traits.borrowsHosts else { return self }
+        return map { step in
+            var step = step
+            if step.action.name == .deleteMachine { step.reason.new = Reason.hostIsGivenBack }
+            return step
+        }
+    }
+}
+
+extension Reason {
+    /// Why a machine goes whose host its pool does not list any more.
+    static func unlisted(_ machine: MachineEntry) -> Reason {
+        Reason("hosts", old: "\(machine.host.map { "\($0.address)" } ?? "its host") is no longer listed as it was")
+    }
+}

@@ -1,0 +1,18 @@
+import ClusterModel
+
+/// What was found of hosts, as one table. A remedy has a line of its own and is never broken, so that it can be pasted.
+enum HostReportText {
+    static func text(_ report: HostReport) -> String {
+        var table = Table("HOST", "POOL", "STATUS", "CHECK", "FOUND")
+        for host in report.hosts {
+            if host.findings.isEmpty { table.add("\(host.address)", host.pool, "ok", "all", host.machine ?? host.system ?? "") }
+            for finding in host.findings {
+                table.add("\(host.address)", host.pool, finding.severity == .error ? "FAILED" : "warning", finding.check, finding.cause)
+                table.add("", "", "", "", "-> \(finding.remedy)")
+            }
+        }
+        let failed = report.hosts.count { !$0.errors.isEmpty }
+        let all = TerminalText.counted(report.hosts.count, "host")
+        return table.text + "\n" + (failed == 0 ? "\(all) can be used" : "\(failed) of \(all) cannot be used") + "\n"
+    }
+}

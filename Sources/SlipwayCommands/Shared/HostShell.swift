@@ -1,0 +1,40 @@
+import ClusterModel
+
+/// A login with the OpenSSH client to a person's own host: with their keys, and with the host keys that Slipway accepts.
+struct HostShell {
+    /// The jump hosts, and the host itself last.
+    let way: [HostEndpoint]
+
+    /// A command runs as root, as on every other machine. A shell is the user's own.
+    /// - Returns: its exit status.
+    func run(_ command: [String], hasTerminal: Bool) throws -> Int32 {
+        try Foreground.run(
+            "/usr/bin/ssh", arguments(command, hasTerminal: hasTerminal), environment: Surroundings.current.environment)
+    }
+
+    func arguments(_ command: [String], hasTerminal: Bool) -> [String] {
+        let login = Self.arguments(way[...])
+        guard !command.isEmpty else { return login }
+        guard way.last?.user != HostLogin.defaultUser else { return login + ["--"] + command }
+        // sudo may want to ask for a password.
+        return (hasTerminal ? ["-t"] : []) + login + ["--", "sudo /bin/sh -c \(command.joined(separator: " ").shellQuoted)"]
+    }
+
+    private static func arguments(_ way: ArraySlice<HostEndpoint>, forwardingTo next: HostEndpoint? = nil) -> [String] {
+        guard let host = way.last else { return [] }
+        // OpenSSH wants the key itself. It gets the one that the host shows, if that has an accepted fingerprint.
+        let accept = "case %f in \(host.acceptedFingerprints.joined(separator: "|"))) echo '%H' %t %K ;; esac"
+        var words = [
+            "-F", "/dev/null", "-o", "StrictHostKeyChecking=yes", "-o", "UserKnownHostsFile=/dev/null", "-o", "GlobalKnownHostsFile=/dev/null",
+            "-o", "KnownHostsCommand=/bin/sh -c \"\(accept)\"", "-o", "LogLevel=ERROR", "-o", "PreferredAuthentications=publickey",
+            "-p", "\(host.port)", "-l", host.user,
+        ]
+        if let identity = host.personal?.namedIdentity { words += ["-i", identity, "-o", "IdentitiesOnly=yes"] }
+        if way.count > 1 {
+            let proxy = ["/usr/bin/ssh"] + arguments(way.dropLast(), forwardingTo: host)
+            words += ["-o", "ProxyCommand=" + proxy.shellWords.replacing("%", with: "%%")]
+        }
+        if let next { words += ["-W", "\(next.address):\(next.port)"] }
+        return words + ["\(host.address)"]
+    }
+}

@@ -1,0 +1,31 @@
+import ClusterModel
+import Foundation
+import HostsCloud
+import StateStore
+
+extension Operator {
+    /// The person who runs this command, with OpenSSH's usual files.
+    init(_ surroundings: Surroundings) {
+        let home = surroundings.variable("HOME")
+        self.init(
+            home: home, agent: surroundings.variable("SSH_AUTH_SOCK"),
+            knownHosts: [home.map { "\($0)/.ssh/known_hosts" }, "/etc/ssh/ssh_known_hosts"].compactMap(\.self),
+            readKey: { try PrivateKeyFile.read($0) }, sudoPassword: { try await Self.sudoPassword(surroundings) })
+    }
+
+    private static func sudoPassword(_ surroundings: Surroundings) async throws -> Secret? {
+        guard let path = surroundings.variable(sudoPasswordVariable) else {
+            // On a thread of its own, as other hosts are asked meanwhile.
+            return try await withCheckedThrowingContinuation { continuation in
+                Thread.detachNewThread {
+                    continuation.resume(with: Result { try surroundings.hiddenAnswer("Password for sudo on the hosts: ").map { Secret($0) } })
+                }
+            }
+        }
+        let doing = "reading $\(sudoPasswordVariable)"
+        guard let bytes = try PrivateFile.contents(at: path, refuse: { throw SlipwayError(.refused, doing: doing, cause: $0, hint: $1) }) else {
+            throw SlipwayError(.notFound, doing: doing, cause: "there is no file \(path)", hint: "name a file whose first line is the password")
+        }
+        return Secret(Array(TextFile.body(bytes).prefix { $0 != UInt8(ascii: "\n") && $0 != UInt8(ascii: "\r") }))
+    }
+}

@@ -1,0 +1,19 @@
+/// The scripts and units of hosts that people already have, as embedded into the binary.
+public enum HostTemplates {
+    /// Goes before each of the shell scripts that run over SSH.
+    public static var common: String { text(PackageResources.host_common_sh) }
+    public static var surveyScript: String { text(PackageResources.host_survey_sh) }
+    public static var inspectScript: String { text(PackageResources.host_inspect_sh) }
+    /// For Perl.
+    public static var probeScript: String { text(PackageResources.host_probe_pl) }
+    public static var claimScript: String { text(PackageResources.host_originals_sh + PackageResources.host_claim_sh) }
+    public static var releaseScript: String { text(PackageResources.host_originals_sh + PackageResources.host_release_sh) }
+    public static var tunnelScript: String { text(PackageResources.host_pod_tunnel_sh) }
+    public static var tunnelUnit: String { text(PackageResources.host_pod_tunnel_service) }
+    public static var tunnelTimer: String { text(PackageResources.host_pod_tunnel_timer) }
+    public static var proxyScript: String { text(PackageResources.host_api_proxy_sh) }
+    public static var proxyUnit: String { text(PackageResources.host_api_proxy_service) }
+    public static var proxySocket: String { text(PackageResources.host_api_proxy_socket) }
+
+    private static func text(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
+}

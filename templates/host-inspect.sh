@@ -1,0 +1,55 @@
+#!/bin/sh
+# Prints what decides whether this host can become a node, a line for each fact. Changes nothing.
+set +e
+echo "time $(date +%s.%N)"
+# shellcheck disable=SC1091 # the host's own
+(. /etc/os-release && echo "system $PRETTY_NAME" && echo "release $ID ${VERSION_ID:-}")
+[ ! -d /run/systemd/system ] || systemctl --version | awk 'NR == 1 { print "systemd", $2 }'
+echo "cpus $(getconf _NPROCESSORS_ONLN)"
+awk '$1 == "MemTotal:" { print "memory", int($2 / 1024) }' /proc/meminfo
+folder=/var/lib/containerd
+[ -d "$folder" ] || folder=/var/lib
+df -Pm "$folder" | awk 'NR == 2 { print "disk", $4 }'
+[ -e /sys/fs/cgroup/cgroup.controllers ] || echo cgroup-v1
+[ "$(cat /sys/fs/selinux/enforce 2>/dev/null)" != 1 ] || echo selinux
+for key in /etc/ssh/ssh_host_ed25519_key.pub /etc/ssh/ssh_host_ecdsa_key.pub; do
+    [ ! -e "$key" ] || ssh-keygen -l -f "$key" | awk '{ print "key", $2 }'
+done
+for program in apt-get perl ip ss flock; do
+    ! command -v "$program" >/dev/null || echo "program $program"
+done
+
+ip -4 -o address show scope global 2>/dev/null | awk '{ sub(/\/.*/, "", $4); print "address", $4, $2 }'
+ip -4 route show 2>/dev/null | awk '$1 ~ /^[0-9]/ { print "route", $1 }'
+ss -Hlntup 2>/dev/null | awk '{ port = $5; sub(/.*:/, "", port); split($7, user, "\""); print "port", $1, port, user[2] }'
+
+# A module is loaded, is a part of the kernel, or can be loaded.
+has_module() { [ -e "/sys/module/$1" ] || [ -e "$2" ] || modinfo "$1" >/dev/null 2>&1; }
+has_module br_netfilter /proc/sys/net/bridge || echo 'module br_netfilter'
+grep -qw overlay /proc/filesystems || has_module overlay '' || echo 'module overlay'
+has_module vxlan '' || echo 'module vxlan'
+
+[ ! -e /etc/slipway/content.json ] || echo 'foreign it is a machine of another cluster of Slipway (/etc/slipway/content.json)'
+for unit in kubelet k3s k3s-agent rke2-server rke2-agent k0scontroller k0sworker snap.microk8s.daemon-kubelite etcd docker containerd crio; do
+    if systemctl is-active --quiet "$unit.service" 2>/dev/null; then
+        echo "foreign $unit.service runs"
+    elif [ "$(systemctl is-enabled "$unit.service" 2>/dev/null)" = enabled ]; then
+        echo "foreign $unit.service starts at the next boot"
+    fi
+done
+[ -z "$(processes_in kubepods)" ] || echo 'foreign pods run on it'
+for folder in /etc/kubernetes /var/lib/kubelet /var/lib/etcd /var/lib/containerd /etc/cni/net.d; do
+    [ -z "$(find "$folder" -type f ! -name '.*' -print -quit 2>/dev/null)" ] || echo "foreign $folder holds files"
+done
+
+# What iptables accepts, a table of nftables still drops. Those of iptables itself have names in upper case.
+if systemctl is-active --quiet firewalld.service 2>/dev/null; then
+    [ "$(firewall-cmd --get-zone-of-interface=slipway0 2>/dev/null)" = trusted ] || echo 'firewall firewalld'
+elif rules=$(nft list ruleset 2>/dev/null); then
+    printf '%s\n' "$rules" | awk '
+        $1 == "table" { table = $2 " " $3 }
+        $1 == "chain" { chain = $2 }
+        /hook (forward|input) .*policy drop/ && chain !~ /^[A-Z]+$/ && table !~ /^ip6 / { drops[table] }
+        /slipway0/ { knows[table] }
+        END { for (table in drops) if (!(table in knows)) print "firewall nftables", table }'
+fi

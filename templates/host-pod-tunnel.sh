@@ -1,0 +1,67 @@
+#!/bin/sh
+# Connects this host's pods with those of the others, from the table on its disk: no API is needed, so it works after any reboot.
+# Running it again repairs what others have removed. Environment: PEERS, a file with a line `RANGE ADDRESS ROLE` for each host; ADDRESS and
+# RANGE, this host's own; POD_CIDR; TUNNEL_ID, TUNNEL_PORT, TUNNEL_MTU.
+set -eu
+link=slipway0
+
+# VXLAN has no login, so its port is closed first. The table mangle comes before whatever the host's own firewall accepts. Pods would be
+# masqueraded as their host, so they may not send to that port either. Everything else only lets pods' packets past that firewall.
+iptables-restore --noflush --wait <<RULES
+*mangle
+:SLIPWAY-TUNNEL - [0:0]
+:SLIPWAY-PODS - [0:0]
+$(awk '{ print "-A SLIPWAY-TUNNEL -s", $2, "-j RETURN" }' "$PEERS")
+-A SLIPWAY-TUNNEL -j DROP
+-A SLIPWAY-PODS -i cni0 ! -d $POD_CIDR -j DROP
+COMMIT
+*filter
+:SLIPWAY-INPUT - [0:0]
+:SLIPWAY-FORWARD - [0:0]
+$(for from in cni0 $link; do
+    echo "-A SLIPWAY-INPUT -i $from -p tcp -m multiport --dports 6443,10250 -j ACCEPT"
+    echo "-A SLIPWAY-INPUT -i $from -p icmp -j ACCEPT"
+    echo "-A SLIPWAY-INPUT -i $from -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT"
+    echo "-A SLIPWAY-FORWARD -i $from -j ACCEPT"
+    echo "-A SLIPWAY-FORWARD -o $from -m conntrack --ctstate RELATED,ESTABLISHED,DNAT -j ACCEPT"
+done)
+COMMIT
+RULES
+
+# jump TABLE CHAIN RULE...
+jump() {
+    table=$1
+    shift
+    iptables --wait -t "$table" -C "$@" 2>/dev/null || iptables --wait -t "$table" -I "$@"
+}
+jump mangle INPUT -p udp --dport "$TUNNEL_PORT" -j SLIPWAY-TUNNEL
+jump mangle FORWARD -p udp --dport "$TUNNEL_PORT" -j SLIPWAY-PODS
+jump filter INPUT -j SLIPWAY-INPUT
+jump filter FORWARD -j SLIPWAY-FORWARD
+
+# A hardware address follows from the range, so that no host has to learn another's.
+# shellcheck disable=SC2016 # for awk
+peer='{ base = $1; sub(/\/.*/, "", base); split(base, n, "."); mac = sprintf("0a:58:%02x:%02x:%02x:%02x", n[1], n[2], n[3], n[4]) }'
+
+if [ ! -e "/sys/class/net/$link" ]; then
+    # Without an outer checksum, which some cards get wrong; the inner packet has its own.
+    ip link add $link address "$(echo "$RANGE" | awk "$peer { print mac }")" type vxlan id "$TUNNEL_ID" local "$ADDRESS" \
+        dstport "$TUNNEL_PORT" nolearning noudpcsum
+fi
+ip link set $link mtu "$TUNNEL_MTU" up
+# What the host itself sends to pods has this address, so the answer comes back through the tunnel.
+ip address replace "${RANGE%/*}/32" dev $link
+
+awk -v own="$RANGE" -v link=$link "$peer"' $1 != own { print "fdb replace", mac, "dst", $2, "dev", link }' "$PEERS" | bridge -batch -
+awk -v own="$RANGE" -v link=$link "$peer"' $1 != own {
+    print "neigh replace", base, "lladdr", mac, "nud permanent dev", link
+    print "route replace", $1, "via", base, "dev", link, "onlink"
+}' "$PEERS" | ip -batch -
+
+# Hosts that have left.
+ip -4 route show dev $link | awk 'NR == FNR { known[$1]; next } '"$peer"' !($1 in known) { print $1, base, mac }' "$PEERS" - |
+    while read -r range base mac; do
+        bridge fdb del "$mac" dev $link 2>/dev/null || :
+        ip neigh del "$base" dev $link 2>/dev/null || :
+        ip route del "$range" dev $link
+    done

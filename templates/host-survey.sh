@@ -1,0 +1,9 @@
+#!/bin/sh
+# Prints whose this host is, a line for each fact. Changes nothing. It is cheap, as every look at a cluster runs it on every host.
+say() { if [ -e "$2" ] && read -r line <"$2"; then printf '%s %s\n' "$1" "$line"; fi; }
+say receipt "$receipt"
+say tags "$kept/tags.json"
+say peers "$kept/digest"
+say machine-id /etc/machine-id
+[ ! -e "$kept/stopped" ] || echo stopped
+echo "processor $(uname -m)"
