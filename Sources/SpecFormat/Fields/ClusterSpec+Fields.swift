@@ -11,8 +11,8 @@ extension ClusterSpec {
         SpecField("access", \.access, AccessSpec.fields, example: "{api: [10.0.0.0/8]}"),
         SpecField("controlPlane", \.controlPlane, ControlPlaneSpec.fields, example: "{count: 1}"),
         SpecField(
-            "pools", listOf: \.pools, blank: PoolSpec.blank, PoolSpec.fields, name: \.name,
-            words: { "\(TerminalText.counted($0.count, "machine")) of \($0.instanceType)" }, example: "{name: nodes, count: 2}"),
+            "pools", listOf: \.pools, blank: PoolSpec.blank, PoolSpec.fields, name: \.name, words: { $0.words },
+            example: "{name: nodes, count: 2}"),
         SpecField("network", \.network, NetworkSpec.fields, example: "{podCIDR: 10.244.0.0/16}"),
         SpecField(
             "addons", listOf: \.addons, blank: AddonSpec(name: ""), AddonSpec.fields, name: \.name, words: { _ in "installed" },
@@ -67,9 +67,10 @@ extension FieldPath {
 
 extension ControlPlaneSpec {
     fileprivate static let fields: [SpecField<ControlPlaneSpec>] = [
-        SpecField("count", \.count, .integer(from: 1), "Machines of the control plane, an odd number."),
-        SpecField("zones", \.zones, .names, "A zone."),
-        SpecField("instanceType", \.instanceType, .text, "Size of the machines."),
+        SpecField<ControlPlaneSpec>("count", \.count, .integer(from: 1), "Machines of the control plane, an odd number.")
+            .implied(where: { $0.count == $0.hosts?.count }),
+        SpecField("zones", \.zones, .names, where: { !$1.traits.borrowsHosts }, "A zone."),
+        SpecField("instanceType", \.instanceType, .text, where: { !$1.traits.borrowsHosts }, "Size of the machines."),
         SpecField(
             "update", \.self,
             [
@@ -77,6 +78,7 @@ extension ControlPlaneSpec {
                     "strategy", \.givenStrategy, .choice("update strategy"),
                     "How machines that differ are changed. Absent: in place while there is only one.")
             ], example: "{strategy: replace}"),
+        SpecField<ControlPlaneSpec>.hosts(\.hosts),
     ]
 
     private var givenStrategy: UpdateStrategy? {
@@ -91,9 +93,10 @@ extension PoolSpec {
 
     fileprivate static let fields: [SpecField<PoolSpec>] = [
         SpecField("name", \.name, .name, "The pool's name, part of its machines' names."),
-        SpecField("zones", \.zones, .names, "A zone."),
-        SpecField("count", \.count, .integer(from: 0), "Machines in all, spread over the zones."),
-        SpecField("instanceType", \.instanceType, .text, "Size of the machines."),
+        SpecField("zones", \.zones, .names, where: { !$1.traits.borrowsHosts }, "A zone."),
+        SpecField<PoolSpec>("count", \.count, .integer(from: 0), "Machines in all, spread over the zones.")
+            .implied(where: { $0.count == $0.hosts?.count }),
+        SpecField("instanceType", \.instanceType, .text, where: { !$1.traits.borrowsHosts }, "Size of the machines."),
         SpecField("labels", \.labels, .labels, "Labels of the nodes."),
         SpecField(
             "taints", listOf: \.taints, blank: Taint(key: "", effect: .noSchedule), Taint.fields,
@@ -102,7 +105,12 @@ extension PoolSpec {
             "spot", \.spot, .flag, where: { $0 || $1.traits.hasSpotInstances },
             "On AWS: spot instances, cheaper and ended by AWS when it needs them. Default: \(SpecDefaults.spot)."),
         SpecField("update", \.update, UpdateSpec.fields, example: "{maxSurge: 1}"),
+        SpecField<PoolSpec>.hosts(\.hosts),
     ]
+
+    fileprivate var words: String {
+        hosts == nil ? "\(TerminalText.counted(count, "machine")) of \(instanceType)" : TerminalText.counted(count, "host")
+    }
 }
 
 extension Taint {
@@ -121,7 +129,9 @@ extension UpdateSpec {
         SpecField(
             "strategy", \.strategy, .choice("update strategy"),
             "How machines that differ are changed. Default: \(SpecDefaults.update.strategy.rawValue)."),
-        SpecField("maxSurge", \.maxSurge, .countOrPercent, "Machines created beyond the count while rolling."),
+        SpecField(
+            "maxSurge", \.maxSurge, .countOrPercent, where: { !$1.traits.borrowsHosts },
+            "Machines created beyond the count while rolling."),
         SpecField("maxUnavailable", \.maxUnavailable, .countOrPercent, "Machines that may be missing while rolling."),
         SpecField("drainTimeout", \.drainTimeout, .duration, "How long a drain may take, for example 15m."),
     ]

@@ -29,6 +29,7 @@ enum FieldNames {
         "networkid": "vpcID", "vpc": "vpcID", "ami": "image", "rootvolumesize": "volumeSize",
         "masterpublicname": "dnsName", "dnszone": "hostedZone", "hostedzoneid": "hostedZone",
         "maxprice": "spot", "spotprice": "spot", "market": "spot", "markettype": "spot", "capacitytype": "spot",
+        "ip": "address", "host": "address", "username": "user", "identityfile": "identity", "proxyjump": "via", "fingerprint": "hostKey",
     ]
 
     /// What would be right instead of `key`, where only `known` keys may stand.

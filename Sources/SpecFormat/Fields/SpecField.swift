@@ -151,6 +151,20 @@ extension SpecField {
     }
 }
 
+extension SpecField {
+    /// The same field without a line of its own where its value follows from others.
+    func implied(where follows: @escaping @Sendable (Root) -> Bool) -> SpecField<Root> {
+        let whole = write
+        return SpecField<Root>(
+            outline: outline, read: read,
+            write: { root, cloud in
+                var entry = whole(root, cloud)
+                entry?.isImplied = follows(root)
+                return entry
+            })
+    }
+}
+
 /// A list that is there.
 private struct ListBox<Item: Sendable>: Sendable {
     var items: [Item] = []

@@ -12,6 +12,10 @@ indirect enum SpecValue {
     case named([(name: String, words: String, fields: [Entry])])
     /// Mappings of a list without names. The words say one whole.
     case items([(words: String, fields: [Entry])])
+    /// Hosts, which are told apart by their addresses and whose order counts. One with no other field is written as its address.
+    case hosts([(address: String, fields: [Entry])])
+    /// Jump hosts: written as hosts are, and compared as a whole. The words say one whole.
+    case route([(words: String, fields: [Entry])])
 
     /// A field of a mapping.
     struct Entry {
@@ -22,5 +26,7 @@ indirect enum SpecValue {
         var remark = ""
         /// Whether what was chosen for it stays when a later spec leaves it open.
         var isKept = false
+        /// Whether it follows from other fields: it is compared, but gets no line, which would have to be changed with them.
+        var isImplied = false
     }
 }

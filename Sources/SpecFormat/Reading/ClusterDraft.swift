@@ -30,6 +30,7 @@ struct ClusterDraft {
             }
             if !given.contains(path.field("instanceType")) { spec.pools[index].instanceType = cloud.defaultInstanceType }
         }
+        if cloud.borrowsHosts { HostsFormat.fillMachines(of: &spec, given: given) }
         spec.cloud = provider.format.filled(spec, given: given)
         cluster.spec = spec
         return cluster

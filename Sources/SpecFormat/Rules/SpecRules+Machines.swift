@@ -12,7 +12,9 @@ extension SpecRules {
         let controlPlane = spec.controlPlane
         let count = controlPlane.count
         let countPath = controlPlaneCountPath
-        checkZones(controlPlane.zones, at: .controlPlaneZones)
+        // Zones and sizes of hosts have rules of their own.
+        let isMade = !cloud.borrowsHosts
+        if isMade { checkZones(controlPlane.zones, at: .controlPlaneZones) }
         checkMachineNames(pool: MachineRole.controlPlanePool, zones: controlPlane.zones, at: .name)
         if count < 1 {
             error(countPath, "a cluster has at least one control plane node, not \(count)", "1", related: [.controlPlaneZones])
@@ -24,7 +26,7 @@ extension SpecRules {
             error(
                 countPath, "an even number of control plane nodes (\(count)) survives no more failures than \(count - 1)", "1, 3 or 5",
                 related: [.controlPlaneZones])
-        } else if count >= 3 {
+        } else if isMade, count >= 3 {
             // The fullest zone holds the quotient rounded up.
             let zones = max(1, min(controlPlane.zones.count, count))
             if count - (count + zones - 1) / zones <= count / 2 {
@@ -33,18 +35,19 @@ extension SpecRules {
                     related: [.controlPlaneCount])
             }
         }
-        if count >= 1, count < controlPlane.zones.count, isWritten(.controlPlaneCount) {
+        if isMade, count >= 1, count < controlPlane.zones.count, isWritten(.controlPlaneCount) {
             warning(
                 .controlPlaneZones,
                 "\(controlPlane.zones.count) zones for \(TerminalText.counted(count, "control plane node")): some stay empty",
                 related: [.controlPlaneCount])
         }
-        checkInstanceType(controlPlane.instanceType, at: .controlPlaneInstanceType)
+        if isMade { checkInstanceType(controlPlane.instanceType, at: .controlPlaneInstanceType) }
     }
 
-    /// A default count follows from the zones, so they are to blame for it.
+    /// A default count follows from the zones or the hosts, so they are to blame for it.
     private var controlPlaneCountPath: FieldPath {
-        isWritten(.controlPlaneCount) || !isWritten(.controlPlaneZones) ? .controlPlaneCount : .controlPlaneZones
+        if cloud.borrowsHosts, !isWritten(.controlPlaneCount) { return .controlPlaneHosts }
+        return isWritten(.controlPlaneCount) || !isWritten(.controlPlaneZones) ? .controlPlaneCount : .controlPlaneZones
     }
 
     mutating func checkPools() {
@@ -82,19 +85,20 @@ extension SpecRules {
     private mutating func checkMachines(of pool: PoolSpec, at path: FieldPath) {
         let zonesPath = path.field("zones")
         let countPath = path.field("count")
+        let isMade = !cloud.borrowsHosts
         // Zones that a pool inherited were checked where they were written.
-        if isWritten(zonesPath) || pool.zones != spec.controlPlane.zones { checkZones(pool.zones, at: zonesPath) }
+        if isMade, isWritten(zonesPath) || pool.zones != spec.controlPlane.zones { checkZones(pool.zones, at: zonesPath) }
         if pool.count < 0 {
             error(countPath, "a pool cannot have \(pool.count) machines", "0 or more")
         } else if pool.count > Self.maximumMachines {
             error(countPath, "\(pool.count) machines are more than Kubernetes is designed for", "at most \(Self.maximumMachines)")
-        } else if pool.count > 0, pool.count < pool.zones.count {
+        } else if isMade, pool.count > 0, pool.count < pool.zones.count {
             let place = isWritten(zonesPath) ? zonesPath : countPath
             warning(
                 place, "\(pool.zones.count) zones for \(TerminalText.counted(pool.count, "machine")): some stay empty",
                 related: [zonesPath, countPath])
         }
-        checkInstanceType(pool.instanceType, at: path.field("instanceType"))
+        if isMade { checkInstanceType(pool.instanceType, at: path.field("instanceType")) }
     }
 
     private mutating func checkUpdate(of pool: PoolSpec, at path: FieldPath) {

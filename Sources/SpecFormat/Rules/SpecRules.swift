@@ -27,6 +27,7 @@ struct SpecRules {
         checkAccess()
         let format = format
         format.check(&self)
+        if !cloud.borrowsHosts { refuseHostLists() }
         checkRequiredAccess()
         checkControlPlane()
         checkPools()

@@ -23,7 +23,8 @@ indirect enum HCLValue {
         case .map(let members): self = .object(members.sorted { $0.key < $1.key }.map { ($0.key, .text($0.value)) })
         case .fields(let fields): self = HCLValue(fields)
         case .named(let items): self = .list(items.map { HCLValue($0.fields) })
-        case .items(let items): self = .list(items.map { HCLValue($0.fields) })
+        case .items(let items), .route(let items): self = .list(items.map { HCLValue($0.fields) })
+        case .hosts(let items): self = .list(items.map { HCLValue($0.fields) })
         }
     }
 

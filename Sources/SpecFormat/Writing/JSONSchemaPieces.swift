@@ -3,6 +3,7 @@ import ClusterModel
 /// The few words of JSON Schema (draft 7) that Slipway's own schemas are made of.
 enum SchemaPiece {
     static let rangePattern = "^([0-9]{1,3}\\.){3}[0-9]{1,3}/[0-9]{1,2}$"
+    static let addressPattern = "^([0-9]{1,3}\\.){3}[0-9]{1,3}$"
 
     static let draft = JSONValue.string("http://json-schema.org/draft-07/schema#")
 

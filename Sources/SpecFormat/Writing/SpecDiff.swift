@@ -19,6 +19,18 @@ public enum SpecDiff {
         for field in after.fields where before.values[field.path] == nil && !before.lacksWhole(field, of: after) {
             differences.append(Reason(field.path, new: field.words ?? shown(field.value)))
         }
+        return differences + reorderings(before, after)
+    }
+
+    /// Lists whose hosts have changed places: the order says which of them are spares.
+    private static func reorderings(_ before: Listing, _ after: Listing) -> [Reason] {
+        var differences: [Reason] = []
+        for (path, new) in after.hosts.sorted(by: { $0.key < $1.key }) {
+            guard let old = before.hosts[path] else { continue }
+            let both = Set(old).intersection(new)
+            guard old.filter({ both.contains($0) }) != new.filter({ both.contains($0) }) else { continue }
+            differences.append(Reason(path, old: "[\(old.joined(separator: ", "))]", new: "[\(new.joined(separator: ", "))]"))
+        }
         return differences
     }
 
@@ -43,6 +55,8 @@ public enum SpecDiff {
     private struct Listing {
         private(set) var fields: [Field] = []
         private(set) var values: [String: String] = [:]
+        /// The addresses of each list of hosts, by its path.
+        private(set) var hosts: [String: [String]] = [:]
         /// What its user left to Slipway.
         private var left: [String] = []
 
@@ -81,7 +95,15 @@ public enum SpecDiff {
                         add(own, "present", words: item.words, item: nil)
                         add(item.fields.filter { $0.key != "name" }, at: own, item: own)
                     }
-                case .items(let items): add(path, "[\(items.map(\.words).joined(separator: ", "))]", item: item)
+                case .hosts(let items):
+                    hosts[path] = items.map(\.address)
+                    for host in items {
+                        let own = "\(path)[\(host.address)]"
+                        add(own, "present", words: "listed", item: nil)
+                        add(host.fields, at: own, item: own)
+                    }
+                case .items(let items), .route(let items):
+                    add(path, "[\(items.map(\.words).joined(separator: ", "))]", item: item)
                 }
             }
         }

@@ -84,6 +84,13 @@ public enum SpecEdit {
             }
             return .mapping(mapping)
         case .sequence(var sequence):
+            let isOfHosts = place.hasSuffix(".hosts") || place.hasSuffix(".via")
+            // A host that is written as its address alone has fields like any other.
+            for index in sequence.indices where isOfHosts && sequence[index].scalar != nil {
+                var host = Node.Mapping([])
+                host[Node("address")] = sequence[index]
+                sequence[index] = .mapping(host)
+            }
             guard let index = position(of: step, in: sequence) else {
                 let known = sequence.compactMap { $0.mapping.flatMap(name) }
                 throw refuse(
@@ -101,11 +108,14 @@ public enum SpecEdit {
         }
     }
 
-    /// By name or key, else by number from 0.
+    /// By name, key or address, else by number from 0.
     private static func position(of step: String, in sequence: Node.Sequence) -> Int? {
         if let named = sequence.firstIndex(where: { $0.mapping.flatMap(name) == step }) { return named }
         return Int(step).flatMap { sequence.indices.contains($0) ? $0 : nil }
     }
 
-    private static func name(_ mapping: Node.Mapping) -> String? { mapping["name"]?.string ?? mapping["key"]?.string }
+    private static func name(_ mapping: Node.Mapping) -> String? {
+        let node: Node? = mapping["name"] ?? mapping["key"] ?? mapping["address"]
+        return node?.string
+    }
 }

@@ -16,7 +16,7 @@ public enum SpecEncoder {
         }
 
         mutating func write(_ entries: [SpecValue.Entry], depth: Int) {
-            for entry in entries { write(entry, depth: depth) }
+            for entry in entries where !entry.isImplied { write(entry, depth: depth) }
         }
 
         private mutating func write(_ entry: SpecValue.Entry, depth: Int) {
@@ -47,17 +47,32 @@ public enum SpecEncoder {
                 write(fields, depth: depth + 1)
             case .named(let items): write(key, items.map(\.fields), depth: depth)
             case .items(let items): write(key, items.map(\.fields), depth: depth)
+            case .hosts(let items): write(key, items.map(\.fields), depth: depth, shortens: true)
+            case .route(let items): write(key, items.map(\.fields), depth: depth, shortens: true)
             }
         }
 
-        private mutating func write(_ key: String, _ items: [[SpecValue.Entry]], depth: Int) {
+        /// - Parameter shortens: whether an item with one field is written as that field's value.
+        private mutating func write(_ key: String, _ items: [[SpecValue.Entry]], depth: Int, shortens: Bool = false) {
             line(depth, items.isEmpty ? "\(key): []" : "\(key):")
             for fields in items {
+                if shortens, fields.count == 1, let text = Self.scalar(fields[0].value) {
+                    line(depth + 1, "- \(text)")
+                    continue
+                }
                 let first = lines.count
                 write(fields, depth: depth + 2)
                 guard lines.indices.contains(first) else { continue }
                 // The dash takes the place of the last two blanks before the first field.
                 lines[first] = String(repeating: "  ", count: depth + 1) + "- " + lines[first].dropFirst(2 * (depth + 2))
+            }
+        }
+
+        private static func scalar(_ value: SpecValue?) -> String? {
+            switch value {
+            case .text(let text): return YAMLText.scalar(text)
+            case .plain(let text): return text
+            default: return nil
             }
         }
     }

@@ -8,6 +8,13 @@ public enum SpecJSONSchema {
     /// A spec inside of a state: as Slipway writes it, of any provider.
     static var stored: JSONValue { withoutRules(cluster) }
 
+    /// The line of a spec that a machine was claimed by.
+    static var storedHost: JSONValue {
+        var schema = withoutRules(SchemaPiece.mapping(HostSpec.fields.map(\.outline))).members
+        schema["description"] = JSONValue.string("The host that it is, with its whole login. Absent where the cloud makes machines.")
+        return .object(schema)
+    }
+
     private static let clouds = JSONValue.array(CloudProvider.offered.map { .string($0.rawValue) })
 
     /// Keys, types and choices only: what a value may be was decided when it was stored.

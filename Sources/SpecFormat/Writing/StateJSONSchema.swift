@@ -30,7 +30,7 @@ public enum StateJSONSchema {
 
     private static let version = SchemaPiece.constant(.int(ClusterState.currentFormatVersion))
     private static let name = SchemaPiece.text("A name.")
-    private static let address = SchemaPiece.text("An IPv4 address.", pattern: "^([0-9]{1,3}\\.){3}[0-9]{1,3}$")
+    private static let address = SchemaPiece.text("An IPv4 address.", pattern: SchemaPiece.addressPattern)
     private static let host = SchemaPiece.text("An IPv4 address or a DNS name.")
     private static let range = SchemaPiece.text("An IPv4 range.", pattern: SchemaPiece.rangePattern)
 
@@ -93,10 +93,11 @@ public enum StateJSONSchema {
                 "providerID": SchemaPiece.text("Absent until it was created."), "address": address, "accessAddress": address,
                 "isNew": SchemaPiece.flag("True until its node is opened to pods for the first time."),
                 "isUpgrading": SchemaPiece.flag("True from the start of an upgrade in place until the machine has been healthy again."),
+                "host": SpecJSONSchema.storedHost,
             ],
             optional: [
                 "market", "make", "version", "replaces", "hostKeyFingerprint", "hostKey", "providerID", "address", "accessAddress",
-                "isNew", "isUpgrading",
+                "isNew", "isUpgrading", "host",
             ])
     }
 

@@ -1,0 +1,37 @@
+import ClusterModel
+import Yams
+
+extension SpecField {
+    /// A list whose items are mappings, or the value of their first field alone. An empty list is not the same as none.
+    /// - Parameter example: of that value.
+    static func addresses<Item: Sendable>(
+        _ key: String, _ path: any WritableKeyPath<Root, [Item]?> & Sendable, blank: Item, _ fields: [SpecField<Item>], example: String,
+        written: @escaping @Sendable ([Item]) -> SpecValue
+    ) -> SpecField<Root> {
+        let outlines = fields.map(\.outline)
+        var item = SchemaPiece.mapping(outlines).members
+        item["type"] = JSONValue.array([.string("string"), .string("object")])
+        return SpecField<Root>(
+            outline: FieldOutline(key: key, schema: SchemaPiece.list(of: .object(item)), fields: outlines, isList: true),
+            read: { reader, entry, root in
+                guard let entries = reader.list(entry, example: "\(key): [\(example)]") else { return }
+                reader.note(valueAt: entry.path)
+                var items: [Item] = []
+                for line in entries {
+                    // One that cannot be read stays as a blank one, so that the others keep their places.
+                    var value = blank
+                    if line.node.scalar != nil, let first = fields.first {
+                        first.read(&reader, line, &value)
+                    } else {
+                        _ = reader.read(fields, of: line, example: "{address: \(example)}", into: &value)
+                    }
+                    items.append(value)
+                }
+                root[keyPath: path] = items
+            },
+            write: { root, _ in
+                guard let items = root[keyPath: path] else { return nil }
+                return SpecValue.Entry(key: key, value: written(items))
+            })
+    }
+}

@@ -1,0 +1,52 @@
+import ClusterModel
+
+/// Specs of clusters on hosts that people already have.
+struct HostsFormat: CloudFormat {
+    var field: SpecField<CloudSpec> {
+        SpecField("hosts", \.hosts, blank: HostsCloudSpec(), HostsCloudSpec.fields, example: "{login: {user: ops}}")
+    }
+
+    var machineRange: (path: FieldPath, what: String, title: String) { (.hostsNetwork, "hosts", "the hosts' network") }
+
+    func filled(_ spec: ClusterSpec, given: Set<FieldPath>) -> CloudSpec {
+        CloudSpec(provider: .hosts, hosts: spec.cloud.hosts ?? HostsCloudSpec())
+    }
+
+    func zoneProblem(_ zone: String, in spec: ClusterSpec) -> SpecTextProblem? {
+        SpecName.problem(zone, what: "a zone's name", maximum: SpecName.maximumZoneLength)
+    }
+
+    /// There is only one.
+    func instanceTypeProblem(_ type: String) -> SpecTextProblem? { nil }
+
+    func check(_ rules: inout SpecRules) { rules.checkHosts() }
+
+    /// Those that hosts are in, in the order of the list.
+    static func zones(of hosts: [HostSpec]) -> [String] {
+        var seen: Set<String> = []
+        let zones = hosts.map(\.zoneName).filter { seen.insert($0).inserted }
+        return zones.isEmpty ? [HostSpec.defaultZone] : zones
+    }
+
+    /// Puts in what follows from the lists of hosts where the user said nothing.
+    static func fillMachines(of spec: inout ClusterSpec, given: Set<FieldPath>) {
+        // A missing list is an error by itself, and a count of 0 would add others.
+        if !given.contains(.controlPlaneCount) { spec.controlPlane.count = spec.controlPlane.hosts?.count ?? 1 }
+        if !given.contains(.controlPlaneZones) { spec.controlPlane.zones = zones(of: spec.controlPlane.hosts ?? []) }
+        if spec.controlPlane.update == nil { spec.controlPlane.update = ControlPlaneUpdateSpec(strategy: .inPlace) }
+        if !given.contains(.pools) { spec.pools = [] }
+        for index in spec.pools.indices {
+            let path = FieldPath.pools.index(index)
+            let hosts = spec.pools[index].hosts
+            if !given.contains(path.field("count")) { spec.pools[index].count = hosts?.count ?? 1 }
+            if !given.contains(path.field("zones")) { spec.pools[index].zones = zones(of: hosts ?? []) }
+            if !given.contains(path.field("update").field("strategy")) { spec.pools[index].update.strategy = .inPlace }
+        }
+    }
+}
+
+extension FieldPath {
+    static let hostsSettings = cloud.field("hosts")
+    static let hostsNetwork = hostsSettings.field("network")
+    static let controlPlaneHosts = controlPlane.field("hosts")
+}

@@ -1,0 +1,111 @@
+import ClusterModel
+
+/// Rules for clusters on hosts: their settings, and what the control plane and the pools may say.
+extension SpecRules {
+    /// The largest leaves room for the tunnel in a jumbo frame.
+    static let tunnelMTUs = 1200...8950
+
+    mutating func checkHosts() {
+        checkHostSettings()
+        let plane = spec.controlPlane
+        checkList(plane.hosts, count: plane.count, zones: plane.zones, instanceType: plane.instanceType, at: .controlPlane)
+        checkInPlace(plane.strategy, at: .controlPlane)
+        checkSpread(of: plane)
+        for (index, pool) in spec.pools.enumerated() {
+            let path = FieldPath.pools.index(index)
+            checkList(pool.hosts, count: pool.count, zones: pool.zones, instanceType: pool.instanceType, at: path)
+            checkInPlace(pool.update.strategy, at: path)
+            if pool.update.maxSurge != SpecDefaults.update.maxSurge {
+                error(path.field("update").field("maxSurge"), "hosts are changed in place: none is added for an update", Self.swapAdvice)
+            }
+        }
+        checkHostLines()
+    }
+
+    /// For the other clouds.
+    mutating func refuseHostLists() {
+        for list in hostLists {
+            error(
+                list.path, "the cloud is \(spec.cloud.provider.rawValue): it makes its machines, and takes no list of hosts",
+                "remove the list, or provider: hosts", related: [.provider])
+        }
+    }
+
+    /// Those that are written, in the order of the spec.
+    var hostLists: [(path: FieldPath, hosts: [HostSpec])] {
+        var lists: [(path: FieldPath, hosts: [HostSpec])] = []
+        if let hosts = spec.controlPlane.hosts { lists.append((path: .controlPlaneHosts, hosts: hosts)) }
+        for (index, pool) in spec.pools.enumerated() {
+            if let hosts = pool.hosts { lists.append((path: FieldPath.pools.index(index).field("hosts"), hosts: hosts)) }
+        }
+        return lists
+    }
+
+    private static let swapAdvice = "leave it out; to swap a host, list the new one and remove the old line"
+
+    private mutating func checkHostSettings() {
+        if spec.network.egress == false {
+            error(.egress, "Slipway does not close the hosts' way out: their own firewalls decide", "true, or no egress")
+        }
+        if !spec.access.sshPublicKeys.isEmpty {
+            error(.sshPublicKeys, "Slipway never changes who may log in to a host", "leave it out, and add the keys on the hosts yourself")
+        }
+        guard let settings = spec.cloud.hosts else { return }
+        let path = FieldPath.hostsSettings
+        checkLogin(settings.login, at: path.field("login"))
+        if let address = settings.apiAddress { checkAddressOrName(address, at: path.field("apiAddress")) }
+        checkPort(settings.tunnel.port, at: path.field("tunnel").field("port"))
+        if !Self.tunnelMTUs.contains(settings.tunnel.mtu) {
+            error(
+                path.field("tunnel").field("mtu"), "an MTU of \(settings.tunnel.mtu) is out of range",
+                "\(Self.tunnelMTUs.lowerBound) to \(Self.tunnelMTUs.upperBound): that of the hosts' links less \(TunnelSpec.overhead)")
+        }
+        guard let network = settings.network else { return }
+        for own in clusterRanges where own.range.overlaps(network) {
+            error(
+                .hostsNetwork, "the hosts' network, \(network), overlaps the range for \(own.what), \(own.range)",
+                "another \(own.path), or a smaller network", related: [own.path])
+        }
+    }
+
+    /// - Parameter path: of the control plane or of a pool.
+    private mutating func checkList(_ hosts: [HostSpec]?, count: Int, zones: [String], instanceType: String, at path: FieldPath) {
+        let listPath = path.field("hosts")
+        if instanceType != InstanceType.host.name {
+            error(path.field("instanceType"), "hosts have the size that they have: there are no instance types", "leave it out")
+        }
+        guard let hosts else {
+            error(listPath, "'\(listPath)' is missing", "hosts: [10.0.0.11]")
+            return
+        }
+        if count > hosts.count {
+            error(
+                path.field("count"), "a count of \(count) is more than the \(TerminalText.counted(hosts.count, "host")) in the list",
+                "list more hosts, or leave the count out", related: [listPath])
+        }
+        let own = HostsFormat.zones(of: hosts)
+        if zones != own {
+            error(
+                path.field("zones"), "zones follow from the hosts, which are in [\(TerminalText.clean(own.joined(separator: ", ")))]",
+                "leave them out, and give hosts a zone: {address: 10.0.0.11, zone: \(cloud.zoneExample)}", related: [listPath])
+        }
+    }
+
+    private mutating func checkInPlace(_ strategy: UpdateStrategy, at path: FieldPath) {
+        guard strategy == .replace else { return }
+        error(path.field("update").field("strategy"), "hosts are changed in place: Slipway cannot make new ones", Self.swapAdvice)
+    }
+
+    /// Whoever names no zones has said nothing about what fails together.
+    private mutating func checkSpread(of plane: ControlPlaneSpec) {
+        guard let hosts = plane.hosts, plane.count >= 3, plane.count <= hosts.count, !plane.count.isMultiple(of: 2),
+            hosts.contains(where: { $0.zone != nil })
+        else { return }
+        var sizes: [String: Int] = [:]
+        for host in hosts.prefix(plane.count) { sizes[host.zoneName, default: 0] += 1 }
+        guard let fullest = sizes.values.max(), fullest > plane.count / 2 else { return }
+        warning(
+            .controlPlaneHosts, "the control plane does not survive the loss of a zone", "spread it over three zones",
+            related: [.controlPlaneCount])
+    }
+}
