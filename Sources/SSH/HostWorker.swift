@@ -195,7 +195,7 @@ final class HostWorker: Sendable {
         let deadline = start + command.timeout
         var attempt = ConnectAttempts(command: command, start: start, deadline: min(deadline, start + options.connectBudget))
         while true {
-            if let open = session, open.isHungUp || open.host != command.host {
+            if let open = session, open.isHungUp || !open.host.sharesConnection(with: command.host) {
                 // An identity that changed, or another machine name for the same address, gets a connection of its own.
                 open.close()
                 session = nil

@@ -8,6 +8,9 @@ enum LibSSH2 {
     /// The version that is linked, as `1.10.0`.
     static var version: String { libssh2_version(0).map { String(cString: $0) } ?? "unknown" }
 
+    /// Before 1.11 it asks for RSA signatures only with SHA-1, which OpenSSH refuses.
+    static var signsWithRSA: Bool { libssh2_version(0x01_0B00) != nil }
+
     static let channelWindow: UInt32 = 2 << 20
     static let channelPacket: UInt32 = 32_768
 

@@ -9,13 +9,28 @@ struct RemoteCommand: Sendable {
     var host: HostEndpoint
     /// Counts from the moment the host's connection is free for it.
     var timeout: Duration
+    /// The host is only on the way to the one that was asked for.
+    var isForJumpHost = false
 
     var address: Address { Address(.host, host.machine) }
 
+    /// The script behind its host's precondition, which gets none of the input.
+    var guardedScript: String {
+        guard let precondition = host.precondition else { return script }
+        return "{ :\n\(precondition)\n} </dev/null\n\(script)"
+    }
+
     /// - Throws: `SlipwayError` for what can be known to fail without asking the host.
     func check() throws {
-        guard !script.utf8.contains(0) else {
+        guard !guardedScript.utf8.contains(0) else {
             throw SlipwayError(.bug, at: address, doing: doing, cause: "the script holds a NUL character, which no shell can read")
+        }
+        if let personal = host.personal {
+            if case .password(let password)? = personal.sudo, password.reveal().contains(where: { [0, 10, 13].contains($0) }) {
+                throw slipway(.failed, "the password for sudo holds a line break or a NUL character, so sudo cannot read it")
+            }
+            // Only the host can tell its key, and only the agent which keys there are to offer.
+            return
         }
         guard !host.acceptedFingerprints.isEmpty, host.acceptedFingerprints.allSatisfy({ $0.hasPrefix("SHA256:") }) else {
             throw SlipwayError(
@@ -36,18 +51,19 @@ struct RemoteCommand: Sendable {
 struct RemoteScript {
     /// What sshd is asked to run. Standard input must begin with `prologue`.
     let command: String
-    /// The script in its travelling form.
+    /// The script in its travelling form, behind the password if sudo wants one.
     let prologue: [UInt8]
     let markers: ScriptMarkers
 
-    init(_ script: String, timeout: Duration, token: String) {
+    init(_ script: String, timeout: Duration, token: String, sudo: PersonalLogin.Sudo? = nil) {
         markers = ScriptMarkers(token: token)
-        prologue = Array("\(script)\n#\(token)".utf8)
+        let travelling = Array("\(script)\n#\(token)".utf8)
+        prologue = (sudo?.input ?? []) + travelling
         // The marker's own status says nothing about how the script's shell is called: `eval` in a subshell keeps an
         // `exit` or a syntax error from taking the marker with it.
         let inner = """
             slipway_token=\(token)
-            slipway_script=$(head -c \(prologue.count))
+            slipway_script=$(head -c \(travelling.count))
             case $slipway_script in *"#$slipway_token") ;; *) exit 1 ;; esac
             slipway_script=${slipway_script%"#$slipway_token"}
             (eval "$slipway_script")
@@ -65,14 +81,19 @@ struct RemoteScript {
             echo "\(ScriptMarkers.begin) $slipway_token $$" >&2
             exec timeout -k 5 \(Self.remoteSeconds(timeout)) /bin/sh -c \(inner.shellQuoted)
             """
-        command = "exec /bin/sh -c \(outer.shellQuoted)"
+        command = Self.shell(outer, sudo: sudo)
     }
 
     /// Longer than the caller waits, so that it is the caller who says that the time is over.
     static func remoteSeconds(_ timeout: Duration) -> Int64 { max(0, timeout.components.seconds) + 10 }
 
-    /// Ends the process group that `timeout` leads.
-    static func termination(of leader: Int32) -> String { "exec /bin/sh -c 'kill -TERM \(leader)'" }
+    /// Ends the process group that `timeout` leads. The user cannot signal what runs as root.
+    static func termination(of leader: Int32, sudo: PersonalLogin.Sudo? = nil) -> String { shell("kill -TERM \(leader)", sudo: sudo) }
+
+    private static func shell(_ lines: String, sudo: PersonalLogin.Sudo?) -> String {
+        let prefix = sudo?.commandPrefix ?? ""
+        return "exec \(prefix)/bin/sh -c \(lines.shellQuoted)"
+    }
 }
 
 /// Lines that frame a script's output. The token is random, so no output holds one by chance; and not even a script that

@@ -5,6 +5,8 @@ struct ConnectAttempts {
     let command: RemoteCommand
     let start: Deadline
     let deadline: Deadline
+    /// Hears why an attempt failed and how many there were, for those who wait for this connection with less time.
+    var onFailure: ((String, Int) -> Void)?
     private(set) var count = 0
     private var lastReason = "there was no time left to try"
 
@@ -21,6 +23,7 @@ struct ConnectAttempts {
     /// - Throws: `SlipwayError` when no time is left for one.
     mutating func pause(after reason: String, _ waiter: Waiter) throws {
         lastReason = reason
+        onFailure?(reason, count)
         let longest = min(2.0, 0.1 * Double(1 << min(max(0, count - 1), 5)))
         let next = Deadline.now + .seconds(Double.random(in: longest / 2...longest))
         guard next < deadline else { throw unreachable }
@@ -60,7 +63,9 @@ struct SSHConnector: Sendable {
                 return try attempt(command, hostKeys, waiter, until: attempts.deadline)
             } catch let mismatch as HostKeyMismatch {
                 // The pin may be that of the host's ECDSA key.
-                guard hostKeys == .any, mismatch.isEd25519 else { throw command.mismatch(firstMismatch ?? mismatch) }
+                guard hostKeys == .any, mismatch.isEd25519, !command.host.acceptedFingerprints.isEmpty else {
+                    throw command.mismatch(firstMismatch ?? mismatch)
+                }
                 hostKeys = .ecdsa
                 firstMismatch = mismatch
             } catch is SSHSession.NoCommonMethod {

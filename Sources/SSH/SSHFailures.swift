@@ -21,6 +21,11 @@ struct OutputLimitExceeded: Error {
     let log: [String]
 }
 
+/// sudo ended without starting the script. Never tried again: wrong passwords lock accounts.
+struct SudoRefused: Error {
+    let log: [String]
+}
+
 /// The host's key is another one than the pinned one.
 struct HostKeyMismatch: Error {
     let presented: String
@@ -48,6 +53,12 @@ extension RemoteCommand {
                 hint: "look at the host: slipway ssh CLUSTER \(host.machine)", log: error.log)
         case let error as OutputLimitExceeded:
             return slipway(.failed, "the command writes more output than is kept, and was ended", log: error.log)
+        case let error as SudoRefused:
+            let words = error.log.isEmpty ? "it gives no reason" : error.log.suffix(3).joined(separator: "; ")
+            return slipway(
+                .failed, "sudo does not run commands as root for \(host.user): \(words)",
+                hint: "check that \(host.user) may run any command with sudo, without a terminal, or name another `login.user` in the spec",
+                log: error.log)
         case let error as LocalFileFailure:
             return slipway(.failed, "the local file \(error.path) cannot be used: \(error.reason)", hint: "fetch or build the file again")
         case is WorkerStopped:
@@ -65,7 +76,8 @@ extension RemoteCommand {
     }
 
     func mismatch(_ found: HostKeyMismatch) -> SlipwayError {
-        slipway(
+        guard host.personal == nil else { return personalMismatch(found) }
+        return slipway(
             .refused,
             "the host key is \(found.presented), but the one pinned for this machine is \(host.acceptedFingerprints.joined(separator: " or "))",
             hint: "something else may answer in the machine's place: find out what runs at \(host.address); "

@@ -11,7 +11,21 @@ struct SSHIdentity {
     /// - Throws: `SlipwayError`, permanent, that says why the key does not serve.
     init(_ secret: Secret) throws {
         privateKey = secret.reveal()
-        let text = String(decoding: privateKey, as: UTF8.self)
+        let (cipher, blob) = try Self.header(of: privateKey)
+        guard cipher == "none" else { throw Self.unusable("the key is protected by a passphrase") }
+        guard let type = blob.type else { throw Self.unusable("its file is damaged") }
+        if type == "ssh-rsa" { throw Self.rsa() }
+        guard type == "ssh-ed25519" || type.hasPrefix("ecdsa-sha2-nistp") else {
+            throw Self.unusable("keys of type \(type) are not supported")
+        }
+        publicKey = Array("\(type) \(Data(blob.bytes).base64EncodedString())".utf8)
+    }
+
+    /// The public half, which a passphrase does not hide. Nil for a file in another format than OpenSSH's own.
+    static func publicHalf(of secret: Secret) -> PublicKeyBlob? { (try? header(of: secret.reveal()))?.blob }
+
+    private static func header(of file: [UInt8]) throws -> (cipher: String, blob: PublicKeyBlob) {
+        let text = String(decoding: file, as: UTF8.self)
         if text.contains("-----BEGIN RSA PRIVATE KEY-----") { throw Self.rsa() }
         guard let begin = text.range(of: "-----BEGIN OPENSSH PRIVATE KEY-----"),
             let end = text.range(of: "-----END OPENSSH PRIVATE KEY-----", range: begin.upperBound..<text.endIndex),
@@ -23,14 +37,7 @@ struct SSHIdentity {
         guard fields.take(magic.count) == magic, let cipher = fields.text(), fields.string() != nil, fields.string() != nil,
             fields.number() == 1, let publicBlob = fields.string()
         else { throw Self.unusable("its file is damaged") }
-        guard cipher == "none" else { throw Self.unusable("the key is protected by a passphrase") }
-        var publicFields = SSHFields(publicBlob)
-        guard let type = publicFields.text() else { throw Self.unusable("its file is damaged") }
-        if type == "ssh-rsa" { throw Self.rsa() }
-        guard type == "ssh-ed25519" || type.hasPrefix("ecdsa-sha2-nistp") else {
-            throw Self.unusable("keys of type \(type) are not supported")
-        }
-        publicKey = Array("\(type) \(Data(publicBlob).base64EncodedString())".utf8)
+        return (cipher, PublicKeyBlob(bytes: publicBlob))
     }
 
     private static func rsa() -> SlipwayError {

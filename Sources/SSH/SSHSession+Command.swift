@@ -9,6 +9,7 @@ extension SSHSession {
     /// A script on its way.
     final class RunningCommand {
         let script: RemoteScript
+        let sudo: PersonalLogin.Sudo?
         let input: InputReader
         var output: MarkedStream
         var errorOutput: MarkedStream
@@ -16,7 +17,9 @@ extension SSHSession {
 
         /// - Throws: `LocalFileFailure`
         init(_ command: RemoteCommand, limit: Int) throws {
-            script = RemoteScript(command.script, timeout: command.timeout, token: ScriptMarkers.newToken())
+            let sudo = command.host.personal?.sudo
+            self.sudo = sudo
+            script = RemoteScript(command.guardedScript, timeout: command.timeout, token: ScriptMarkers.newToken(), sudo: sudo)
             input = try InputReader(prologue: script.prologue, input: command.input)
             output = MarkedStream(script.markers, limit: limit)
             errorOutput = MarkedStream(script.markers, limit: limit)
@@ -35,7 +38,7 @@ extension SSHSession {
 
     /// Runs a script to its end. Its channel stays open: `finish` closes it, `abandon` after an error.
     /// - Throws: `ConnectionFailure` when the script has certainly not begun; `CommandBroken`, `OutputLimitExceeded`,
-    ///   `LocalFileFailure`, `DeadlinePassed`, or what the waiter throws.
+    ///   `SudoRefused`, `LocalFileFailure`, `DeadlinePassed`, or what the waiter throws.
     func execute(
         _ running: RunningCommand, waiter: Waiter, beginBy beginDeadline: Deadline, until deadline: Deadline
     ) throws -> HostResult {
@@ -69,12 +72,15 @@ extension SSHSession {
         defer { close() }
         guard let leader = running.leader, !isSendUnfinished, !isHungUp else { return }
         let waiter = Waiter(wakeUp: wakeUp, check: {})
-        let deadline = Deadline.now + .seconds(2)
+        let deadline = Deadline.now + .seconds(running.sudo == nil ? 2 : 5)
         // Best effort: the host ends the script by itself when its time is over.
         guard let channel = try? openChannel(waiter, until: deadline),
-            (try? start(RemoteScript.termination(of: leader), on: channel, waiter, until: deadline)) != nil
+            (try? start(RemoteScript.termination(of: leader, sudo: running.sudo), on: channel, waiter, until: deadline)) != nil
         else { return }
-        _ = try? repeating(waiter, until: deadline) { libssh2_channel_send_eof(channel) }
+        guard let input = try? InputReader(prologue: running.sudo?.input ?? [], input: .bytes([])) else { return }
+        while (try? send(input, to: channel, waiter, until: deadline)) == true {
+            guard (try? waitForSocket(waiter, until: deadline)) != nil else { return }
+        }
         _ = try? repeating(waiter, until: deadline) { libssh2_channel_wait_eof(channel) }
     }
 
@@ -124,6 +130,7 @@ extension SSHSession {
             libssh2_channel_window_read_ex(channel, &queued, nil)
             guard queued == 0 else { continue }
             if libssh2_channel_eof(channel) != 0 {
+                if running.sudo != nil, running.leader == nil { throw SudoRefused(log: running.log) }
                 throw CommandBroken(reason: "the host ended it before it could tell its status\(ending(of: channel))", log: running.log)
             }
             if isInputOpen, libssh2_channel_window_write_ex(channel, nil) > 0 { continue }

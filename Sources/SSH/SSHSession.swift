@@ -1,6 +1,5 @@
 internal import CLibSSH2
 internal import ClusterModel
-internal import Crypto
 internal import Foundation
 internal import Glibc
 
@@ -65,27 +64,15 @@ final class SSHSession {
         guard let key = libssh2_session_hostkey(handle, &count, &type) else {
             throw ConnectionFailure(reason: "the host shows no host key")
         }
-        let digest = SHA256.hash(data: UnsafeRawBufferPointer(start: key, count: count))
-        let base64 = Data(digest).base64EncodedString().prefix { $0 != "=" }
-        let fingerprint = "SHA256:\(base64)"
+        let fingerprint = PublicKeyBlob(bytes: Array(UnsafeRawBufferPointer(start: key, count: count))).fingerprint
         guard host.acceptedFingerprints.contains(fingerprint) else {
             throw HostKeyMismatch(presented: fingerprint, isEd25519: type == LIBSSH2_HOSTKEY_TYPE_ED25519)
         }
     }
 
     private func logIn(_ command: RemoteCommand, _ waiter: Waiter, until deadline: Deadline) throws {
-        let identity = try SSHIdentity(host.identity)
-        let status = try host.user.withCString { user in
-            try identity.publicKey.withUnsafeBytes { publicKey in
-                try identity.privateKey.withUnsafeBytes { privateKey in
-                    try repeating(waiter, until: deadline) {
-                        libssh2_userauth_publickey_frommemory(
-                            handle, user, strlen(user), publicKey.bindMemory(to: CChar.self).baseAddress, publicKey.count,
-                            privateKey.bindMemory(to: CChar.self).baseAddress, privateKey.count, "")
-                    }
-                }
-            }
-        }
+        if let personal = host.personal { return try logIn(as: personal, command, waiter, until: deadline) }
+        let status = try offer(SSHIdentity(host.identity), waiter, until: deadline)
         switch status {
         case 0:
             return
@@ -97,6 +84,21 @@ final class SSHSession {
             throw command.slipway(.failed, "libssh2 cannot read the key to log in with: \(failureText(status))")
         default:
             throw ConnectionFailure(reason: "no login: \(failureText(status))")
+        }
+    }
+
+    /// - Returns: libssh2's status; 0 when the host lets the user in.
+    func offer(_ identity: SSHIdentity, _ waiter: Waiter, until deadline: Deadline) throws -> Int32 {
+        try host.user.withCString { user in
+            try identity.publicKey.withUnsafeBytes { publicKey in
+                try identity.privateKey.withUnsafeBytes { privateKey in
+                    try repeating(waiter, until: deadline) {
+                        libssh2_userauth_publickey_frommemory(
+                            handle, user, strlen(user), publicKey.bindMemory(to: CChar.self).baseAddress, publicKey.count,
+                            privateKey.bindMemory(to: CChar.self).baseAddress, privateKey.count, "")
+                    }
+                }
+            }
         }
     }
 

@@ -1,5 +1,6 @@
 import ClusterModel
 import Foundation
+import Glibc
 import Testing
 
 @testable import SSH
@@ -107,6 +108,64 @@ extension SSHTests {
                 await jumpHost.stop()
                 try await jumpHost.start()
                 #expect(try await hosts.run("echo yes", on: endpoint).text == "yes\n")
+            }
+        }
+
+        @Test func `Many hosts behind one jump host share one login`() async throws {
+            try await withJumpHost(settings: ["MaxStartups 3"]) { jumpHost, _, endpoint, hosts in
+                try await withThrowingTaskGroup(of: Bool.self) { group in
+                    for number in 0..<8 {
+                        group.addTask {
+                            // Other pins make it another host, with a connection of its own.
+                            var own = endpoint
+                            own.acceptedFingerprints.append("SHA256:\(number)")
+                            let input = noise(300_000, seed: UInt64(number))
+                            return try await hosts.run("cat", on: own, input: input, timeout: .seconds(300)).output == input
+                        }
+                    }
+                    for try await isRight in group { #expect(isRight) }
+                }
+                #expect(jumpHost.log.components(separatedBy: "Accepted publickey").count == 2)
+            }
+        }
+
+        @Test func `A silent host behind the jump host holds up nobody`() async throws {
+            // A port whose queue is full drops further connections without a word.
+            let silent = try RawSocket.listening()
+            try #require(listen(silent.descriptor, 0) == 0)
+            let filler = try RawSocket.connected(to: silent.port)
+            defer { withExtendedLifetime((silent, filler)) {} }
+            try await withJumpHost(settings: ["LogLevel DEBUG1"]) { jumpHost, _, endpoint, hosts in
+                var lost = endpoint
+                lost.port = silent.port
+                let call = Task { [lost] in try await hosts.run("true", on: lost, timeout: .seconds(300)) }
+                #expect(await eventually { jumpHost.log.contains("target 127.0.0.1 port \(silent.port)") })
+                let result = try await hosts.run("echo yes", on: endpoint, timeout: .seconds(40))
+                #expect(result.text == "yes\n")
+                call.cancel()
+                await #expect(throws: CancellationError.self) { try await call.value }
+            }
+        }
+
+        @Test func `A tunnel carries data both ways until it is closed`() async throws {
+            try await withJumpHost { _, target, endpoint, hosts in
+                let direct = try await hosts.tunnel(to: target.port, on: target.endpoint)
+                #expect(direct == nil)
+                let port = try await hosts.tunnel(to: target.port, on: endpoint)
+                let again = try await hosts.tunnel(to: target.port, on: endpoint)
+                #expect(port == again)
+                #expect(!target.log.contains("Connection from"))
+
+                // The service at its other end is the host's own sshd.
+                var through = target.endpoint
+                through.port = try #require(port)
+                let client = SSHHosts(options: .patient())
+                let bytes = noise(5 << 20)
+                let result = try await client.run("cat", on: through, input: bytes, timeout: .seconds(300))
+                #expect(result.output == bytes)
+                await hosts.close()
+                #expect(await eventually { await target.sessions.isEmpty })
+                await client.close()
             }
         }
     }

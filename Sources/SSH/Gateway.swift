@@ -1,0 +1,182 @@
+internal import ClusterModel
+internal import Foundation
+internal import Synchronization
+
+/// A host that forwards connections: the queue of requests for channels, and the sessions that serve it, each on a thread of its own.
+///
+/// One session serves all, since sshd drops logins beyond `MaxStartups`. But libssh2 opens one channel at a time and cannot give an
+/// open up, so while one hangs on a silent host a further session takes the requests behind it.
+final class Gateway: Sendable {
+    /// How often those who wait for a channel call `addSessionIfNeeded`.
+    static let tick: Duration = .milliseconds(200)
+    /// An open that takes longer is taken to hang.
+    static let patience: Duration = .seconds(1)
+
+    private enum Phase: Equatable {
+        case loggingIn
+        case free
+        case opening(since: Deadline)
+        /// Carries what it has and takes nothing new.
+        case retired
+
+        var servesSoon: Bool {
+            switch self {
+            case .free: true
+            case .opening(let since): Deadline.now < since + Gateway.patience
+            case .loggingIn, .retired: false
+            }
+        }
+    }
+
+    private struct Member {
+        let wakeUp: WakeUp
+        var phase = Phase.loggingIn
+    }
+
+    private struct State {
+        var queue: [ChannelRequest] = []
+        /// By their `wakeUp`.
+        var sessions: [ObjectIdentifier: Member] = [:]
+        var lastFailure: (reason: String, attempts: Int)?
+        var isStopping = false
+        var whenStopped: [CheckedContinuation<Void, Never>] = []
+
+        var servesSoon: Bool { sessions.values.contains { $0.phase.servesSoon } }
+        var logins: Int { sessions.values.filter { $0.phase == .loggingIn }.count }
+    }
+
+    /// Everybody who waited for a login has given up.
+    private struct Unwanted: Error {}
+
+    /// Names the host, also in errors.
+    let command: RemoteCommand
+    private let connector: SSHConnector
+    private let state = Mutex(State())
+
+    init(_ command: RemoteCommand, connector: SSHConnector) {
+        var command = command
+        // Only those who pass through it are ever told of a failed login.
+        command.isForJumpHost = true
+        self.command = command
+        self.connector = connector
+    }
+
+    func submit(_ request: ChannelRequest) {
+        let isAccepted: Bool = state.withLock { state in
+            guard !state.isStopping else { return false }
+            state.queue.append(request)
+            for member in state.sessions.values { member.wakeUp.signal() }
+            return true
+        }
+        if isAccepted { addSessionIfNeeded() } else { request.fail(WorkerStopped()) }
+    }
+
+    /// Begins a login when requests wait that no session will take soon.
+    func addSessionIfNeeded() {
+        do {
+            let added: WakeUp? = try state.withLock { state in
+                state.queue.removeAll { !$0.isWaiting }
+                // Two at once only once the host has let one in: further silent hosts may wait in the queue.
+                let limit = state.sessions.count > state.logins ? 2 : 1
+                guard !state.isStopping, !state.servesSoon, state.logins < min(limit, state.queue.count) else { return nil }
+                let wakeUp = try WakeUp()
+                state.sessions[ObjectIdentifier(wakeUp)] = Member(wakeUp: wakeUp)
+                state.lastFailure = nil
+                return wakeUp
+            }
+            if let added { Thread.detachNewThread { self.main(added) } }
+        } catch {
+            failQueue(error)
+        }
+    }
+
+    /// Why there is no session yet; nil when there is one.
+    var unfinishedLogin: (reason: String, attempts: Int)? {
+        let silence = command.host.via.isEmpty ? "no answer in time" : "no answer in time, from it or from a jump host before it"
+        return state.withLock { state -> (reason: String, attempts: Int)? in
+            guard state.sessions.count == state.logins else { return nil }
+            return state.lastFailure ?? (reason: silence, attempts: 1)
+        }
+    }
+
+    /// Closes all sessions with their channels. Does not wait for it.
+    func requestStop() {
+        state.withLock { state in
+            state.isStopping = true
+            for member in state.sessions.values { member.wakeUp.signal() }
+        }
+        failQueue(WorkerStopped())
+    }
+
+    /// As `requestStop`, and returns when all of it is done.
+    func stop() async {
+        requestStop()
+        await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
+            let isStopped: Bool = state.withLock { state in
+                if !state.sessions.isEmpty { state.whenStopped.append(continuation) }
+                return state.sessions.isEmpty
+            }
+            if isStopped { continuation.resume() }
+        }
+    }
+
+    private func failQueue(_ error: any Error) {
+        let queue: [ChannelRequest] = state.withLock { state in
+            defer { state.queue = [] }
+            return state.queue
+        }
+        for request in queue { request.fail(error) }
+    }
+
+    // MARK: On a session's thread
+
+    /// The next request, for a session that has no open under way.
+    func nextRequest(for wakeUp: WakeUp) -> ChannelRequest? {
+        state.withLock { state -> ChannelRequest? in
+            state.queue.removeAll { !$0.isWaiting }
+            let phase: Phase = state.queue.isEmpty ? .free : .opening(since: .now)
+            state.sessions[ObjectIdentifier(wakeUp)]?.phase = phase
+            return state.queue.isEmpty ? nil : state.queue.removeFirst()
+        }
+    }
+
+    func retire(_ wakeUp: WakeUp) {
+        state.withLock { state in state.sessions[ObjectIdentifier(wakeUp)] = Member(wakeUp: wakeUp, phase: .retired) }
+    }
+
+    private func main(_ wakeUp: WakeUp) {
+        Thread.current.name = "slipway-tunnel"
+        let waiter = Waiter(wakeUp: wakeUp, check: { if self.state.withLock({ $0.isStopping }) { throw WorkerStopped() } })
+        do {
+            let session = try logIn(waiter)
+            ChannelCarrier(session, gateway: self, waiter: waiter, options: connector.options).run()
+        } catch is Unwanted {
+            // Whoever has come since gets a new login.
+        } catch {
+            if !state.withLock({ $0.servesSoon }) { failQueue(error) }
+        }
+        let waiting: [CheckedContinuation<Void, Never>] = state.withLock { state in
+            state.sessions[ObjectIdentifier(wakeUp)] = nil
+            guard state.sessions.isEmpty else { return [] }
+            defer { state.whenStopped = [] }
+            return state.whenStopped
+        }
+        for continuation in waiting { continuation.resume() }
+    }
+
+    /// With a budget of its own: the caller that it was begun for may have less time than those who join.
+    private func logIn(_ waiter: Waiter) throws -> SSHSession {
+        var attempts = ConnectAttempts(command: command, start: .now, deadline: .now + connector.options.connectBudget)
+        attempts.onFailure = { reason, count in
+            self.state.withLock { state in state.lastFailure = (reason: reason, attempts: count) }
+        }
+        let whileWanted = Waiter(
+            wakeUp: waiter.wakeUp,
+            check: {
+                try waiter.check()
+                let isWanted: Bool = self.state.withLock { state in state.queue.contains { $0.isWaiting } }
+                if !isWanted { throw Unwanted() }
+            })
+        return try connector.connect(&attempts, whileWanted)
+    }
+}

@@ -1,0 +1,21 @@
+internal import Crypto
+internal import Foundation
+
+/// A public key in SSH's wire format.
+struct PublicKeyBlob: Equatable {
+    let bytes: [UInt8]
+
+    /// As `ssh-ed25519`.
+    var type: String? {
+        var fields = SSHFields(bytes)
+        return fields.text()
+    }
+
+    var isRSA: Bool { type?.hasPrefix("ssh-rsa") == true }
+
+    /// As OpenSSH prints it.
+    var fingerprint: String {
+        let base64 = Data(SHA256.hash(data: bytes)).base64EncodedString().prefix { $0 != "=" }
+        return "SHA256:\(base64)"
+    }
+}

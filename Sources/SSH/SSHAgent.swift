@@ -1,0 +1,33 @@
+internal import CLibSSH2
+
+/// A person's agent, for the time of one login. It must be closed before its session is.
+struct SSHAgent {
+    struct Key {
+        let blob: PublicKeyBlob
+        /// Belongs to the agent's handle.
+        let entry: UnsafeMutablePointer<libssh2_agent_publickey>
+    }
+
+    let handle: OpaquePointer
+    let keys: [Key]
+
+    /// Nil when no agent answers at that socket.
+    init?(at path: String, for session: SSHSession) {
+        guard let handle = libssh2_agent_init(session.handle) else { return nil }
+        libssh2_agent_set_identity_path(handle, path)
+        guard libssh2_agent_connect(handle) == 0, libssh2_agent_list_identities(handle) == 0 else {
+            libssh2_agent_free(handle)
+            return nil
+        }
+        var keys: [Key] = []
+        var next: UnsafeMutablePointer<libssh2_agent_publickey>?
+        while libssh2_agent_get_identity(handle, &next, keys.last?.entry) == 0, let entry = next {
+            let bytes = UnsafeBufferPointer<UInt8>(start: entry.pointee.blob, count: entry.pointee.blob_len)
+            keys.append(Key(blob: PublicKeyBlob(bytes: Array(bytes)), entry: entry))
+        }
+        self.handle = handle
+        self.keys = keys
+    }
+
+    func close() { libssh2_agent_free(handle) }
+}

@@ -1,0 +1,119 @@
+import ClusterModel
+import Foundation
+import Glibc
+import Subprocess
+import Testing
+
+@testable import SSH
+
+extension SSHTests {
+    @Suite struct PersonalLogins {
+        private func tool(_ arguments: String...) async throws {
+            let result = try await Subprocess.run(.name("env"), arguments: Arguments(arguments), output: .discarded)
+            try #require(result.terminationStatus.isSuccess, "\(arguments)")
+        }
+
+        /// An agent of the test's own that holds these keys.
+        private func withAgent(holding keys: [TestKey], in folder: String, _ body: (_ socket: String) async throws -> Void) async throws {
+            let socket = "\(folder)/agent"
+            let agent = Process()
+            agent.executableURL = URL(filePath: "/usr/bin/ssh-agent")
+            agent.arguments = ["-D", "-a", socket]
+            agent.standardOutput = FileHandle.nullDevice
+            agent.standardError = FileHandle.nullDevice
+            try agent.run()
+            let pid = agent.processIdentifier
+            defer { kill(pid, SIGKILL) }
+            for key in keys {
+                let isAdded = await eventually(within: 60) {
+                    (try? await tool("SSH_AUTH_SOCK=\(socket)", "ssh-add", "-q", key.path)) != nil
+                }
+                try #require(isAdded)
+            }
+            try await body(socket)
+        }
+
+        @Test func `A precondition runs before scripts and uploads, on the same connection`() async throws {
+            try await TestServer.with { server, hosts in
+                var endpoint = server.endpoint
+                endpoint.personal = PersonalLogin()
+                endpoint.precondition = "word=checked; cat"
+                let passed = try await hosts.run("echo $word; cat", on: endpoint, input: Array("input".utf8), timeout: .seconds(300))
+                #expect(passed.text == "checked\ninput")
+
+                endpoint.machine = "renamed"
+                endpoint.precondition = "echo another host >&2; exit 77"
+                let stopped = try await hosts.run("echo ran", on: endpoint)
+                #expect(stopped.exitStatus == 77 && stopped.text == "")
+                let error = try await #require(throws: SlipwayError.self) {
+                    try await hosts.upload(.bytes([1]), to: "\(server.folder)/file", mode: 0o600, on: endpoint, timeout: .seconds(300))
+                }
+                #expect(error.cause == "another host")
+                #expect(contents(of: "\(server.folder)/file") == nil)
+                #expect(server.log.components(separatedBy: "Accepted publickey").count == 2)
+            }
+        }
+
+        @Test func `The password for sudo is the first line of the input and in no command`() {
+            let sudo = PersonalLogin.Sudo.password(Secret("open sesame"))
+            let script = RemoteScript("true", timeout: .seconds(1), token: "0123", sudo: sudo)
+            #expect(script.command.hasPrefix("exec sudo -k -S -p '' /bin/sh -c "))
+            #expect(script.command.contains("head -c 10)") && !script.command.contains("sesame"))
+            #expect(script.prologue == Array("open sesame\ntrue\n#0123".utf8))
+            #expect(RemoteScript.termination(of: 7, sudo: .withoutPassword) == "exec sudo -n /bin/sh -c 'kill -TERM 7'")
+        }
+
+        @Test func `A host key that is not known is shown, and nobody logs in`() async throws {
+            try await TestServer.with { server, hosts in
+                let shown = server.hostKeys[0].fingerprint
+                var endpoint = server.endpoint(accepting: [])
+                endpoint.personal = PersonalLogin()
+                let unknown = try await #require(throws: SlipwayError.self) { try await hosts.run("true", on: endpoint) }
+                #expect(unknown.code == .refused)
+                #expect(unknown.cause == "its host key is not known: it shows \(shown)")
+                #expect(unknown.everything.contains("hostKey: \"\(shown)\""))
+
+                var behind = server.endpoint
+                behind.via = [endpoint]
+                let onTheWay = try await #require(throws: SlipwayError.self) { try await hosts.run("true", on: behind) }
+                #expect(onTheWay.code == .refused && onTheWay.cause.contains("jump host"))
+
+                endpoint.hostKeyFingerprint = server.userKey.fingerprint
+                let changed = try await #require(throws: SlipwayError.self) { try await hosts.run("true", on: endpoint) }
+                #expect(changed.cause.contains(shown) && changed.cause.contains(server.userKey.fingerprint))
+                #expect(changed.everything.contains("hostKey: \"\(shown)\""))
+                #expect(!server.log.contains("publickey"))
+            }
+        }
+
+        @Test func `The agent's keys are offered, but only the named one where one is named`() async throws {
+            try await TestServer.with { server, hosts in
+                let stranger = try await TestKey("ed25519", in: server.folder)
+                try await withAgent(holding: [stranger, server.userKey], in: server.folder) { socket in
+                    var endpoint = server.endpoint
+                    endpoint.identity = Secret("")
+                    endpoint.personal = PersonalLogin(agent: socket)
+                    let unnamed = try await hosts.run("echo yes", on: endpoint)
+                    #expect(unnamed.text == "yes\n")
+
+                    try await tool("ssh-keygen", "-q", "-p", "-P", "", "-N", "a passphrase", "-f", server.userKey.path)
+                    endpoint.identity = server.userKey.secret
+                    endpoint.personal = PersonalLogin(agent: socket, namedIdentity: server.userKey.path)
+                    let named = try await hosts.run("echo yes", on: endpoint)
+                    #expect(named.text == "yes\n")
+
+                    endpoint.personal = PersonalLogin(namedIdentity: server.userKey.path)
+                    let locked = try await #require(throws: SlipwayError.self) { try await hosts.run("true", on: endpoint) }
+                    #expect(locked.cause.contains("passphrase") && locked.cause.contains("no agent"))
+
+                    endpoint.identity = stranger.secret
+                    endpoint.personal = PersonalLogin(agent: socket, namedIdentity: stranger.path)
+                    let refused = try await #require(throws: SlipwayError.self) { try await hosts.run("true", on: endpoint) }
+                    #expect(refused.code == .failed && refused.retry == .permanent)
+                    #expect(refused.cause == "it does not let root in with \(stranger.path)")
+                    #expect(refused.everything.contains("ssh-add"))
+                }
+            }
+        }
+    }
+}
