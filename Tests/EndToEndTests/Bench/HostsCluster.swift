@@ -1,0 +1,129 @@
+import ClusterModel
+import Foundation
+
+/// A cluster on the world of hosts, and Slipway at the desk of its operator.
+struct HostsCluster: Sendable {
+    typealias Host = HostsWorld.Host
+
+    let world: HostsWorld
+    var name = "house"
+
+    var bench: Bench { world.bench }
+    var store: String { "\(bench.folder)/state-\(name)" }
+    var specFile: String { "\(bench.folder)/\(name).yaml" }
+
+    /// Writes `specFile`, with the host keys that the hosts have now.
+    /// - Parameter unpinned: a host whose key is left out.
+    func writeSpec(workers: [Host], count: Int = 2, unpinned: Host? = nil) throws {
+        func list(_ hosts: [Host]) throws -> String {
+            try hosts.map { host -> String in
+                if host == unpinned { return "{address: \(host.address)}" }
+                return "{address: \(host.address), hostKey: \"\(try world.fingerprint(host))\"}"
+            }.joined(separator: ", ")
+        }
+        let version = try String(contentsOfFile: "\(bench.mirror)/stable.txt", encoding: .utf8).filter { $0.isNumber || $0 == "." }
+        let jumpKey = try world.jumpFingerprint
+        let (controlPlane, nodes) = (try list(Host.controlPlane), try list(workers))
+        let spec = """
+            apiVersion: slipway.dev/v1alpha1
+            kind: Cluster
+            metadata: {name: \(name)}
+            spec:
+              kubernetesVersion: "\(version)"
+              cloud:
+                provider: hosts
+                hosts:
+                  login:
+                    user: ops
+                    identity: "\(world.keyFile)"
+                    via: [{address: \(HostsWorld.jumpAddress), user: \(HostsWorld.jumpUser), hostKey: "\(jumpKey)"}]
+              controlPlane: {hosts: [\(controlPlane)]}
+              pools:
+                - {name: nodes, count: \(count), hosts: [\(nodes)]}
+              addons: []
+              assets: {source: "\(bench.mirror)"}
+
+            """
+        try Data(spec.utf8).write(to: URL(filePath: specFile))
+    }
+
+    // MARK: Programs
+
+    /// `slipway ARGUMENTS`, told with its time. No command may need more than a few logins at the jump host.
+    /// - Parameter passwordFile: in place of the one with the right password.
+    @discardableResult
+    func slipway(
+        _ arguments: String..., passwordFile: String? = nil, meanwhile: (RunningProgram) async throws -> Void = { _ in }
+    ) async throws -> ProgramResult {
+        let before = try world.logins
+        var result = try await world.run(
+            at: .operatorsDesk, bench.binary, arguments,
+            environment: ["SLIPWAY_STATE": store, "SLIPWAY_SUDO_PASSWORD_FILE": passwordFile ?? world.passwordFile], meanwhile: meanwhile)
+        result.command = "slipway \(arguments.joined(separator: " "))"
+        bench.say("\(text(result.seconds))  \(result.status)  \(result.command.replacing("\(bench.folder)/", with: ""))")
+        let logins = try world.logins - before
+        try check(logins <= 3, "\(result.command) logged in to the jump host \(logins) times:\(result.lastWords)")
+        return result
+    }
+
+    /// `kubectl` with the exported kubeconfig, from where the hosts can be reached.
+    @discardableResult
+    func kubectl(_ arguments: String..., input: String = "") async throws -> String {
+        try await world.run(at: .router, "kubectl", ["--context", name] + arguments, input: Array(input.utf8))
+            .expect(0).output.trimmingCharacters(in: .whitespacesAndNewlines)
+    }
+
+    /// Brings the cluster to `specFile`.
+    @discardableResult
+    func update() async throws -> ProgramResult { try await slipway("update", "cluster", name, "-f", specFile, "--yes") }
+
+    // MARK: Looking
+
+    private struct Machines: Decodable { var items: [Store.Machine] }
+
+    func machines() async throws -> [Store.Machine] {
+        try await slipway("get", "machines", name, "-o", "json").expect(0).json(Machines.self).items
+    }
+
+    /// The name of the machine that the host is.
+    func machine(on host: Host) async throws -> String {
+        let all = try await machines()
+        return try unwrap(all.first { $0.address == host.address }, "no machine is on \(host.rawValue): \(all.map(\.name))").name
+    }
+
+    /// The addresses of the nodes that are ready.
+    /// - Parameter host: whose API server is asked.
+    func readyNodes(asking host: Host = .cp1) async throws -> Set<String> {
+        let lines = try await kubectl(
+            "--server=https://\(host.address):6443", "--request-timeout=10s", "get", "nodes", "-o",
+            #"jsonpath={range .items[*]}{.status.conditions[?(@.type=="Ready")].status} "#
+                + #"{.status.addresses[?(@.type=="InternalIP")].address}{"\n"}{end}"#)
+        return Set(lines.split(separator: "\n").filter { $0.hasPrefix("True ") }.map { String($0.dropFirst("True ".count)) })
+    }
+
+    /// Healthy, with nodes on the control plane's hosts and these, and no others.
+    func expectHealthy(workers: [Host]) async throws {
+        try await slipway("validate", "cluster", name, "--wait", "5m").expect(0)
+        let wanted = Set((Host.controlPlane + workers).map(\.address))
+        let ready = try await readyNodes()
+        try check(ready == wanted, "the nodes that are ready are on \(ready.sorted())")
+        let nodes = try await kubectl("get", "nodes", "-o", "name")
+        try check(nodes.split(separator: "\n").count == wanted.count, "the nodes are:\n\(nodes)")
+    }
+
+    func expectNothingToDo() async throws {
+        let result = try await slipway("update", "cluster", name, "--yes").expect(0)
+        try check((result.output + result.errors).contains("no changes"), "there is something to do:\(result.lastWords)")
+    }
+
+    /// `validate hosts` refuses `specFile` for this check.
+    /// - Returns: the errors of that check at the host, or at any host if none is named.
+    @discardableResult
+    func expectFinding(_ kind: String, at host: Host? = nil, passwordFile: String? = nil) async throws -> [HostReport.Finding] {
+        let result = try await slipway("validate", "hosts", "-f", specFile, "-o", "json", passwordFile: passwordFile).expect(2)
+        let hosts = try result.json(HostReport.self).hosts.filter { host == nil || "\($0.address)" == host?.address }
+        let found = hosts.flatMap(\.errors).filter { $0.check == kind }
+        try check(!found.isEmpty, "no error of the check '\(kind)' is at \(host?.rawValue ?? "any host"):\n\(result.output)")
+        return found
+    }
+}

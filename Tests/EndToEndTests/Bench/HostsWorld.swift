@@ -1,0 +1,124 @@
+import Foundation
+import Glibc
+
+/// Plain Debian hosts behind a jump host (scripts/test-hosts-world). They end with this process.
+struct HostsWorld: Sendable {
+    enum Host: String, CaseIterable, Sendable {
+        case cp1, cp2, cp3
+        /// Has a firewall and a unit of somebody else.
+        case w1
+        /// Its sudo wants a password.
+        case w2
+        case w3
+
+        static let controlPlane: [Host] = [.cp1, .cp2, .cp3]
+
+        var address: String {
+            switch self {
+            case .cp1: "10.77.1.11"
+            case .cp2: "10.77.1.12"
+            case .cp3: "10.77.1.13"
+            case .w1: "10.77.1.21"
+            case .w2: "10.77.2.22"
+            case .w3: "10.77.2.23"
+            }
+        }
+    }
+
+    /// What can happen to a host.
+    enum Fate: String, Sendable {
+        case kill, boot, reboot, reinstall, cut, mend
+    }
+
+    /// Where a program runs.
+    enum Place: String, Sendable {
+        /// Reaches the jump host alone.
+        case operatorsDesk = "operator"
+        /// Reaches all hosts.
+        case router = "inside"
+    }
+
+    static let jumpAddress = "10.77.0.1"
+    static let jumpUser = "jump"
+    private static let script = Manual.root.appendingPathComponent("scripts/test-hosts-world").path
+
+    let bench: Bench
+    /// Those that were booted.
+    let hosts: [Host]
+
+    var folder: String { "\(bench.folder)/hosts-world" }
+    var keyFile: String { "\(folder)/key" }
+    var passwordFile: String { "\(folder)/password" }
+
+    /// Runs the body in a new world, which is taken away afterwards, whatever happens. After a failure journals go to the artifacts.
+    static func with(_ bench: Bench, hosts: [Host] = Host.allCases, _ body: (HostsWorld) async throws -> Void) async throws {
+        let world = HostsWorld(bench: bench, hosts: hosts)
+        let start = ContinuousClock.now
+        var failure: (any Error)?
+        let ended = try await bench.run(
+            script, ["up", world.folder, "\(getpid())"],
+            environment: ["SLIPWAY_TEST_HOSTS": hosts.map(\.rawValue).joined(separator: " ")]
+        ) { program in
+            // An error that left this closure would kill the script before it has cleaned up.
+            do {
+                _ = try await until("the hosts are up") { () throws -> Bool? in
+                    try check(program.isRunning, "the world of hosts has ended:\n\(program.errors)")
+                    return FileManager.default.fileExists(atPath: "\(world.folder)/ready") ? true : nil
+                }
+                bench.say("\(text(seconds(since: start)))  \(hosts.count) hosts are up")
+                try await body(world)
+            } catch {
+                failure = error
+                await world.keepLogs()
+            }
+            program.send(SIGTERM)
+        }
+        if let failure { throw failure }
+        try ended.expect(0)
+    }
+
+    /// Runs a program of PATH. Signals reach the program itself.
+    func run(
+        at place: Place, _ program: String, _ arguments: [String], input: [UInt8] = [], environment: [String: String] = [:],
+        meanwhile: (RunningProgram) async throws -> Void = { _ in }
+    ) async throws -> ProgramResult {
+        try await bench.run(
+            Self.script, [place.rawValue, folder, program] + arguments, input: input, environment: environment, meanwhile: meanwhile)
+    }
+
+    /// Runs a shell script on a host, as root and without SSH.
+    @discardableResult
+    func on(_ host: Host, _ script: String) async throws -> String {
+        try await bench.run(Self.script, ["run", folder, host.rawValue, "sh", "-euc", script], limit: .seconds(120))
+            .expect(0).output.trimmingCharacters(in: .whitespacesAndNewlines)
+    }
+
+    /// Returns when it has happened: a host that boots is up by then.
+    func cause(_ fate: Fate, _ host: Host) async throws {
+        let result = try await bench.run(Self.script, [fate.rawValue, folder, host.rawValue]).expect(0)
+        bench.say("\(text(result.seconds))  \(fate.rawValue) \(host.rawValue)")
+    }
+
+    func fingerprint(_ host: Host) throws -> String { try read("fingerprints/\(host.rawValue)") }
+
+    var jumpFingerprint: String { get throws { try read("fingerprints/jump") } }
+
+    /// How often somebody has logged in to the jump host.
+    var logins: Int { get throws { try read("jump.log").components(separatedBy: "Accepted publickey").count - 1 } }
+
+    private func read(_ name: String) throws -> String {
+        try String(contentsOfFile: "\(folder)/\(name)", encoding: .utf8).trimmingCharacters(in: .whitespacesAndNewlines)
+    }
+
+    private func keepLogs() async {
+        let files = FileManager.default
+        try? files.createDirectory(atPath: bench.artifacts, withIntermediateDirectories: true)
+        for name in ["consoles", "jump.log"] { try? files.copyItem(atPath: "\(folder)/\(name)", toPath: "\(bench.artifacts)/\(name)") }
+        let script = "journalctl --no-pager --output=short-precise; ip address; ip route; iptables-save -c"
+        for host in hosts {
+            guard let journal = try? await on(host, script) else { continue }
+            try? Data(journal.utf8).write(to: URL(filePath: "\(bench.artifacts)/\(host.rawValue).journal"))
+        }
+        bench.say("journals and consoles of the hosts are in \(bench.artifacts)")
+    }
+}

@@ -1,0 +1,57 @@
+import Foundation
+
+/// What the owner of hosts would look at, to see that they came back as they were lent. It knows nothing of Slipway's own comparison.
+struct HostsAsFound: Sendable {
+    /// One fact a line. Left out is what changes by itself: counters, and tables of the firewall that are there but empty.
+    private static let script = #"""
+        places="/etc /opt /usr/local /home /root"
+        find $places -printf 'file %p %y %m %U:%G %l\n'
+        find $places -type f -exec sha256sum {} +
+        find /var/lib /var/lib/containerd /var/lib/etcd /var/lib/kubelet -mindepth 1 -maxdepth 1 -printf 'name %p\n'
+        systemctl list-unit-files --state=enabled --no-legend | awk '{ print "enabled", $1 }'
+        systemctl list-units --state=active --plain --no-legend 'own-*' 'slipway*' 'kube*' 'etcd*' 'containerd*' 'ssh.service' |
+            awk '$1 !~ /[.]slice$/ { print "active", $1 }'
+        ip -brief link | awk '{ sub(/@.*/, "", $1); print "link", $1 }'
+        ip -4 -oneline address | awk '{ print "address", $2, $4 }'
+        ip -4 route show table all | sed 's/^/route /'
+        ip netns list | sed 's/^/namespace /'
+        iptables-save | awk '/^[*]/ { table = $1 } /^:/ && $2 != "ACCEPT" { print "chain", table, $1, $2 }
+            /^-A/ { print "rule", table, ++place[table $2], $0 }'
+        awk '{ print "mount", $2, $3 }' /proc/1/mounts
+        sysctl net 2>/dev/null | grep -vE 'nf_conntrack_count|tcp_fastopen_key'
+        ps -e -o comm= | awk '/kube|etcd|containerd|socket-|pause|traffic/ { print "process", $0 }'
+        """#
+
+    private let world: HostsWorld
+    private var facts: [HostsWorld.Host: Set<String>] = [:]
+
+    init(_ world: HostsWorld) async throws {
+        self.world = world
+        for host in world.hosts { facts[host] = try await Self.look(at: host, in: world) }
+    }
+
+    /// For a host that its owner has changed.
+    mutating func lookAgain(at host: HostsWorld.Host) async throws {
+        facts[host] = try await Self.look(at: host, in: world)
+    }
+
+    func expectUnchanged(_ hosts: [HostsWorld.Host]) async throws {
+        for host in hosts {
+            let before = try unwrap(facts[host], "\(host.rawValue) was not looked at")
+            var differences: [String] = []
+            // The kernel removes things a little later than it is asked to.
+            _ = try await until(within: .seconds(15), "\(host.rawValue) is as it was:\n\(differences.joined(separator: "\n"))") {
+                () async throws -> Bool? in
+                let now = try await Self.look(at: host, in: world)
+                let gone = before.subtracting(now).sorted().map { "- \($0)" }
+                let new = now.subtracting(before).sorted().map { "+ \($0)" }
+                differences = gone + new
+                return differences.isEmpty ? true : nil
+            }
+        }
+    }
+
+    private static func look(at host: HostsWorld.Host, in world: HostsWorld) async throws -> Set<String> {
+        Set(try await world.on(host, script).split(separator: "\n").map(String.init))
+    }
+}

@@ -1,0 +1,119 @@
+import ClusterModel
+import Foundation
+import Glibc
+import Testing
+
+/// The main job on hosts that somebody already has: behind a jump host, on two networks, with sudo and a firewall.
+@Suite("HostsClusterTests", .serialized, .bench("hosts"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+struct HostsClusterTests {
+    @Test("hosts are checked and claimed, one is given back without a failed request, and in the end all are as they were")
+    func aWholeLife() async throws {
+        try await onBench { bench in
+            try await HostsWorld.with(bench) { world in
+                let cluster = HostsCluster(world: world)
+                let found = try await HostsAsFound(world)
+                try await expectFaultsNamed(cluster)
+                try await found.expectUnchanged(world.hosts)
+
+                try await createWithAKill(cluster)
+                try await expectTakenInOrder(cluster)
+                try await found.expectUnchanged([.w3])
+                try await cluster.expectNothingToDo()
+                try await expectOthersRefused(cluster)
+
+                let machine = try await cluster.machine(on: .w1)
+                let user = try await cluster.slipway("ssh", cluster.name, machine, "--", "id", "-u").expect(0).output
+                try check(user.trimmingCharacters(in: .whitespacesAndNewlines) == "0", "ssh runs commands as user \(user)")
+
+                let traffic = HostsTraffic(cluster: cluster)
+                try await traffic.deploy()
+                try await traffic.expectPodsReachEachOther(on: .w1, .w2)
+                try await expectTunnelClosedToStrangers(world)
+
+                try cluster.writeSpec(workers: [.w2, .w3])
+                try await traffic.expectNoFailure(through: .w2) { _ = try await cluster.update().expect(0) }
+                try await cluster.expectHealthy(workers: [.w2, .w3])
+                try await found.expectUnchanged([.w1])
+
+                try await cluster.slipway("delete", "cluster", cluster.name, "--yes").expect(0)
+                try await found.expectUnchanged(world.hosts)
+            }
+        }
+    }
+
+    @Test("the host is afterwards as it was before")
+    func theHostIsAsItWas() async throws {
+        try await onBench { bench in
+            let differences = try await bench.hostDifferences()
+            try check(differences.isEmpty, "the host is not as it was:\n\(differences.joined(separator: "\n"))")
+        }
+    }
+
+    /// Leaves a spec without faults.
+    private func expectFaultsNamed(_ cluster: HostsCluster) async throws {
+        let world = cluster.world
+        try cluster.writeSpec(workers: [.w1, .w2, .w3], unpinned: .w3)
+        let remedies = try await cluster.expectFinding("login", at: .w3).map(\.remedy)
+        let line = "hostKey: \"\(try world.fingerprint(.w3))\""
+        try check(remedies.contains { $0.contains(line) }, "no remedy has the line to paste: \(remedies)")
+
+        try cluster.writeSpec(workers: [.w1, .w2, .w3])
+        let wrong = "\(cluster.bench.folder)/wrong-password"
+        try Data("not the password\n".utf8).write(to: URL(filePath: wrong))
+        try FileManager.default.setAttributes([.posixPermissions: 0o600], ofItemAtPath: wrong)
+        try await cluster.expectFinding("sudo", at: .w2, passwordFile: wrong)
+
+        // On the way to the host, where no rule of Slipway could open it.
+        let rule = ["FORWARD", "-d", HostsWorld.Host.w2.address, "-p", "udp", "--dport", "8472", "-j", "DROP"]
+        try await world.run(at: .router, "iptables", ["-I"] + rule).expect(0)
+        try await cluster.expectFinding("reach")
+        try await world.run(at: .router, "iptables", ["-D"] + rule).expect(0)
+
+        try await cluster.slipway("validate", "hosts", "-f", cluster.specFile).expect(0)
+    }
+
+    private func createWithAKill(_ cluster: HostsCluster) async throws {
+        let claimed = Moment("a host is claimed") { $0.kind == .stepDone && $0.action == .createMachine }
+        let killed = try await cluster.slipway("create", "cluster", cluster.name, "-f", cluster.specFile, "--yes", "-o", "json") { run in
+            try await run.reach(claimed)
+            run.send(SIGKILL)
+        }
+        try check(killed.wasKilled, "create ended with \(killed.status):\(killed.lastWords)")
+        cluster.bench.countKill(of: "create")
+        try await cluster.slipway("create", "cluster", cluster.name, "-f", cluster.specFile, "--yes").expect(0)
+        try await cluster.expectHealthy(workers: [.w1, .w2])
+    }
+
+    private func expectTakenInOrder(_ cluster: HostsCluster) async throws {
+        let machines = try await cluster.machines().sorted { $0.name < $1.name }
+        let pools: [(String, [HostsWorld.Host])] = [("control-plane", HostsWorld.Host.controlPlane), ("nodes", [.w1, .w2])]
+        for (pool, hosts) in pools {
+            let addresses = machines.filter { $0.name.hasPrefix("\(cluster.name)-\(pool)-a-") }.compactMap(\.address)
+            try check(addresses == hosts.map(\.address), "the machines of \(pool) are on \(addresses)")
+        }
+    }
+
+    /// Somebody with another store lists the same hosts.
+    private func expectOthersRefused(_ cluster: HostsCluster) async throws {
+        let receipt = try await cluster.world.on(.cp1, "cat /etc/slipway/host.json")
+        try check(receipt.contains(cluster.name), "the receipt does not name the cluster:\n\(receipt)")
+        let other = HostsCluster(world: cluster.world, name: "rival")
+        try other.writeSpec(workers: [.w1, .w2])
+        let refused = try await other.slipway("create", "cluster", other.name, "-f", other.specFile, "--yes").expect(77)
+        try refused.expectErrors(contain: cluster.name)
+        let after = try await cluster.world.on(.cp1, "cat /etc/slipway/host.json")
+        try check(after == receipt, "the receipt has changed:\n\(after)")
+    }
+
+    /// The router is no host of the cluster, but the host's own firewall would let its packet in.
+    private func expectTunnelClosedToStrangers(_ world: HostsWorld) async throws {
+        let count = "iptables -w -t mangle -nvxL SLIPWAY-TUNNEL | awk '$3 == \"DROP\" { all += $1 } END { print all + 0 }'"
+        // Counters begin again whenever the chain is written.
+        _ = try await until(within: .seconds(30), "SLIPWAY-TUNNEL drops a packet of the router") { () async throws -> Bool? in
+            let before = Int(try await world.on(.w1, count)) ?? 0
+            try await world.run(at: .router, "bash", ["-c", "echo hello >/dev/udp/\(HostsWorld.Host.w1.address)/8472"]).expect(0)
+            let after = Int(try await world.on(.w1, count)) ?? 0
+            return after > before ? true : nil
+        }
+    }
+}

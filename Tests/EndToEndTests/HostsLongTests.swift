@@ -1,0 +1,121 @@
+import Foundation
+import Testing
+
+/// What happens to hosts over the years. It takes too long for every day.
+@Suite("HostsLongTests", .serialized, .bench("hosts-long"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+struct HostsLongTests {
+    /// Without a spare, so that it is known which host each machine is on.
+    private static let workers: [HostsWorld.Host] = [.w1, .w2]
+
+    @Test("a cluster outlives hosts that are cut off, rebooted, rolled, killed and reinstalled, and the loss of its store")
+    func hostsComeAndGo() async throws {
+        try await onBench { bench in
+            try await HostsWorld.with(bench, hosts: HostsWorld.Host.controlPlane + Self.workers) { world in
+                let cluster = HostsCluster(world: world)
+                var found = try await HostsAsFound(world)
+                try cluster.writeSpec(workers: Self.workers)
+                try await cluster.slipway("create", "cluster", cluster.name, "-f", cluster.specFile, "--yes").expect(0)
+                try await cluster.expectHealthy(workers: Self.workers)
+                let traffic = HostsTraffic(cluster: cluster)
+                try await traffic.deploy()
+
+                try await world.cause(.reboot, .w1)
+                try await traffic.expectPodsReachEachOther(on: .w1, .w2)
+                try await cluster.expectHealthy(workers: Self.workers)
+
+                try await expectRollWithoutFailure(traffic)
+                try await traffic.remove()
+                try await expectCutSurvived(cluster)
+                try await expectStopAndStart(cluster)
+                try await expectDeadWorkerComesBackAsNew(cluster)
+
+                let old = try await cluster.machine(on: .w1)
+                try await world.cause(.reinstall, .w1)
+                try await found.lookAgain(at: .w1)
+                try await cluster.update().expect(77).expectErrors(contain: try world.fingerprint(.w1))
+                try await found.expectUnchanged([.w1])
+                try await expectJoinsAsNew(cluster, after: old)
+
+                try await expectRecovered(cluster)
+                try await cluster.slipway("delete", "cluster", cluster.name, "--yes").expect(0)
+                try await found.expectUnchanged(world.hosts)
+            }
+        }
+    }
+
+    /// Machine by machine and not with `--all`, as the client needs a host that stays.
+    private func expectRollWithoutFailure(_ traffic: HostsTraffic) async throws {
+        let cluster = traffic.cluster
+        let rolls: [([HostsWorld.Host], HostsWorld.Host)] = [(Self.workers, .cp1), (HostsWorld.Host.controlPlane, .w2)]
+        for (hosts, gate) in rolls {
+            try await traffic.expectNoFailure(through: gate) {
+                for host in hosts {
+                    let machine = try await cluster.machine(on: host)
+                    try await cluster.slipway("rolling-update", "cluster", cluster.name, "--machine", machine, "--yes").expect(0)
+                }
+            }
+        }
+        try await cluster.expectHealthy(workers: Self.workers)
+    }
+
+    private func expectCutSurvived(_ cluster: HostsCluster) async throws {
+        try await cluster.world.cause(.cut, .cp1)
+        // A worker that had lost the API with it would be given up at about the same time.
+        var sightings = 0
+        _ = try await until(every: .seconds(2), "the node of the host that is cut off stays not ready") { () async throws -> Bool? in
+            guard let ready = try? await cluster.readyNodes(asking: .cp2) else { return nil }
+            try check(ready.isSuperset(of: Self.workers.map(\.address)), "only the nodes on \(ready.sorted()) are ready")
+            if !ready.contains(HostsWorld.Host.cp1.address) { sightings += 1 }
+            return sightings > 7 ? true : nil
+        }
+        let machines = try await cluster.machines()
+        try check(machines.count == 5, "the machines are \(machines.map(\.name))")
+        try await cluster.slipway("update", "cluster", cluster.name).expect(0)
+        try await cluster.world.cause(.mend, .cp1)
+        try await cluster.expectHealthy(workers: Self.workers)
+    }
+
+    private func expectStopAndStart(_ cluster: HostsCluster) async throws {
+        try await cluster.slipway("stop", "cluster", cluster.name, "--yes").expect(0)
+        for host in cluster.world.hosts {
+            let running = try await cluster.world.on(host, "ps -e -o comm= | awk '/^(kube|etcd)/'")
+            try check(running.isEmpty, "\(host.rawValue) still runs:\n\(running)")
+        }
+        try await cluster.slipway("start", "cluster", cluster.name, "--yes").expect(0)
+        try await cluster.expectHealthy(workers: Self.workers)
+    }
+
+    private func expectDeadWorkerComesBackAsNew(_ cluster: HostsCluster) async throws {
+        let old = try await cluster.machine(on: .w1)
+        try await cluster.world.cause(.kill, .w1)
+        let warned = try await cluster.update().expect(0)
+        try check(
+            warned.errors.contains(old) || warned.errors.contains(HostsWorld.Host.w1.address),
+            "nothing is said of the silent host:\(warned.lastWords)")
+
+        try cluster.writeSpec(workers: [.w2], count: 1)
+        try await cluster.update().expect(0)
+        try await cluster.expectHealthy(workers: [.w2])
+
+        try await cluster.world.cause(.boot, .w1)
+        try await expectJoinsAsNew(cluster, after: old)
+    }
+
+    /// Lists the first worker with the host key that it has now.
+    private func expectJoinsAsNew(_ cluster: HostsCluster, after old: String) async throws {
+        try cluster.writeSpec(workers: Self.workers)
+        try await cluster.update().expect(0)
+        try await cluster.expectHealthy(workers: Self.workers)
+        let new = try await cluster.machine(on: .w1)
+        try check(new != old, "the host is still \(old)")
+    }
+
+    private func expectRecovered(_ cluster: HostsCluster) async throws {
+        let before = try await cluster.machines().map(\.name).sorted()
+        try FileManager.default.moveItem(atPath: cluster.store, toPath: "\(cluster.store)-lost")
+        try await cluster.slipway("update", "cluster", cluster.name, "--recover", "-f", cluster.specFile).expect(0)
+        let after = try await cluster.machines().map(\.name).sorted()
+        try check(after == before, "the machines were \(before) and are \(after)")
+        try await cluster.expectNothingToDo()
+    }
+}

@@ -1,0 +1,134 @@
+import Foundation
+import Glibc
+
+/// The server of `Traffic` on the workers of a cluster on hosts, and a client on the router.
+struct HostsTraffic: Sendable {
+    private static let replicas = 4
+
+    let cluster: HostsCluster
+
+    private var bench: Bench { cluster.bench }
+    private var files: String { "\(bench.folder)/traffic-image" }
+    private var program: String { "\(files)/bin/traffic" }
+
+    func deploy() async throws {
+        let (source, archive) = ("\(bench.folder)/traffic.c", "\(bench.folder)/traffic.tar")
+        try Data(TrafficProgram.source.utf8).write(to: URL(filePath: source))
+        try await bench.run("install", ["-D", "-m", "755", bench.busybox, "\(files)/bin/busybox"]).expect(0)
+        let compiler = try unwrap(Setup.find("gcc") ?? Setup.find("clang"), "there is no C compiler on PATH")
+        try await bench.run(compiler, ["-O1", "-static", "-pthread", "-o", program, source]).expect(0)
+        try await PodImage.pack(files, as: Traffic.image, into: archive, bench)
+        try await cluster.slipway("load", "image", cluster.name, archive, "--yes").expect(0)
+        try await cluster.kubectl("apply", "-f", "-", input: Self.manifest)
+        try await cluster.kubectl("rollout", "status", "deployment/web", "--timeout=300s")
+    }
+
+    func remove() async throws { try await cluster.kubectl("delete", "-f", "-", input: Self.manifest) }
+
+    // MARK: From pod to pod
+
+    private struct Pod {
+        var name: String
+        var address: String
+    }
+
+    /// A pod on each of the two hosts gets an answer from the other one, by its address and by the Service.
+    func expectPodsReachEachOther(on first: HostsWorld.Host, _ second: HostsWorld.Host) async throws {
+        let service = try await cluster.kubectl("get", "service", "web", "-o", "jsonpath={.spec.clusterIP}")
+        for (from, to) in [(first, second), (second, first)] {
+            var answers = ""
+            // Pods of a host that has just booted are still changing their addresses, and the Service picks one by chance.
+            _ = try await until(within: .seconds(120), "a pod on \(from.rawValue) reaches one on \(to.rawValue): \(answers)") {
+                () async throws -> Bool? in
+                guard let client = try await pod(on: from), let server = try await pod(on: to) else { return nil }
+                let ask = "/bin/busybox timeout 5 /bin/busybox wget -qO-"
+                let script = "\(ask) http://\(server.address):8080/ && for i in 1 2 3 4 5 6 7 8; do \(ask) http://\(service)/; done"
+                do {
+                    answers = try await cluster.kubectl("exec", client.name, "--", "/bin/busybox", "sh", "-ec", script)
+                } catch {
+                    answers = "\(error)"
+                    return nil
+                }
+                let names = answers.split(separator: "\n").map(String.init)
+                return names.first == server.name && names.dropFirst().contains(server.name) ? true : nil
+            }
+        }
+    }
+
+    private func pod(on host: HostsWorld.Host) async throws -> Pod? {
+        let lines = try await cluster.kubectl(
+            "get", "pods", "-l", "app=web", "-o",
+            #"jsonpath={range .items[*]}{.status.hostIP} {.metadata.name} {.status.podIP}{"\n"}{end}"#)
+        for line in lines.split(separator: "\n") {
+            let words = line.split(separator: " ").map(String.init)
+            if words.count == 3, words[0] == host.address { return Pod(name: words[1], address: words[2]) }
+        }
+        return nil
+    }
+
+    // MARK: Under load
+
+    /// Asks all the time while `body` runs, and no request may fail.
+    /// - Parameter gate: the host whose node port is asked. `body` must leave it alone: nothing balances between hosts here.
+    func expectNoFailure(through gate: HostsWorld.Host, _ body: () async throws -> Void) async throws {
+        let url = "http://\(gate.address):\(Traffic.nodePort)/"
+        _ = try await until(within: .seconds(120), "\(url) answers") { () async throws -> Bool? in
+            let answer = try await cluster.world.run(at: .router, "curl", ["--silent", "--fail", "--max-time", "3", url])
+            return answer.status == 0 ? true : nil
+        }
+        let load = try await cluster.world.run(at: .router, program, ["load", gate.address, "\(Traffic.nodePort)", "8", "70"]) { client in
+            _ = try await until("the client asks") { () -> Bool? in client.output.isEmpty ? nil : true }
+            try await body()
+            client.send(SIGTERM)
+        }.expect(0)
+        let all = try load.output.split(separator: "\n").map { try Traffic.Request("outside", $0) }
+        let failed = all.filter { $0.result != "ok" }
+        bench.say("\(all.count) requests in \(text(load.seconds)), \(failed.count) failed")
+        try check(failed.isEmpty, "\(failed.count) requests failed:\n\(failed.prefix(20).map(\.text).joined(separator: "\n"))")
+        // Eight clients with pauses of 70 ms make a hundred a second where nothing holds them up.
+        try check(all.count >= Int(load.seconds * 20), "only \(all.count) requests were made")
+    }
+
+    private static let manifest = """
+        apiVersion: apps/v1
+        kind: Deployment
+        metadata: {name: web}
+        spec:
+          replicas: \(replicas)
+          selector: {matchLabels: {app: web}}
+          template:
+            metadata: {labels: {app: web}}
+            spec:
+              nodeSelector: {slipway.dev/pool: nodes}
+              terminationGracePeriodSeconds: 40
+              affinity:
+                podAntiAffinity:
+                  preferredDuringSchedulingIgnoredDuringExecution:
+                    - weight: 100
+                      podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: web}}}
+              containers:
+                - name: web
+                  image: \(Traffic.image)
+                  imagePullPolicy: Never
+                  command: [/bin/traffic, serve, "8080"]
+                  readinessProbe: {httpGet: {path: /, port: 8080}, periodSeconds: 1, timeoutSeconds: 10}
+                  # Long enough for every proxy to hear that it goes.
+                  lifecycle: {preStop: {exec: {command: [/bin/traffic, prestop, "4"]}}}
+        ---
+        apiVersion: v1
+        kind: Service
+        metadata: {name: web}
+        spec:
+          type: NodePort
+          selector: {app: web}
+          ports: [{port: 80, targetPort: 8080, nodePort: \(Traffic.nodePort)}]
+        ---
+        apiVersion: \(Setup.budgetVersion)
+        kind: PodDisruptionBudget
+        metadata: {name: web}
+        spec:
+          minAvailable: \(replicas - 1)
+          selector: {matchLabels: {app: web}}
+
+        """
+}
