@@ -1,3 +1,4 @@
+import Bootstrap
 import ClusterModel
 
 /// What is wrong with one host that is to become a node. Pure.

@@ -37,7 +37,7 @@ public actor HostsCloud: Cloud {
         self.say = say
         members = inventory.members
         for member in inventory.members.values where member.address != nil {
-            claimedKeys[member.host.address] = member.hostKey ?? claimedKeys[member.host.address]
+            if let key = member.hostKey { claimedKeys[member.host.address] = key }
         }
     }
 
