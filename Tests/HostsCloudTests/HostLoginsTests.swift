@@ -1,0 +1,77 @@
+import ClusterModel
+import Synchronization
+import Testing
+
+@testable import HostsCloud
+
+/// The user's name says what sudo does: `free` needs no password, `banned` may not, and all others have the password `right`.
+private final class Sudoers: HostAccess {
+    private let sent = Mutex<[IPv4Address]>([])
+    private let questions = Mutex(0)
+
+    /// Those that were sent any input, once for each time.
+    var gotPassword: [IPv4Address] { sent.withLock { $0 }.sorted() }
+    var timesAsked: Int { questions.withLock { $0 } }
+
+    func logins(typing password: String?) -> HostLogins {
+        let person = Sample.person(password: {
+            self.questions.withLock { $0 += 1 }
+            return password.map { Secret($0) }
+        })
+        return HostLogins(ssh: self, person: person)
+    }
+
+    func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
+        guard input.isEmpty else {
+            sent.withLock { $0.append(host.address) }
+            return input == Array("right\n".utf8) ? Sample.result() : Sample.result(status: 1, errors: "sudo: 1 incorrect password attempt")
+        }
+        if host.user == "free" { return Sample.result() }
+        return Sample.result(status: 1, errors: host.user == "banned" ? "banned may not run sudo" : "sudo: a password is required")
+    }
+
+    func upload(_ content: HostFileContent, to path: String, mode: UInt16, on host: HostEndpoint, timeout: Duration) async throws {}
+    func close() async {}
+}
+
+@Suite struct HostLoginsTests {
+    private static func sudo(_ logins: HostLogins, _ number: Int, as user: String) async throws -> PersonalLogin.Sudo? {
+        try await logins.root(on: Sample.host(number, user: user), claimedKey: nil, timeout: .seconds(1)).personal?.sudo
+    }
+
+    @Test func thePasswordIsAskedOnceAndSentOnlyWhereItIsWanted() async throws {
+        let hosts = Sudoers()
+        let logins = hosts.logins(typing: "right")
+        let users = ["root", "free", "ana", "ana"]
+        let found = try await [0, 1, 2, 3].concurrentMap { try await Self.sudo(logins, $0 + 1, as: users[$0]) }
+        let expected: [PersonalLogin.Sudo?] = [nil, .withoutPassword, .password(Secret("right")), .password(Secret("right"))]
+        #expect(found == expected)
+        #expect(hosts.timesAsked == 1)
+        #expect(hosts.gotPassword == [Sample.address(3), Sample.address(4)])
+    }
+
+    /// Further tries could lock the account.
+    @Test func aWrongPasswordIsTriedOnceOnEachHost() async throws {
+        let hosts = Sudoers()
+        let logins = hosts.logins(typing: "wrong")
+        for number in [1, 2, 1, 2] {
+            let error = await #expect(throws: SlipwayError.self) { try await Self.sudo(logins, number, as: "ana") }
+            #expect(error?.cause == "sudo does not accept the password of ana")
+        }
+        #expect(hosts.gotPassword == [Sample.address(1), Sample.address(2)])
+    }
+
+    @Test func nobodyIsAskedWhereNoPasswordWouldHelp() async throws {
+        let hosts = Sudoers()
+        let logins = hosts.logins(typing: "right")
+        let error = await #expect(throws: SlipwayError.self) { try await Self.sudo(logins, 1, as: "banned") }
+        #expect(error?.cause == "banned may not run sudo")
+        #expect(hosts.timesAsked == 0)
+    }
+
+    @Test func withoutATerminalTheFileIsNamed() async throws {
+        let logins = Sudoers().logins(typing: nil)
+        let error = await #expect(throws: SlipwayError.self) { try await Self.sudo(logins, 1, as: "ana") }
+        #expect(error?.hint?.contains(Operator.sudoPasswordVariable) == true)
+    }
+}

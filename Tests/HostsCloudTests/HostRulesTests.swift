@@ -1,0 +1,97 @@
+import ClusterModel
+import Foundation
+import TestSupport
+import Testing
+
+@testable import HostsCloud
+
+@Suite struct HostRulesTests {
+    /// - Parameter lines: come before those of a sound host, so they count where a fact has one value.
+    private func rules(
+        _ lines: String = "", role: MachineRole = .controlPlane, processor: String = "x86_64", host: HostSpec = Sample.host(1),
+        inventory: HostInventory = HostInventory()
+    ) throws -> HostRules {
+        let output = lines + "\n" + Sample.inspection(of: Sample.address(1), time: 1001)
+        let facts = HostInspection(output, survey: try HostSurvey("processor \(processor)"), asked: 1000...1010)
+        return HostRules(host: host, role: role, inventory: inventory, facts: facts, architecture: .amd64)
+    }
+
+    private func found(_ rules: HostRules) -> [String] { rules.findings.map { "\($0.severity.rawValue) \($0.check)" } }
+
+    private static let faults: [(String, String, String)] = [
+        ("systemd 246", "error system", "systemd 247"),
+        ("release fedora 41\nsystem Fedora 41", "warning system", "Fedora 41"),
+        ("selinux", "warning system", "SELinux"),
+        ("foreign k3s.service runs", "error owner", "k3s.service runs"),
+        ("port tcp 2379 etcd\nport tcp 2379 etcd", "error ports", "TCP port 2379 is in use by etcd"),
+        ("port udp 8472 ", "error ports", "UDP port 8472 is in use by the kernel"),
+        ("route 10.244.3.0/24", "error ranges", "10.244.3.0/24"),
+        ("route 10.96.0.7", "error ranges", "10.96.0.7/32"),
+        ("time 1071", "error clock", "61 seconds ahead"),
+        ("time 939", "error clock", "61 seconds behind"),
+        ("firewall firewalld", "error firewall", "firewalld"),
+        ("firewall nftables inet filter", "error firewall", "the table inet filter"),
+        ("module vxlan", "error modules", "vxlan"),
+        ("missing conntrack conntrack", "warning packages", "will install conntrack"),
+        ("missing etcd etcd-server", "error packages", "system's own etcd"),
+        ("cpus 1", "error size", "1 processors"),
+        ("memory 1699", "error size", "1699 MiB"),
+        ("disk 10239", "error size", "10239 MiB"),
+    ]
+
+    @Test func eachFaultIsOneFinding() throws {
+        for (lines, expected, words) in Self.faults {
+            let checked = try rules(lines)
+            let cause = checked.findings.first?.cause ?? ""
+            #expect(found(checked) == [expected], "\(lines)")
+            #expect(cause.contains(words), "\(lines)")
+        }
+    }
+
+    /// The clock was read at some time while the answer was waited for.
+    @Test(arguments: ["", "systemd 247", "time 1070", "time 940", "route 0.0.0.0/1", "port tcp 8472 x", "port tcp 6443 slipway-probe"])
+    func theseAreNoFaults(lines: String) throws {
+        let findings = found(try rules(lines))
+        #expect(findings == [])
+    }
+
+    @Test func aWorkerNeedsLess() throws {
+        let findings = found(try rules("cpus 1\nport tcp 2379 etcd", role: .worker))
+        #expect(findings == [])
+    }
+
+    @Test func anotherPodNetworkNeedsNothingOfTheTunnel() throws {
+        var inventory = HostInventory()
+        inventory.network.provider = .other
+        let findings = found(try rules("module vxlan\nport udp 8472\nfirewall firewalld", inventory: inventory))
+        #expect(findings == [])
+    }
+
+    @Test(arguments: ["aarch64", "riscv64"]) func allHostsHaveOneArchitecture(processor: String) throws {
+        let findings = found(try rules(processor: processor))
+        #expect(findings == ["error system"])
+    }
+
+    @Test func withoutAptNothingIsInstalled() throws {
+        let output = Sample.inspection(of: Sample.address(1), time: 0).replacing("program apt-get", with: "missing conntrack conntrack")
+        let facts = HostInspection(output, survey: try HostSurvey("processor x86_64"), asked: 0...1)
+        let checked = HostRules(host: Sample.host(1), role: .worker, inventory: HostInventory(), facts: facts, architecture: nil)
+        #expect(found(checked) == ["error packages"])
+    }
+
+    @Test func exactlyOneAddressHasToQualify() throws {
+        let behindNAT = try rules(host: Sample.host(9))
+        #expect(found(behindNAT) == ["error address"])
+        var inventory = HostInventory()
+        inventory.settings.network = Fixtures.cidr("198.51.100.0/24")
+        let one = try rules("address 198.51.100.1 eth1", inventory: inventory)
+        #expect(one.clusterAddress == Fixtures.address("198.51.100.1"))
+        let lines = "address 198.51.100.1 eth1\naddress 198.51.100.2 eth2"
+        let two = try rules(lines, inventory: inventory)
+        #expect(found(two) == ["error address"])
+        var host = Sample.host(1)
+        host.clusterAddress = Fixtures.address("198.51.100.2")
+        let named = try rules(lines, host: host, inventory: inventory)
+        #expect(named.clusterAddress == host.clusterAddress)
+    }
+}

@@ -1,0 +1,175 @@
+import ClusterModel
+import Foundation
+import Synchronization
+import TestSupport
+import Testing
+
+@testable import HostsCloud
+
+/// Played hosts, and the state of a cluster on them.
+private final class Site: Sendable {
+    let hosts = PlayedHosts()
+    private let state: Mutex<ClusterState>
+    private let sayings = Mutex<[String]>([])
+
+    init(_ cluster: Cluster) { state = Mutex(ClusterState(lineage: "lineage", uid: Sample.identity.uid, desired: cluster)) }
+
+    /// The control plane on host 1, and a worker on host 2.
+    static func standing() async throws -> Site {
+        let site = Site(Sample.cluster())
+        let cloud = try site.cloud()
+        try await site.claim(Sample.design(1, .controlPlane), in: cloud)
+        try await site.claim(Sample.design(2, .worker), in: cloud)
+        return site
+    }
+
+    var said: [String] { sayings.withLock { $0 } }
+
+    /// As a new command has it.
+    func cloud(towards desired: Cluster? = nil, forgetting: Bool = false) throws -> HostsCloud {
+        let known = state.withLock { $0 }
+        let found = HostInventory((desired ?? known.desired).spec, state: known)
+        var inventory = try #require(found)
+        inventory.forgetsSilentHosts = forgetting
+        return HostsCloud(inventory, logins: HostLogins(ssh: hosts, person: Sample.person())) { text in
+            self.sayings.withLock { $0.append(text) }
+        }
+    }
+
+    func claim(_ design: MachineDesign, in cloud: HostsCloud) async throws {
+        let request = MachineRequest(
+            cluster: Sample.identity, design: design, token: "token", tags: [:], hostKey: Secret("unused"), authorizedKeys: [],
+            toolsCheck: nil)
+        let record = try await cloud.createMachine(request)
+        let entry = MachineEntry(design, token: "token", providerID: record.providerID, address: record.address)
+        state.withLock { $0.apply(.machineIntended(entry)) }
+    }
+}
+
+@Suite struct HostsCloudTests {
+    private let controlPlane = Sample.design(1, .controlPlane).name
+    private let worker = Sample.design(2, .worker).name
+
+    private func failure(_ body: () async throws -> Void) async throws -> SlipwayError {
+        var caught: SlipwayError?
+        do { try await body() } catch let error as SlipwayError { caught = error }
+        return try #require(caught)
+    }
+
+    @Test func thePreflightNamesEveryBadHostAndClaimsNone() async throws {
+        let cluster = Sample.cluster(workers: [2, 3, 4])
+        let site = Site(cluster)
+        site.hosts.change(2) { $0.facts = "foreign docker.service runs\n" }
+        site.hosts.change(3) { $0.isSilent = true }
+        site.hosts.change(4) { $0.facts = "port tcp 10250 nginx\n" }
+        let error = try await failure { try await site.cloud().preflight(cluster) }
+        #expect(error.code == .refused)
+        for words in ["192.0.2.2: it has another", "192.0.2.3: 192.0.2.3 is silent", "192.0.2.4: TCP port 10250"] {
+            #expect(error.cause.contains(words))
+        }
+        #expect(!error.cause.contains("192.0.2.1:"))
+        #expect(site.hosts.asked(.claim).isEmpty)
+    }
+
+    @Test func aSilentSpareHoldsUpNothing() async throws {
+        var cluster = Sample.cluster(workers: [2, 3])
+        cluster.spec.pools[0].count = 1
+        let site = Site(cluster)
+        site.hosts.change(3) { $0.isSilent = true }
+        try await site.cloud().preflight(cluster)
+        #expect(site.hosts.asked(.inspect) == [Sample.address(1), Sample.address(2)])
+    }
+
+    @Test func copiesOfAHostAreFound() async throws {
+        let cluster = Sample.cluster(workers: [2, 3, 4])
+        let site = Site(cluster)
+        site.hosts.change(2) { $0.machineID = "192.0.2.1" }
+        site.hosts.change(3) { $0.facts = "key SHA256:key-192.0.2.1\n" }
+        let report = try await site.cloud().check(cluster)
+        let checks: [[String]] = report.hosts.map { host in host.errors.map(\.check) }
+        #expect(checks == [[], ["clone"], ["clone"], []])
+    }
+
+    @Test func aHostOfAnotherClusterIsNotClaimed() async throws {
+        let site = Site(Sample.cluster())
+        let foreign = try Sample.receipt(of: ClusterIdentity(name: "demo", uid: "ffffffff")).line
+        site.hosts.change(2) { $0.receipt = foreign }
+        let error = try await failure { try await site.claim(Sample.design(2, .worker), in: site.cloud()) }
+        #expect(error.code == .refused)
+        #expect(error.cause.contains("ffffffff"))
+        #expect(site.hosts.asked(.claim).isEmpty)
+        let seen = try await site.cloud().observe(Sample.identity)
+        #expect(seen.machines.isEmpty)
+    }
+
+    /// Its pods may still run, so it has to be drained.
+    @Test(arguments: [true, false]) func aSilentWorkerIsNeverLost(isListed: Bool) async throws {
+        let site = try await Site.standing()
+        site.hosts.change(2) { $0.isSilent = true }
+        let seen = try await site.cloud(towards: Sample.cluster(workers: isListed ? [2] : [])).observe(Sample.identity)
+        let silent = seen.machines.filter { $0.isSilent == true }.map(\.name)
+        #expect(seen.machines.map(\.name) == [controlPlane, worker])
+        #expect(silent == [worker])
+    }
+
+    @Test func aSilentControlPlaneHostIsLostOnceItsLineIsGone() async throws {
+        let site = try await Site.standing()
+        site.hosts.change(1) { $0.isSilent = true }
+        let listed = try await site.cloud().observe(Sample.identity)
+        #expect(listed.machines.map(\.name) == [controlPlane, worker])
+        let unlisted = try await site.cloud(towards: Sample.cluster(controlPlane: [3])).observe(Sample.identity)
+        #expect(unlisted.machines.map(\.name) == [worker])
+    }
+
+    @Test func manyRoutesSendEachHostTheTableOnce() async throws {
+        let site = Site(Sample.cluster(workers: Array(2...200)))
+        let cloud = try site.cloud()
+        let designs = (1...200).map { Sample.design($0, $0 == 1 ? .controlPlane : .worker) }
+        for design in designs { try await site.claim(design, in: cloud) }
+        _ = try await designs.concurrentMap { try await cloud.setRoute(Sample.identity, podCIDR: $0.podCIDR, machine: $0.name) }
+        let all = (1...200).map { Sample.address($0) }
+        #expect(site.hosts.asked(.table) == all)
+        let seen = try await site.cloud().observe(Sample.identity)
+        let parts = seen.network?.parts
+        #expect(parts == [HostsCloudSpec.peersPart: HostsCloudSpec.peersAreCurrent])
+    }
+
+    @Test func aHostThatAnswersIsGivenBack() async throws {
+        let site = try await Site.standing()
+        try await site.cloud().deleteMachine(Sample.identity, name: worker)
+        #expect(site.hosts.asked(.release) == [Sample.address(2)])
+        #expect(site.said == ["192.0.2.2 is given back as it was"])
+    }
+
+    @Test func aSilentHostIsOnlyGivenUpOnAPersonsWord() async throws {
+        let site = try await Site.standing()
+        site.hosts.change(2) { $0.isSilent = true }
+        let error = try await failure { try await site.cloud().deleteMachine(Sample.identity, name: worker) }
+        #expect(error.code == .unreachable)
+        #expect(site.said.isEmpty)
+        try await site.cloud(towards: Sample.cluster(workers: [])).deleteMachine(Sample.identity, name: worker)
+        #expect(site.said.last?.contains("list it again") == true)
+        try await site.cloud(forgetting: true).deleteMachine(Sample.identity, name: worker)
+        #expect(site.said.last?.contains("--uid 0011aabb") == true)
+    }
+
+    @Test func scriptsRunOnlyOnTheMachineThatIsMeant() async throws {
+        let site = try await Site.standing()
+        let machine = HostEndpoint(machine: worker, address: Sample.address(2), acceptedFingerprints: [], identity: Secret("unused"))
+        _ = try await site.cloud().access.run("true", on: machine)
+        let precondition = try #require(site.hosts.lastEndpoint?.precondition)
+        // The first has a name that begins with the machine's.
+        let longer = try Sample.receipt(worker + "0").line
+        let foreign = try Sample.receipt(worker, of: ClusterIdentity(name: "demo", uid: "ffffffff")).line
+        let cases: [(String?, String)] = [(nil, "77\n"), (longer, "77\n"), (foreign, "77\n"), (site.hosts.host(2).receipt, "ran\n0\n")]
+        try await withFolder { folder in
+            let path = "\(folder)/host.json"
+            let script = "(\n\(precondition.replacing(HostReceipt.path, with: path))\necho ran\n)\necho $?"
+            for (receipt, expected) in cases {
+                if let receipt { try Data("\(receipt)\n".utf8).write(to: URL(filePath: path)) }
+                let output = try await shell(script)
+                #expect(output == expected)
+            }
+        }
+    }
+}

@@ -1,0 +1,33 @@
+import Bootstrap
+import ClusterModel
+import Foundation
+import Testing
+
+@testable import HostsCloud
+
+@Suite struct NodeFootprintTests {
+    private func isCovered(_ path: String) -> Bool {
+        (NodeFootprint.paths + ["/etc/slipway"]).contains { fnmatch($0, path, 0) == 0 || fnmatch($0 + "/*", path, 0) == 0 }
+    }
+
+    /// What is not in the footprint would stay on a host that is given back.
+    @Test(arguments: [MachineRole.controlPlane, .worker]) func itHasAllThatANodeIsGiven(role: MachineRole) throws {
+        let releases = SupportedVersions.releases
+        for release in [releases[0], releases[releases.count - 1]] {
+            var spec = Sample.cluster().spec
+            spec.kubernetesVersion = release.booted
+            spec.access.sshPublicKeys = ["ssh-ed25519 AAAA me"]
+            spec.registries = [RegistrySpec(name: "docker.io", mirrors: ["https://mirror.example.com"])]
+            let input = try NodeContentInput(cluster: Sample.identity, spec: spec, machine: Sample.design(1, role), secretsVersion: "1")
+            let content = try NodeContent.render(input)
+            var paths: [String] = content.files.map(\.path)
+            paths += content.certificates.flatMap(\.paths)
+            paths += content.folders.map(\.path).filter { !NodeFootprint.parents.contains($0) }
+            let uncovered = paths.filter { !isCovered($0) }
+            let logins = paths.filter { $0.contains("authorized_keys") }
+            #expect(!paths.isEmpty)
+            #expect(uncovered == [], "\(release.title)")
+            #expect(logins == [], "\(release.title)")
+        }
+    }
+}

@@ -1,0 +1,72 @@
+import ClusterModel
+import Foundation
+import Synchronization
+import Templates
+
+@testable import HostsCloud
+
+/// Answers the cloud's scripts as hosts would, without running any. Every host is free and sound until a test changes it.
+final class PlayedHosts: HostAccess {
+    struct Host: Sendable {
+        var receipt: String?
+        var digest: String?
+        var machineID: String?
+        /// Further lines of its inspection.
+        var facts = ""
+        var isSilent = false
+    }
+
+    enum Kind: Sendable { case survey, inspect, claim, release, table, other }
+
+    private let hosts = Mutex<[IPv4Address: Host]>([:])
+    private let calls = Mutex<[(kind: Kind, endpoint: HostEndpoint)]>([])
+
+    func change(_ number: Int, _ change: (inout Host) -> Void) {
+        var host = self.host(number)
+        change(&host)
+        let changed = host
+        hosts.withLock { $0[Sample.address(number)] = changed }
+    }
+
+    func host(_ number: Int) -> Host { hosts.withLock { $0[Sample.address(number)] ?? Host() } }
+
+    /// Those that have answered a script of this kind, once for each time, by address.
+    func asked(_ kind: Kind) -> [IPv4Address] { calls.withLock { $0 }.filter { $0.kind == kind }.map { $0.endpoint.address }.sorted() }
+
+    var lastEndpoint: HostEndpoint? { calls.withLock { $0.last?.endpoint } }
+
+    func run(_ script: String, on endpoint: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
+        let address = endpoint.address
+        let number = Int(address.rawValue & 255)
+        let host = self.host(number)
+        guard !host.isSilent else { throw SlipwayError(.unreachable, doing: "connecting", cause: "\(address) is silent") }
+        let lastLine = String(decoding: script.utf8.reversed().prefix { $0 != 10 }.reversed(), as: UTF8.self)
+        var kind = Kind.other
+        var output = ""
+        if script.hasSuffix(HostTemplates.surveyScript) {
+            kind = .survey
+            if let receipt = host.receipt { output += "receipt \(receipt)\n" }
+            if let digest = host.digest { output += "peers \(digest)\n" }
+            output += "machine-id \(host.machineID ?? address.description)\nprocessor x86_64\n"
+        } else if script.hasSuffix(HostTemplates.claimScript) {
+            kind = .claim
+            let line = script.drop { $0 != "{" }.prefix { $0 != "'" }
+            change(number) { $0.receipt = $0.receipt ?? String(line) }
+        } else if script.hasSuffix(HostTemplates.releaseScript) {
+            kind = .release
+            change(number) { $0 = Host() }
+        } else if lastLine.hasSuffix("sed 's/^/missing /'") {
+            kind = .inspect
+            output = Sample.inspection(of: address, time: Date().timeIntervalSince1970) + host.facts
+        } else if lastLine.hasPrefix("put \"$kept/digest\"") {
+            kind = .table
+            change(number) { $0.digest = String(lastLine.suffix(64)) }
+        }
+        let call = (kind: kind, endpoint: endpoint)
+        calls.withLock { $0.append(call) }
+        return Sample.result(output)
+    }
+
+    func upload(_ content: HostFileContent, to path: String, mode: UInt16, on host: HostEndpoint, timeout: Duration) async throws {}
+    func close() async {}
+}

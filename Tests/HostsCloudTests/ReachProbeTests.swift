@@ -1,0 +1,47 @@
+import ClusterModel
+import Foundation
+import Testing
+
+@testable import HostsCloud
+
+@Suite struct ReachProbeTests {
+    private func peer(_ number: Int, _ role: MachineRole, isNew: Bool) -> ReachProbe.Peer {
+        ReachProbe.Peer(host: Sample.host(number), address: Sample.address(number), role: role, isNew: isNew)
+    }
+
+    private func orders(_ script: String) -> Set<String> {
+        let words = script.split(separator: " ").map { String($0) }.reversed()
+        return Set(words.prefix { $0.contains(":") })
+    }
+
+    @Test func membersTryANewHostAndItTriesTheirAPI() {
+        let (member, new) = (peer(1, .controlPlane, isNew: false), peer(2, .worker, isNew: true))
+        let probe = ReachProbe(peers: [member, new], tunnel: TunnelSpec())
+        let ofMember: Set<String> = ["try:192.0.2.2:tcp:10250", "try:192.0.2.2:udp:8472", "try:192.0.2.2:large:8472"]
+        #expect(orders(probe.script(for: member, servers: [member.address])) == ofMember)
+        let ofNew: Set<String> = [
+            "expect:192.0.2.1:tcp:10250", "expect:192.0.2.1:udp:8472", "expect:192.0.2.1:large:8472", "listen:tcp:10250",
+            "listen:udp:8472", "try:192.0.2.1:tcp:6443",
+        ]
+        #expect(orders(probe.script(for: new, servers: [member.address])) == ofNew)
+    }
+
+    @Test func withoutATunnelWorkersLeaveEachOtherAlone() {
+        let peers = [peer(1, .worker, isNew: true), peer(2, .worker, isNew: true)]
+        let script = ReachProbe(peers: peers, tunnel: nil).script(for: peers[0], servers: [])
+        #expect(orders(script) == ["listen:tcp:10250"])
+    }
+
+    @Test func findingsBelongToTheHostThatWasNotReached() {
+        let outputs = [
+            Sample.address(1): "192.0.2.3 udp 8472\n192.0.2.3 large 8472\n192.0.2.3 tcp 6443\nnoise\n",
+            Sample.address(2): "192.0.2.3 tcp 6443\n192.0.2.4 large 8472\n",
+        ]
+        let causes = ReachProbe(peers: [], tunnel: TunnelSpec()).findings(outputs).mapValues { $0.map(\.cause) }
+        let expected: [IPv4Address: [String]] = [
+            Sample.address(3): ["TCP port 6443 does not answer 192.0.2.1, 192.0.2.2", "UDP port 8472 does not answer 192.0.2.1"],
+            Sample.address(4): ["packets of 1500 bytes from 192.0.2.2 do not arrive whole"],
+        ]
+        #expect(causes == expected)
+    }
+}

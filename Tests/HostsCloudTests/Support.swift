@@ -1,0 +1,90 @@
+import ClusterModel
+import Foundation
+import Subprocess
+import TestSupport
+
+@testable import HostsCloud
+
+enum Sample {
+    static let identity = ClusterIdentity(name: "demo", uid: "0011aabb")
+
+    static func address(_ number: Int) -> IPv4Address { Fixtures.address("192.0.2.\(number)") }
+
+    static func host(_ number: Int, user: String? = nil) -> HostSpec {
+        HostSpec(address: address(number), login: HostLogin(user: user), hostKey: "SHA256:key-\(address(number))")
+    }
+
+    /// Without spares.
+    static func cluster(controlPlane: [Int] = [1], workers: [Int] = [2]) -> Cluster {
+        var cluster = Fixtures.cluster(workers: workers.count, zones: ["a"])
+        cluster.spec.cloud = CloudSpec(provider: .hosts, hosts: HostsCloudSpec())
+        cluster.spec.controlPlane = ControlPlaneSpec(count: controlPlane.count, zones: ["a"], instanceType: "host")
+        cluster.spec.controlPlane.hosts = controlPlane.map { host($0) }
+        cluster.spec.pools[0].instanceType = "host"
+        cluster.spec.pools[0].hosts = workers.map { host($0) }
+        return cluster
+    }
+
+    static func design(_ number: Int, _ role: MachineRole) -> MachineDesign {
+        let pool = role == .controlPlane ? MachineRole.controlPlanePool : "nodes"
+        var design = MachineDesign(
+            name: "demo-\(pool)-a-\(number)", pool: pool, zone: "a", role: role, ordinal: number, instanceType: "host",
+            podCIDR: Fixtures.cidr("10.244.\(number).0/24"))
+        design.host = host(number)
+        return design
+    }
+
+    static func receipt(_ machine: String = "demo-nodes-a-2", of cluster: ClusterIdentity = Sample.identity) -> HostReceipt {
+        HostReceipt(
+            cluster: cluster, machine: machine, token: HostReceipt.token(machine, of: cluster), role: .worker, zone: "a",
+            address: address(2), since: "2026-01-01T00:00:00Z", tags: [:])
+    }
+
+    /// What `host-inspect.sh` prints on a host with which nothing is wrong.
+    static func inspection(of address: IPv4Address, time: Double) -> String {
+        """
+        time \(time)
+        system Debian GNU/Linux 13 (trixie)
+        release debian 13
+        systemd 257
+        cpus 2
+        memory 1973
+        disk 18000
+        key SHA256:key-\(address)
+        program apt-get
+        program perl
+        program ip
+        program ss
+        program flock
+        address \(address) eth0
+        route 192.0.2.0/24
+        port tcp 22 sshd
+        port udp 68 dhclient
+
+        """
+    }
+
+    /// Has no keys and no known hosts.
+    static func person(password: @escaping @Sendable () async throws -> Secret? = { nil }) -> Operator {
+        Operator(home: nil, agent: nil, knownHosts: [], readKey: { _ in Secret("key") }, sudoPassword: password)
+    }
+
+    static func result(_ output: String = "", status: Int32 = 0, errors: String = "") -> HostResult {
+        HostResult(exitStatus: status, output: Array(output.utf8), errorOutput: Array(errors.utf8))
+    }
+}
+
+/// What the script prints.
+func shell(_ script: String) async throws -> String {
+    let result = try await Subprocess.run(
+        .name("sh"), arguments: Arguments(["-c", script]), output: .string(limit: 1 << 20), error: .discarded)
+    let output: String? = result.standardOutput
+    return output ?? ""
+}
+
+func withFolder(_ body: (String) async throws -> Void) async throws {
+    let path = FileManager.default.temporaryDirectory.appending(path: "slipway-\(UUID().uuidString)").path()
+    try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
+    defer { try? FileManager.default.removeItem(atPath: path) }
+    try await body(path)
+}
