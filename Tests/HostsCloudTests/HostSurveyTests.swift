@@ -40,6 +40,14 @@ import Testing
         #expect(later.merged(with: earlier) == expected)
     }
 
+    @Test(arguments: ["nan", "inf", "-inf", "1e30"]) func aTimeThatNoClockShowsIsSurvived(time: String) throws {
+        let output = "time \(time)\n" + Sample.inspection(of: Sample.address(1), time: 5)
+        let facts = HostInspection(output, survey: try HostSurvey("processor x86_64"), asked: 0...10)
+        let rules = HostRules(host: Sample.host(1), role: .worker, inventory: HostInventory(), facts: facts, architecture: nil)
+        let others = rules.findings.filter { $0.check != "clock" }
+        #expect(others.isEmpty)
+    }
+
     /// A host can print anything. That must neither stop the program nor make a claimed host look free.
     @Test func damagedOutputIsSurvived() throws {
         var random = SeededGenerator(seed: 1)

@@ -1,5 +1,7 @@
 import ClusterModel
 import Foundation
+import Templates
+import TestSupport
 import Testing
 
 @testable import HostsCloud
@@ -43,5 +45,20 @@ import Testing
             Sample.address(4): ["packets of 1500 bytes from 192.0.2.2 do not arrive whole"],
         ]
         #expect(causes == expected)
+    }
+
+    /// Only over TCP, as no port of UDP can be reserved.
+    @Test func theScriptNamesOnlyTheWaysThatFail() async throws {
+        let (served, closed) = (try ReservedPort(), try ReservedPort())
+        let perl = "perl -e \(HostTemplates.probeScript.shellQuoted)"
+        let output = try await shell(
+            """
+            \(perl) 127.0.0.1 30 1472 listen:tcp:\(served.number) expect:127.0.0.2:tcp:\(served.number) &
+            \(perl) 127.0.0.2 30 1472 try:127.0.0.1:tcp:\(served.number)
+            wait
+            \(perl) 127.0.0.2 1 1472 try:127.0.0.1:tcp:\(closed.number)
+            """)
+        #expect(output == "127.0.0.1 tcp \(closed.number)\n")
+        withExtendedLifetime(served) {}
     }
 }
