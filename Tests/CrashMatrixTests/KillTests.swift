@@ -30,6 +30,8 @@ import Testing
     @Test(arguments: Scenario.crowded)
     func soItIsWhereThePodRangeIsFull(_ scenario: Scenario) async throws { try await expectConvergence(scenario) }
 
+    @Test func soItIsWhereHostsAreSwapped() async throws { try await expectConvergence(Scenario.relisted, daily: 8) }
+
     private func expectConvergence(_ scenario: Scenario, daily: Int? = nil) async throws {
         let beginning = try await Stage.beginning(of: scenario)
         let all = Failpoints()

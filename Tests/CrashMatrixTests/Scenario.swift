@@ -84,6 +84,22 @@ struct Scenario: Sendable, CustomStringConvertible {
         return Scenario(description: "\(wish) to another release in place, \(controlPlane) + 2", before: before, wanted: wanted, wish: wish)
     }
 
+    /// The lines of a worker and of the control plane are swapped for others, with no host to spare.
+    static let relisted: Scenario = {
+        func listing(controlPlane: Int, workers: [Int]) -> Cluster {
+            func host(_ number: Int) -> HostSpec { HostSpec(address: Fixtures.address("192.0.2.\(number)"), zone: "local-a") }
+            var listed = Scenario.cluster(controlPlane: 1, zones: 1, nodes: workers.count)
+            listed.spec.cloud.provider = .simulatedHosts
+            listed.spec.pools.removeLast()
+            listed.spec.controlPlane.hosts = [host(controlPlane)]
+            listed.spec.pools[0].hosts = workers.map(host)
+            return listed
+        }
+        return Scenario(
+            description: "swap the lines of two hosts", before: listing(controlPlane: 1, workers: [11, 12]),
+            wanted: listing(controlPlane: 2, workers: [12, 13]), wish: .update)
+    }()
+
     private var wantedOrNone: Cluster? {
         get { wanted }
         set { if let newValue { wanted = newValue } }

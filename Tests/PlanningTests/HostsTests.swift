@@ -1,0 +1,171 @@
+import ClusterModel
+import Foundation
+import TestSupport
+import Testing
+
+@testable import Planning
+
+/// Clusters whose pools list their hosts. A host is called by the last number of its address.
+@Suite struct HostsTests {
+    private func host(_ number: Int, zone: String? = nil) -> HostSpec {
+        HostSpec(address: Fixtures.address("192.0.2.\(number)"), zone: zone)
+    }
+
+    private func pool(_ name: String, _ hosts: [HostSpec], count: Int? = nil) -> PoolSpec {
+        let zones = Set(hosts.map(\.zoneName)).sorted()
+        var pool = PoolSpec(name: name, zones: zones, count: count ?? hosts.count, instanceType: "host")
+        pool.hosts = hosts
+        return pool
+    }
+
+    private func cluster(controlPlane: [HostSpec]? = nil, _ pools: [PoolSpec]) -> Cluster {
+        let hosts = controlPlane ?? [host(1)]
+        var cluster = Fixtures.cluster()
+        cluster.spec.cloud = CloudSpec(provider: .hosts, hosts: HostsCloudSpec())
+        cluster.spec.controlPlane = ControlPlaneSpec(count: hosts.count, zones: Set(hosts.map(\.zoneName)).sorted(), instanceType: "host")
+        cluster.spec.controlPlane.hosts = hosts
+        cluster.spec.pools = pools
+        return cluster
+    }
+
+    /// With workers on 11 and 12.
+    private func standing(controlPlane: [HostSpec]? = nil) throws -> World {
+        var world = World(cluster(controlPlane: controlPlane, [pool("nodes", [host(11), host(12)])]))
+        try world.converge()
+        return world
+    }
+
+    private func taken(_ world: World, by pool: String) -> [Int] {
+        let machines = world.state.machines.values.filter { $0.design.pool == pool }.sorted { $0.design.ordinal < $1.design.ordinal }
+        return machines.compactMap { $0.design.host }.map { Int($0.address.rawValue & 255) }
+    }
+
+    private func machine(on number: Int, _ world: World) throws -> MachineDesign {
+        let address = host(number).address
+        let found = world.state.machines.values.first { $0.design.host?.address == address }
+        return try #require(found).design
+    }
+
+    private func step(_ action: Action.Name, _ name: String? = nil, in plan: Plan) throws -> Step {
+        let found = plan.steps.first { $0.action.name == action && (name == nil || $0.address.name == name) }
+        return try #require(found, "no step \(action)")
+    }
+
+    /// All that has to be done before the step.
+    private func ancestors(of step: Step, in plan: Plan) -> Set<String> {
+        var all: Set<String> = []
+        var open = step.after
+        while let id = open.popLast() {
+            if all.insert(id).inserted { open += plan.steps.first { $0.id == id }?.after ?? [] }
+        }
+        return all
+    }
+
+    private func silence(_ name: String, in world: inout World) {
+        for index in world.observation.cloud.machines.indices where world.observation.cloud.machines[index].name == name {
+            world.observation.cloud.machines[index].isSilent = true
+        }
+        world.observation.hosts[name] = .unreachable(reason: "timed out")
+        world.node(name) { $0.conditions = [.init(type: "Ready", status: "Unknown")] }
+    }
+
+    @Test func hostsAreTakenInTheirOrderAndSparesStay() throws {
+        var world = World(cluster([pool("nodes", [host(13), host(11), host(12)], count: 2)]))
+        try world.converge()
+        #expect(taken(world, by: "nodes") == [13, 11])
+        world.desired = cluster([pool("nodes", [host(12), host(13), host(11)], count: 2)])
+        let next = try world.plan()
+        #expect(next.steps.isEmpty, "a new order moves no machine")
+    }
+
+    @Test func aRemovedHostIsDrainedAfterTheSpareHasJoined() throws {
+        var world = try standing()
+        let old = try machine(on: 11, world).name
+        world.desired = cluster([pool("nodes", [host(12), host(13)])])
+        let plan = try world.plan()
+        let new = try step(.createMachine, in: plan).address.name
+        let admit = try step(.admitNode, new, in: plan)
+        let before = ancestors(of: try step(.drainNode, old, in: plan), in: plan)
+        let delete = try step(.deleteMachine, old, in: plan)
+        #expect(before.contains(admit.id))
+        #expect(delete.reason.new == Reason.hostIsGivenBack)
+        try world.converge()
+        #expect(taken(world, by: "nodes") == [12, 13])
+    }
+
+    @Test(arguments: [("nodes", "b"), ("batch", "a")]) func aHostThatMovesLeavesBeforeItJoins(name: String, zone: String) throws {
+        var world = try standing()
+        let old = try machine(on: 12, world).name
+        let moved = host(12, zone: zone)
+        world.desired = cluster(name == "nodes" ? [pool(name, [host(11), moved])] : [pool("nodes", [host(11)]), pool(name, [moved])])
+        let plan = try world.plan()
+        let claims = plan.steps.filter { $0.action.name == .createMachine }
+        _ = try step(.deleteMachine, old, in: plan)
+        #expect(claims.isEmpty)
+        #expect(plan.isFirstPart == true)
+        try world.converge()
+        let new = try machine(on: 12, world)
+        #expect(new.pool == name)
+        #expect(new.zone == zone)
+    }
+
+    @Test(arguments: [1, 3]) func aControlPlaneHostLeavesAfterItsSuccessorHasJoined(count: Int) throws {
+        var world = try standing(controlPlane: (1...count).map { host($0) })
+        let old = try machine(on: 1, world).name
+        let numbers = Array(2...(count + 1))
+        world.desired = cluster(controlPlane: numbers.map { host($0) }, world.desired.spec.pools)
+        let plan = try world.plan()
+        let join = try step(.joinEtcd, in: plan)
+        let before = ancestors(of: try step(.leaveEtcd, old, in: plan), in: plan)
+        #expect(before.contains(join.id))
+        try world.converge()
+        #expect(taken(world, by: MachineRole.controlPlanePool) == numbers)
+        #expect(world.etcdMembers.count == count)
+    }
+
+    @Test func theOnlyControlPlaneHostCannotLeaveToJoinAgain() throws {
+        var world = try standing()
+        world.desired = cluster(controlPlane: [host(1, zone: "b")], world.desired.spec.pools)
+        let error = #expect(throws: SlipwayError.self) { try world.plan() }
+        #expect(error?.code == .refused)
+        #expect(error?.cause.contains("only control plane node") == true)
+    }
+
+    @Test func aSilentWorkerIsLeftAloneWithAWarning() throws {
+        var world = try standing()
+        let name = try machine(on: 12, world).name
+        silence(name, in: &world)
+        let plan = try world.plan()
+        let warnings = plan.warnings.filter { $0.contains(name) && $0.contains("192.0.2.12") }
+        #expect(plan.steps.map(\.id) == [])
+        #expect(warnings.count == 1)
+    }
+
+    @Test func aHostThatReturnsIsCleanedBeforeItIsClaimedAgain() throws {
+        var world = try standing()
+        let whole = world.desired
+        let old = try machine(on: 12, world)
+        let records = world.observation.cloud.machines.filter { $0.name == old.name }
+        var record = try #require(records.first)
+        record.tags[Tag.podCIDR] = "\(old.podCIDR)"
+        world.desired = cluster([pool("nodes", [host(11)])])
+        try world.converge()
+        world.observation.cloud.machines.append(record)
+        world.desired = whole
+        let plan = try world.plan()
+        let clean = try step(.deleteMachine, old.name, in: plan)
+        let before = ancestors(of: try step(.createMachine, in: plan), in: plan)
+        #expect(before.contains(clean.id))
+    }
+
+    @Test func aStopPassesOverASilentWorker() throws {
+        var world = try standing()
+        let name = try machine(on: 12, world).name
+        silence(name, in: &world)
+        let plan = try Planner.stop(world.state, observation: world.observation)
+        let stopped = plan.steps.filter { $0.action.name == .stopMachine }.map(\.address.name)
+        #expect(stopped.count == 2)
+        #expect(!stopped.contains(name))
+        #expect(plan.warnings == ["\(name) does not answer: what runs on it is not stopped"])
+    }
+}
