@@ -119,9 +119,17 @@ import Testing
 
     // MARK: Addresses
 
-    private func asked(_ ask: (APIConnection) async throws -> Void) async throws -> [APIEndpoint] {
+    private func askedForHealth(of machine: MachineEntry) async throws -> [APIEndpoint] {
+        try await asked { connection in
+            let health = await connection.health(of: machine, state: Fixtures.state([machine]))
+            #expect(health.status == .ready)
+        }
+    }
+
+    private func asked(login: MachineLogin? = nil, _ ask: (APIConnection) async throws -> Void) async throws -> [APIEndpoint] {
         let endpoints = Mutex<[APIEndpoint]>([])
-        let connection = APIConnection(secretsCache: try Sample.secretsCache(), run: TestClock(start: Sample.start).context) { endpoint in
+        let run = TestClock(start: Sample.start).context
+        let connection = APIConnection(secretsCache: try Sample.secretsCache(), run: run, login: login) { endpoint in
             endpoints.withLock { $0.append(endpoint) }
             return FakeClusterAccess { $0.health = { APIHealth(status: .ready) } }
         }
@@ -137,13 +145,40 @@ import Testing
         #expect(try await asked { _ = try await $0.access(state) }.map(\.url) == ["https://api.example:6443"])
     }
 
+    /// Only the second control plane host is behind a jump host.
+    private struct Tunnels: HostAccess {
+        func tunnel(to port: UInt16, on host: HostEndpoint) async throws -> UInt16? {
+            port == 6443 && host.machine == "demo-control-plane-a-2" ? 40002 : nil
+        }
+        func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
+            throw UnexpectedCall("run")
+        }
+        func upload(_ content: HostFileContent, to path: String, mode: UInt16, on host: HostEndpoint, timeout: Duration) async throws {}
+        func close() async {}
+    }
+
+    @Test func onHostsEveryControlPlaneMachineIsAServer() async throws {
+        var machines = [1, 2, 3].map { Fixtures.machine(.controlPlane, $0) } + [Fixtures.machine(.worker)]
+        for index in machines.indices { machines[index].design.host = HostSpec(address: Fixtures.address("192.0.2.\(index + 1)")) }
+        var state = Fixtures.state(machines)
+        state.desired.spec.cloud = CloudSpec(provider: .hosts, hosts: HostsCloudSpec())
+        let login = MachineLogin(hosts: Tunnels(), secretsCache: try Sample.secretsCache())
+        let endpoints = try await asked(login: login) { _ = try await $0.access(state) }
+        let endpoint = try #require(endpoints.first)
+        let urls: [String] = endpoint.others.map { $0.url }
+        let addresses: [IPv4Address?] = endpoint.others.map { $0.connectsTo }
+        #expect(endpoint.url == "https://100.96.8.11:6443")
+        #expect(urls == ["https://demo-control-plane-a-2:40002", "https://100.96.8.13:6443"])
+        #expect(addresses == [Fixtures.address("127.0.0.1"), nil])
+    }
+
     /// Its certificate does not change with the address that it has outside.
     @Test func aControlPlaneNodeIsReachedOutsideAndKnownByItsName() async throws {
         var controlPlaneNode = Fixtures.machine(.controlPlane)
-        let inside = try await asked { connection in #expect(await connection.health(of: controlPlaneNode).status == .ready) }
+        let inside = try await askedForHealth(of: controlPlaneNode)
         #expect(inside.map(\.url) == ["https://100.96.8.11:6443"] && inside.allSatisfy { $0.connectsTo == nil })
         controlPlaneNode.accessAddress = Fixtures.address("198.51.100.7")
-        let outside = try await asked { connection in #expect(await connection.health(of: controlPlaneNode).status == .ready) }
+        let outside = try await askedForHealth(of: controlPlaneNode)
         #expect(outside.map(\.url) == ["https://\(Sample.controlPlaneNode):6443"])
         #expect(outside.map(\.connectsTo) == [Fixtures.address("198.51.100.7")])
         let state = Fixtures.state([controlPlaneNode])
