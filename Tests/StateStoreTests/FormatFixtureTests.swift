@@ -85,6 +85,33 @@ import Testing
         #expect(try Self.accountRecord().line() == journal, "and is written as ever")
     }
 
+    /// Everything that only a cluster on hosts says.
+    private static func stateOnHosts() throws -> ClusterState {
+        let key = "SHA256:ungWv48Bz+pBQUDeXa4iI7ADYaOWF3qctBD/YfIAFa0"
+        let jump = JumpHostSpec(address: "jump.example.com", user: "jump", port: 2200, identity: "~/.ssh/jump", hostKey: key)
+        let login = HostLogin(user: "ana", port: 2222, identity: "~/.ssh/hosts", via: [jump])
+        let settings = HostsCloudSpec(
+            login: login, network: Fixtures.cidr("198.51.100.0/24"), apiAddress: "api.example.com",
+            tunnel: TunnelSpec(port: 4789, mtu: 1400))
+        let host = HostSpec(
+            address: Fixtures.address("192.0.2.2"), login: login, hostKey: key, zone: "a", clusterAddress: Fixtures.address("198.51.100.2"))
+        var state = try Sample.state()
+        state.desired.spec.cloud = CloudSpec(provider: .hosts, hosts: settings)
+        state.desired.spec.controlPlane.hosts = [HostSpec(address: Fixtures.address("192.0.2.1"))]
+        state.desired.spec.pools[0].hosts = [host]
+        var machine = try Sample.machine(1)
+        machine.design.host = host
+        state.apply(.machineIntended(machine))
+        return state
+    }
+
+    @Test func aClusterOnHostsStaysReadable() throws {
+        let state = try Self.stateOnHosts()
+        let document = try Self.fixture("v1/state-hosts.json") { try StateDocument(state).bytes() }
+        #expect(try StateDocument(document).state == state)
+        #expect(try StateDocument(state).bytes() == document, "and is written as ever")
+    }
+
     private static func rollingRecord(_ ordinals: [String: Int]? = ["control-plane": 1, "nodes": 3]) -> JournalRecord {
         JournalRecord(
             sequence: 1, lineage: Sample.lineage, serial: 1, time: Date(timeIntervalSince1970: 1_700_000_000), change: .rolling(ordinals),
@@ -412,7 +439,8 @@ import Testing
         underWay.apply(.rolling(["nodes": 3]))
         underWay.apply(.restoring(RestoreNote(id: "a", backup: "b", from: "c")))
         underWay.apply(.planBegun("a"))
-        for state in [try Self.fullState(), try Self.cloudState(), try Self.stateOnAWS(), try Sample.state(), underWay] {
+        let onHosts = try Self.stateOnHosts()
+        for state in [try Self.fullState(), try Self.cloudState(), try Self.stateOnAWS(), try Sample.state(), underWay, onHosts] {
             #expect(document.problems(try StateCoding.decode(JSONValue.self, StateDocument(state).bytes())) == [])
         }
         let line = JSONSchemaValidator(StateJSONSchema.journalLine)
@@ -482,6 +510,7 @@ import Testing
             .union(keys(StateCoding.decode(JSONValue.self, Self.begunRecord.line())))
             .union(records.reduce(into: Set<String>()) { $0.formUnion(keys(try StateCoding.decode(JSONValue.self, $1.line()))) })
         let schemas = named(StateJSONSchema.document).union(named(StateJSONSchema.journalLine))
-        #expect(schemas.subtracting(written) == [], "in a schema and never written")
+        let onHosts = keys(try StateCoding.decode(JSONValue.self, StateDocument(Self.stateOnHosts()).bytes()))
+        #expect(schemas.subtracting(written).subtracting(onHosts) == [], "in a schema and never written")
     }
 }
