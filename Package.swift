@@ -128,7 +128,7 @@ let package = Package(
             name: "slipway-bench",
             dependencies: [
                 "Operations", "Engine", "Planning", "SimulatedCloud", "AWSCloud", "AWSAPI", "StateStore", "PKI", "ClusterModel",
-                "TestSupport",
+                "SSH", "TestSupport",
             ], path: "Benchmarks", exclude: ["terraform"], swiftSettings: swiftSettings),
         tests("ClusterModel", []),
         tests("HostFiles", [subprocess]),

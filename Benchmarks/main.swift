@@ -15,6 +15,7 @@ do {
         case "calls": try await CallsBench.run()
         case "state": try await StateBench.run()
         case "aws": try await AWSBench.run()
+        case "hosts": try await HostsBench.run()
         default: throw Surprise("no such part: \(part)")
         }
     }

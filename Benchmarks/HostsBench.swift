@@ -1,0 +1,59 @@
+import ClusterModel
+import Foundation
+import SSH
+
+/// One command or one file for many hosts at once. `scripts/bench-hosts` starts the servers, says what to do, takes the time of the
+/// whole process and verifies the result, as it does for the peers.
+enum HostsBench {
+    private struct Job: Decodable, Sendable {
+        let addresses: [String]
+        let keyFile: String
+        let fingerprint: String
+        let command: String
+        /// Sent in the place of the command.
+        let upload: Upload?
+    }
+
+    private struct Upload: Decodable, Sendable {
+        let path: String
+        let sha256: String
+        /// The hosts share their files, so each gets one that is named by its address.
+        let folder: String
+    }
+
+    /// All hosts share this machine's processors, so a login takes as long as all of them together.
+    private static let patience = Duration.seconds(120)
+
+    static func run() async throws {
+        guard let text = ProcessInfo.processInfo.environment["SLIPWAY_BENCH_HOSTS"] else {
+            throw Surprise("SLIPWAY_BENCH_HOSTS names no servers: start scripts/bench hosts")
+        }
+        let job = try JSONDecoder().decode(Job.self, from: Data(text.utf8))
+        let key = try Data(contentsOf: URL(fileURLWithPath: job.keyFile))
+        let identity = Secret([UInt8](key))
+        let endpoints = try job.addresses.map { name -> HostEndpoint in
+            guard let address = IPv4Address(name) else { throw Surprise("not an address: \(name)") }
+            return HostEndpoint(machine: name, address: address, hostKeyFingerprint: job.fingerprint, identity: identity)
+        }
+        let hosts = SSHHosts(options: SSHOptions(connectBudget: patience, connectTimeout: patience, handshakeTimeout: patience))
+        try await withThrowingTaskGroup(of: String.self) { group in
+            for endpoint in endpoints {
+                group.addTask { try await perform(job, on: endpoint, through: hosts) }
+            }
+            for try await line in group { print(line) }
+        }
+        await hosts.close()
+    }
+
+    /// - Returns: the line that tells what the host did.
+    private static func perform(_ job: Job, on host: HostEndpoint, through hosts: SSHHosts) async throws -> String {
+        if let upload = job.upload {
+            let content = HostFileContent.file(path: upload.path, sha256: upload.sha256)
+            try await hosts.upload(content, to: "\(upload.folder)/\(host.machine)", mode: 0o644, on: host, timeout: patience)
+            return "sent\t\(host.machine)"
+        }
+        let result = try await hosts.run(job.command, on: host, input: [], timeout: patience)
+        guard result.exitStatus == 0 else { throw Surprise("\(host.machine) ended with status \(result.exitStatus): \(result.errorText)") }
+        return "output\t\(host.machine)\t\(result.text.trimmingCharacters(in: .newlines))"
+    }
+}
