@@ -15,7 +15,9 @@ if [ ! -d "$before" ]; then
     mkdir -p "$before.new/files"
     for path in $PATHS; do
         if [ -e "$path" ] || [ -L "$path" ]; then cp -a --parents "$path" "$before.new/files"; fi
-    done
+        # Of a link only the link is kept, so what it leads to is never deleted.
+        if [ -L "$path" ] && [ -d "$path" ]; then find "$path/" -mindepth 1 -maxdepth 1; fi
+    done >"$before.new/linked"
     for folder in $PARENTS; do [ -e "$folder" ] || echo "$folder"; done >"$before.new/parents"
     kernel_settings >"$before.new/settings"
     mount_points >"$before.new/mounts"
@@ -27,11 +29,15 @@ if [ ! -d "$before" ]; then
     sync "$kept"
 fi
 put "$kept/tags.json" 600 "$TAGS"
+rm -f "$kept/stopped"
 
+export DEBIAN_FRONTEND=noninteractive NEEDRESTART_MODE=l
+# An earlier claim may have lost its power in the middle. Where somebody else has dpkg's lock, apt waits for it below.
+if [ -e "$before/packages" ]; then dpkg --configure -a 9<&- </dev/null >&2 || :; fi
 packages=$(sh -c "$MISSING" | cut -d ' ' -f 2 | sort -u)
 [ -n "$packages" ] || exit 0
 echo "$packages" >>"$before/packages"
-export DEBIAN_FRONTEND=noninteractive NEEDRESTART_MODE=l
+sync "$before/packages"
 # One stale archive fails the update, and the others may have all that is needed. Nothing that apt starts is to inherit the lock.
 apt-get update -qq 9<&- </dev/null >&2 || :
 # shellcheck disable=SC2086 # a list

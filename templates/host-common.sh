@@ -3,6 +3,7 @@
 # UNITS, those of a node.
 set -eu
 umask 022
+cd /
 receipt=/etc/slipway/host.json
 kept=/var/lib/slipway-host
 
@@ -34,6 +35,8 @@ put() {
     sync "${1%/*}"
     changed="$changed $1"
 }
+
+mount_points() { cut -d ' ' -f 5 /proc/self/mountinfo; }
 
 # processes_in PATTERN: those of the cgroups that match.
 processes_in() { grep -lsE "^[0-9]+:[^:]*:/($1)" /proc/[0-9]*/cgroup | cut -d / -f 3; }

@@ -39,8 +39,12 @@ for unit in kubelet k3s k3s-agent rke2-server rke2-agent k0scontroller k0sworker
 done
 [ -z "$(processes_in kubepods)" ] || echo 'foreign pods run on it'
 for folder in /etc/kubernetes /var/lib/kubelet /var/lib/etcd /var/lib/containerd /etc/cni/net.d; do
-    [ -z "$(find "$folder" -type f ! -name '.*' -print -quit 2>/dev/null)" ] || echo "foreign $folder holds files"
+    [ -z "$(find "$folder/" -type f ! -name '.*' -print -quit 2>/dev/null)" ] || echo "foreign $folder holds files"
+    mount_points | awk -v folder="$(realpath -m "$folder")/" 'index($0, folder) == 1 { print "foreign something is mounted at", $0 }'
 done
+
+# With br_netfilter the firewall also judges what crosses these.
+[ -e /proc/sys/net/bridge ] || find /sys/class/net/*/brif -maxdepth 0 ! -empty 2>/dev/null | awk -F / '{ print "bridge", $5 }'
 
 # What iptables accepts, a table of nftables still drops. Those of iptables itself have names in upper case.
 if systemctl is-active --quiet firewalld.service 2>/dev/null; then

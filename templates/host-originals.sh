@@ -16,8 +16,6 @@ kernel_settings() {
     cd /
 }
 
-mount_points() { cut -d ' ' -f 5 /proc/self/mountinfo; }
-
 # Rules and chains, without counters and without the empty tables that appear when anybody first looks.
 firewall() { "$1-save" 2>/dev/null | awk '/^\*/ { table = substr($1, 2) } /^-A/ { print table, $0 } /^:/ && $2 != "ACCEPT" { print table, $1, $2 }'; }
 
@@ -27,7 +25,7 @@ nft_tables() { nft list tables 2>/dev/null | grep -E '^table [a-z0-9]+ kube-' ||
 snapshot() {
     {
         find /etc /etc/systemd/system /etc/systemd/system/*.wants /opt /usr/local/bin /usr/libexec /var/lib /var/log \
-            -mindepth 1 -maxdepth 1 ! -name 'slipway-host' ! -path /etc/slipway -printf 'file %p\n'
+            -mindepth 1 -maxdepth 1 ! -name 'slipway-host' ! -path /etc/slipway -printf 'file %p\n' || :
         ip -o link show | awk '{ sub(/[:@].*/, "", $2); print "link", $2 }'
         ip -4 route show | sed 's/^/route /'
         mount_points | grep -vE '^/run/(user|credentials)/' | sed 's/^/mount /'

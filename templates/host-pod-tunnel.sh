@@ -6,14 +6,18 @@ set -eu
 link=slipway0
 
 # VXLAN has no login, so its port is closed first. The table mangle comes before whatever the host's own firewall accepts. Pods would be
-# masqueraded as their host, so they may not send to that port either. Everything else only lets pods' packets past that firewall.
+# masqueraded as their host, so they may not send to that port either; and the host routes no neighbour to pods, but for Services.
+# The table filter only lets pods' packets past the host's own firewall.
 iptables-restore --noflush --wait <<RULES
 *mangle
 :SLIPWAY-TUNNEL - [0:0]
 :SLIPWAY-PODS - [0:0]
 $(awk '{ print "-A SLIPWAY-TUNNEL -s", $2, "-j RETURN" }' "$PEERS")
 -A SLIPWAY-TUNNEL -j DROP
--A SLIPWAY-PODS -i cni0 ! -d $POD_CIDR -j DROP
+-A SLIPWAY-PODS -i cni0 -p udp --dport $TUNNEL_PORT ! -d $POD_CIDR -j DROP
+-A SLIPWAY-PODS -i cni0 -j RETURN
+-A SLIPWAY-PODS -i $link -j RETURN
+-A SLIPWAY-PODS -d $POD_CIDR -m conntrack ! --ctstate RELATED,ESTABLISHED,DNAT -j DROP
 COMMIT
 *filter
 :SLIPWAY-INPUT - [0:0]
@@ -35,9 +39,12 @@ jump() {
     iptables --wait -t "$table" -C "$@" 2>/dev/null || iptables --wait -t "$table" -I "$@"
 }
 jump mangle INPUT -p udp --dport "$TUNNEL_PORT" -j SLIPWAY-TUNNEL
-jump mangle FORWARD -p udp --dport "$TUNNEL_PORT" -j SLIPWAY-PODS
+jump mangle FORWARD -j SLIPWAY-PODS
 jump filter INPUT -j SLIPWAY-INPUT
 jump filter FORWARD -j SLIPWAY-FORWARD
+# The same rule as kubelet's start adds: a reload of the host's firewall removes it while kubelet runs on.
+set -- POSTROUTING -s "$RANGE" ! -d "$POD_CIDR" -j MASQUERADE --random-fully
+iptables --wait -t nat -C "$@" 2>/dev/null || iptables --wait -t nat -A "$@"
 
 # A hardware address follows from the range, so that no host has to learn another's.
 # shellcheck disable=SC2016 # for awk

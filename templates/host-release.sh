@@ -1,7 +1,7 @@
 #!/bin/sh
 # Gives this host back as it was before its claim, and prints what differs all the same: `new THING`, `gone THING`, `package NAME`.
 # Every part can be repeated, and the receipt goes last. A host that is not the machine of TOKEN is left alone.
-# Environment: NETWORK_UNITS; POD_RANGE, that of this machine's pods.
+# Environment: NETWORK_UNITS; ROLE; POD_RANGE, that of this machine's pods.
 lock
 is_ours || exit 0
 
@@ -38,7 +38,8 @@ remove_links() {
 # clean_firewall FAMILY: removes the chains that a node has added, and the rules that lead to them, in one transaction for each table.
 clean_firewall() {
     command -v "$1-save" >/dev/null || return 0
-    firewall "$1" | awk -v before="$before/$1" -v range="$POD_RANGE" '
+    # In memory: the disk may be full.
+    undo=$(firewall "$1" | awk -v before="$before/$1" -v range="$POD_RANGE" '
         BEGIN { while ((getline line <before) > 0) old[line] }
         $2 ~ /^:(KUBE|CNI|SLIPWAY)-/ && !($0 in old) {
             chain = substr($2, 2)
@@ -54,8 +55,8 @@ clean_firewall() {
             rules[$1] = rules[$1] "-D" substr($0, length($1) + 4) "\n"
             tables[$1]
         }
-        END { for (table in tables) printf "*%s\n%s%s%sCOMMIT\n", table, rules[table], flushed[table], deleted[table] }' >"$kept/undo"
-    [ ! -s "$kept/undo" ] || "$1-restore" --noflush --wait <"$kept/undo"
+        END { for (table in tables) printf "*%s\n%s%s%sCOMMIT\n", table, rules[table], flushed[table], deleted[table] }')
+    [ -z "$undo" ] || printf '%s\n' "$undo" | "$1-restore" --noflush --wait
 }
 
 remove_cgroups() {
@@ -67,7 +68,8 @@ restore_files() {
     for path in $PATHS; do
         if [ -d "$path" ] && { [ -L "$path" ] || mountpoint -q "$path"; }; then
             # Its owner has put the folder on another disk.
-            find "$path/" -xdev -mindepth 1 ! -name lost+found -delete
+            find "$path/" -mindepth 1 -maxdepth 1 ! -name lost+found | grep -vxF -f "$before/linked" |
+                xargs --no-run-if-empty --delimiter '\n' rm -rf --one-file-system
         else
             rm -rf --one-file-system "$path"
         fi
@@ -75,16 +77,31 @@ restore_files() {
     (
         cd "$before/files"
         for path in $(set -f && for pattern in $PATHS; do echo ".$pattern"; done); do
-            if [ -e "$path" ] || [ -L "$path" ]; then cp -aT "$path" "${path#.}"; fi
+            if [ -d "$path" ] && [ ! -L "$path" ]; then
+                cp -a "$path/." "${path#.}/"
+            elif [ -e "$path" ] || [ -L "$path" ]; then
+                cp -aT --remove-destination "$path" "${path#.}"
+            fi
         done
     )
     while read -r folder; do rmdir "$folder" 2>/dev/null || :; done <"$before/parents"
 }
 
+# What the owner has configured since the claim counts before what was there then.
 restore_settings() {
-    while read -r name value; do
-        [ ! -e "/proc/sys/$name" ] || [ "$(cat "/proc/sys/$name")" = "$value" ] || echo "$value" >"/proc/sys/$name" || :
-    done <"$before/settings"
+    sysctl=/usr/lib/systemd/systemd-sysctl
+    [ -x $sysctl ] || sysctl=/lib/systemd/systemd-sysctl
+    {
+        cat "$before/settings"
+        # The module stays loaded, and would go on showing the owner's bridges to the firewall.
+        grep -q '^net/bridge/' "$before/settings" || printf 'net/bridge/bridge-nf-call-%s 0\n' iptables ip6tables arptables
+    } | while read -r name value; do
+        [ -e "/proc/sys/$name" ] && [ "$(cat "/proc/sys/$name")" != "$value" ] || continue
+        # These follow ip_forward, which has come first.
+        case $name in */forwarding) [ "$value" = 1 ] || [ "$(cat /proc/sys/net/ipv4/ip_forward)" = 0 ] || continue ;; esac
+        echo "$value" >"/proc/sys/$name" || :
+        $sysctl --prefix="/$name" 2>/dev/null || :
+    done
 }
 
 differences() {
@@ -98,6 +115,10 @@ differences() {
 
 # Without the originals nothing was changed yet, or all is back already.
 if [ -d "$before" ]; then
+    if systemctl is-active --quiet docker.service; then
+        echo "Docker was installed after the claim, and runs its containers in the containerd that is about to be removed: stop it" >&2
+        exit 77
+    fi
     stop_node
     # shellcheck disable=SC2086 # a list
     switch_off $NETWORK_UNITS
@@ -108,9 +129,9 @@ if [ -d "$before" ]; then
     remove_cgroups
     restore_files
     restore_settings
-    if ! grep -qx 'user etcd' "$before/snapshot" && getent passwd etcd >/dev/null; then userdel etcd; fi
+    if [ "$ROLE" = control-plane ] && ! grep -qx 'user etcd' "$before/snapshot" && getent passwd etcd >/dev/null; then userdel etcd; fi
     systemctl daemon-reload
-    find /etc/slipway -mindepth 1 ! -path "$receipt" -delete
+    rm -rf /etc/slipway/content.* /etc/slipway/changed /etc/slipway/etcd-* /etc/slipway/recovery*
     differences
     sync
     mv "$before" "$before.old"

@@ -97,6 +97,9 @@ extension ClusterDriver {
             for attempt in 1...3 {
                 do {
                     return try await images.bring(wanted, for: addon.name, to: machine.name, state: state)
+                } catch let error as SlipwayError where machine.role == .worker && machine.host != nil && error.code != .failed {
+                    // A silent host holds up nobody. It pulls them itself when it is back.
+                    return context.progress("\(machine.name) gets no images: \(error.cause)")
                 } catch let error as SlipwayError where isLeaving {
                     if attempt == 3 { context.progress("\(machine.name) gets no images: \(error.cause)") }
                 }

@@ -15,7 +15,7 @@ struct HostInspection: Sendable {
         lines = HostLines(output)
         self.survey = survey
         missing = RequiredTools.missing(in: lines.all("missing").joined(separator: "\n"))
-        let time = lines.first("time").flatMap { Double($0) } ?? asked.lowerBound
+        let time = lines.first("time").flatMap { Double($0) }.flatMap { abs($0) < 1e12 ? $0 : nil } ?? asked.lowerBound
         clockOffset = (time - asked.upperBound)...(time - asked.lowerBound)
     }
 

@@ -19,6 +19,7 @@ public actor HostLogins {
     private var jumpHosts: [JumpHostSpec: HostEndpoint] = [:]
     /// A refusal is kept, too: further tries with a wrong password could lock the account.
     private var sudo: [Way: Result<PersonalLogin.Sudo?, SlipwayError>] = [:]
+    private var sudoTurns: [Way: SerialQueue] = [:]
     private var silences: [Way: (error: SlipwayError, until: ContinuousClock.Instant)] = [:]
     private let asking = SerialQueue()
     private var password: Secret??
@@ -55,10 +56,19 @@ public actor HostLogins {
         if let silence = silences[way], ContinuousClock.now < silence.until { throw silence.error }
         var endpoint = try await endpoint(of: host, claimedKey: claimedKey)
         guard endpoint.user != HostLogin.defaultUser else { return endpoint }
-        let found = if let known = sudo[way] { known } else { try await findSudo(on: endpoint, timeout: timeout) }
-        sudo[way] = found
-        endpoint.personal?.sudo = try found.get()
+        if sudo[way] == nil {
+            let turns = sudoTurns[way] ?? SerialQueue()
+            sudoTurns[way] = turns
+            try await turns.run { [endpoint] in try await self.noteSudo(of: way, on: endpoint, timeout: timeout) }
+        }
+        endpoint.personal?.sudo = try sudo[way]?.get()
         return endpoint
+    }
+
+    private func noteSudo(of way: Way, on host: HostEndpoint, timeout: Duration) async throws {
+        guard sudo[way] == nil else { return }
+        let found = try await findSudo(on: host, timeout: timeout)
+        sudo[way] = found
     }
 
     func noteSilence(of host: HostSpec, claimedKey: String?, _ error: SlipwayError) {

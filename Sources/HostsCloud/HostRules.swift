@@ -22,7 +22,10 @@ struct HostRules {
     /// Of the cluster's other hosts; nil for the first one.
     let architecture: Architecture?
 
-    var findings: [Finding] { [system, owner, address, ports, ranges, clock, firewall, modules, packages, size].flatMap(\.self) }
+    var findings: [Finding] { [system, owner, address, ports, ranges, clock, firewall, modules, packages, size, disk].flatMap(\.self) }
+
+    /// What a host that is still another machine of the cluster can be asked already.
+    var findingsBeforeMove: [Finding] { address + size }
 
     /// Where the other hosts are to reach it; nil unless exactly one of its addresses qualifies.
     var clusterAddress: IPv4Address? { candidates.count == 1 ? candidates.first : nil }
@@ -117,8 +120,13 @@ struct HostRules {
     }
 
     private var firewall: [Finding] {
-        guard inventory.network.connectsPods else { return [] }
-        return facts.lines.rows("firewall").map { row in
+        let bridges = facts.lines.all("bridge").map { bridge in
+            Finding(
+                .warning, "firewall", "Kubernetes needs br_netfilter, with which the firewall also judges what crosses the bridge \(bridge)",
+                remedy: "iptables -I FORWARD -i \(bridge) -o \(bridge) -j ACCEPT")
+        }
+        guard inventory.network.connectsPods else { return bridges }
+        return bridges + facts.lines.rows("firewall").map { row in
             guard row.first == "nftables" else {
                 return Finding(
                     .error, "firewall", "firewalld would drop the packets of pods",
@@ -164,15 +172,14 @@ struct HostRules {
     }
 
     private var size: [Finding] {
-        let least = role == .controlPlane ? InstanceType.host.cpus : 1
-        let measures = [
-            (facts.lines.number("cpus"), least, "processors"), (facts.lines.number("memory"), Self.leastMemoryMiB, "MiB of memory"),
-            (facts.lines.number("disk"), Self.leastDiskMiB, "MiB free in /var/lib"),
-        ]
-        return measures.compactMap { found, least, unit in
-            guard let found, found < least else { return nil }
-            return Finding(.error, "size", "it has \(found) \(unit)", remedy: "give it \(least) or more")
-        }
+        lack("cpus", role == .controlPlane ? InstanceType.host.cpus : 1, "processors") + lack("memory", Self.leastMemoryMiB, "MiB of memory")
+    }
+
+    private var disk: [Finding] { lack("disk", Self.leastDiskMiB, "MiB free in /var/lib") }
+
+    private func lack(_ key: Substring, _ least: Int, _ unit: String) -> [Finding] {
+        guard let found = facts.lines.number(key), found < least else { return [] }
+        return [Finding(.error, "size", "it has \(found) \(unit)", remedy: "give it \(least) or more")]
     }
 }
 

@@ -3,6 +3,8 @@ import Foundation
 
 /// What every look at a cluster reads of a host (`host-survey.sh`).
 struct HostSurvey: Sendable, Equatable {
+    static let readingReceipt = "reading its receipt"
+
     /// Nil on a host that is nobody's.
     var receipt: HostReceipt?
     var tags: NetworkTags?
@@ -22,7 +24,7 @@ struct HostSurvey: Sendable, Equatable {
             receipt = try? JSONDecoder().decode(HostReceipt.self, from: Data(text.utf8))
             guard receipt?.formatVersion == HostReceipt.currentFormatVersion else {
                 throw SlipwayError(
-                    .refused, doing: "reading its receipt", cause: "\(HostReceipt.path) is damaged, or a later Slipway has written it",
+                    .refused, doing: Self.readingReceipt, cause: "\(HostReceipt.path) is damaged, or a later Slipway has written it",
                     hint: "use the newest version that has worked on the host")
             }
         }

@@ -21,7 +21,7 @@ extension HostsCloud {
         let tags = mergedTags(of: request.cluster)
         let values = [("RECEIPT", try receipt.line), ("TAGS", try tags.line), ("MISSING", request.toolsCheck ?? ":")]
         let result = try await attempt(
-            HostTemplates.claimScript, on: host, token: receipt.token, NodeFootprint.environment + values, timeout: Self.claimPatience)
+            HostTemplates.claimScript, on: host, token: receipt.token, NodeFootprint(design.role).environment + values, timeout: Self.claimPatience)
         if result.exitStatus == 77, let other = try HostSurvey("receipt \(result.text)").receipt {
             throw HostReport.Finding.owned(other).refusal(of: host)
         }
@@ -53,21 +53,28 @@ extension HostsCloud {
     public func deleteMachine(_ cluster: ClusterIdentity, name: String) async throws {
         guard let host = try await host(of: name, in: cluster) else { return }
         if try await answers(host, as: name, in: cluster, doing: "giving the host back"), let receipt = receipt(on: host, of: name, in: cluster) {
-            let values = [("NETWORK_UNITS", NodeFootprint.networkUnits.joined(separator: " ")), ("POD_RANGE", receipt.tags[Tag.podCIDR] ?? "")]
-            let output = try await run(
-                HostTemplates.releaseScript, on: host, token: receipt.token, NodeFootprint.environment + values,
-                doing: "giving the host back", timeout: .seconds(280))
-            say(Self.comparison(HostLines(output), of: host))
-            amendSurvey(of: host) { survey in (survey.receipt, survey.tags, survey.peersDigest, survey.isStopped) = (nil, nil, nil, false) }
-        } else if case .failure? = surveys[host.address] {
+            try await release(host, receipt)
+        } else if case .failure(let error)? = surveys[host.address] {
             say(
-                "\(host.address) does not answer, and keeps what \(name) has put on it. If it comes back, "
+                "\(host.address) does not answer (\(error.cause)), and keeps what \(name) has put on it. If it comes back, "
                     + (inventory.forgetsSilentHosts
                         ? "clean it with: slipway delete cluster \(cluster.name) -f FILE --uid \(cluster.uid) --yes"
                         : "list it again: the next update cleans it"))
         }
         members[name] = nil
         unrouted.remove(name)
+    }
+
+    private func release(_ host: HostSpec, _ receipt: HostReceipt) async throws {
+        let values = NodeFootprint(receipt.role).environment + [("POD_RANGE", receipt.tags[Tag.podCIDR] ?? "")]
+        do {
+            let output = try await run(
+                HostTemplates.releaseScript, on: host, token: receipt.token, values, doing: "giving the host back", timeout: .seconds(280))
+            say(Self.comparison(HostLines(output), of: host))
+        } catch let error as SlipwayError where inventory.forgetsSilentHosts && error.retry == .permanent {
+            say("\(host.address) keeps some of what \(receipt.machine) has put on it: \(error.cause)")
+        }
+        amendSurvey(of: host) { survey in (survey.receipt, survey.tags, survey.peersDigest, survey.isStopped) = (nil, nil, nil, false) }
     }
 
     static func comparison(_ lines: HostLines, of host: HostSpec) -> String {
@@ -81,9 +88,10 @@ extension HostsCloud {
 
     /// Stops Kubernetes and its pods, also for the next boot. The host itself goes on: nobody could switch it on again.
     public func stopMachine(_ cluster: ClusterIdentity, name: String) async throws {
-        guard let host = members[name]?.host, try await answers(host, as: name, in: cluster, doing: "stopping it") else { return }
+        guard let member = members[name], try await answers(member.host, as: name, in: cluster, doing: "stopping it") else { return }
+        let host = member.host
         try await run(
-            "lock_ours\nstop_node\nput \"$kept/stopped\" 644 yes", on: host, token: HostReceipt.token(name, of: cluster), doing: "stopping it",
+            "lock_ours\nstop_node\nput \"$kept/stopped\" 644 yes", on: host, token: HostReceipt.token(name, of: cluster), NodeFootprint(member.design.role).environment, doing: "stopping it",
             timeout: .seconds(280))
         amendSurvey(of: host) { $0.isStopped = true }
     }
@@ -125,7 +133,7 @@ extension HostsCloud {
     private func answers(_ host: HostSpec, as name: String, in cluster: ClusterIdentity, doing: String) async throws -> Bool {
         try await survey([host])
         guard case .failure(let error)? = surveys[host.address] else { return true }
-        guard inventory.listed[host.address] != nil, !inventory.forgetsSilentHosts else { return false }
+        guard !isGivenUp(host) else { return false }
         throw SlipwayError(
             .unreachable, at: Address(.machine, name), doing: doing, cause: error.cause,
             hint: (error.hint.map { "\($0); " } ?? "")

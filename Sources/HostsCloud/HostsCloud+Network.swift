@@ -16,8 +16,13 @@ extension HostsCloud {
         if unrouted.remove(machine) != nil { isPublished = false }
         try await publish(cluster)
         guard let member = members[machine] else { return }
-        // Others may be passed over. This one has to say why it cannot be reached.
-        if (try? surveys[member.host.address]?.get().peersDigest) == nil { try await send(table(of: cluster), to: member, in: cluster) }
+        try await publishing.run { try await self.insist(on: member, in: cluster) }
+    }
+
+    /// Others may be passed over. The machine of a route has to say why it has no table.
+    private func insist(on member: HostInventory.Member, in cluster: ClusterIdentity) async throws {
+        guard (try? surveys[member.host.address]?.get().peersDigest) == nil else { return }
+        try await send(table(of: cluster), to: member, in: cluster)
     }
 
     public func deleteRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR) async throws {
@@ -65,7 +70,8 @@ extension HostsCloud {
             _ = try await hostsBehind(table, in: cluster).concurrentMap(atOnce: Self.atOnce) { member in
                 do {
                     try await self.send(table, to: member, in: cluster)
-                } catch let error as SlipwayError where member.design.role == .worker || self.inventory.listed[member.host.address] == nil {
+                } catch let error as SlipwayError {
+                    // One full disk must not hold up every plan. Validation goes on naming the host.
                     self.say("\(member.design.name) keeps an old table of peers until the next update: \(error.cause)")
                 }
             }
@@ -77,6 +83,7 @@ extension HostsCloud {
 
     private func send(_ table: PeerTable, to member: HostInventory.Member, in cluster: ClusterIdentity) async throws {
         let token = HostReceipt.token(member.design.name, of: cluster)
+        amendSurvey(of: member.host) { $0.peersDigest = nil }
         try await run(table.script(for: member), on: member.host, token: token, doing: "installing the table of peers")
         amendSurvey(of: member.host) { $0.peersDigest = table.digest(for: member) }
     }
@@ -95,9 +102,11 @@ extension HostsCloud {
         try await tagging.run { try await self.tagInTurn(cluster, tags: tags) }
     }
 
-    func mergedTags(of cluster: ClusterIdentity) -> NetworkTags {
+    func mergedTags(of cluster: ClusterIdentity) -> NetworkTags { networkTags.merged(with: storedTags(of: cluster)) }
+
+    func storedTags(of cluster: ClusterIdentity) -> NetworkTags {
         surveys.sorted { $0.key < $1.key }.compactMap { try? $0.value.get() }.filter { $0.receipt?.cluster == cluster }.compactMap(\.tags)
-            .reduce(networkTags) { $0.merged(with: $1) }
+            .reduce(NetworkTags()) { $0.merged(with: $1) }
     }
 
     /// One copy is enough, so that a full disk on one host holds up nothing.

@@ -33,9 +33,9 @@ extension HostsCloud {
         try await surveyOnce()
         let receipts = surveys.values.compactMap { try? $0.get().receipt }.sorted { $0.machine < $1.machine }
         return Dictionary(grouping: receipts, by: \.cluster).map { cluster, receipts in
-            ClusterFootprint(
-                identity: cluster, store: receipts.first?.tags[Tag.store], storeID: receipts.first?.tags[Tag.storeID],
-                machines: receipts.map(\.machine))
+            // A host that was silent when the state moved still names the old store.
+            let tags = (receipts.first?.tags ?? [:]).merging(storedTags(of: cluster).tags) { _, network in network }
+            return ClusterFootprint(identity: cluster, store: tags[Tag.store], storeID: tags[Tag.storeID], machines: receipts.map(\.machine))
         }.sorted { $0.identity.uid < $1.identity.uid }
     }
 
@@ -54,6 +54,7 @@ extension HostsCloud {
     func survey(_ hosts: [HostSpec]) async throws {
         for (address, answer) in try await hosts.concurrentMap(atOnce: Self.atOnce, { ($0.address, try await self.answer(of: $0)) }) {
             surveys[address] = answer
+            if case .success = answer { heard.insert(address) }
         }
     }
 
@@ -117,10 +118,19 @@ extension HostsCloud {
             endpointMachines: machines.filter { $0.role == .controlPlane }.map(\.name))
     }
 
+    /// Whether the person has said that a silent host is gone. That does not count for one that has answered in this run, nor for one that
+    /// lets them in and only lacks sudo or has a receipt of a later release: these would stay as they are, and go on running.
+    func isGivenUp(_ host: HostSpec) -> Bool {
+        guard case .failure(let error)? = surveys[host.address] else { return false }
+        if inventory.forgetsSilentHosts { return true }
+        return inventory.listed[host.address] == nil && !heard.contains(host.address)
+            && ![HostLogins.becomingRoot, HostSurvey.readingReceipt].contains(error.doing)
+    }
+
     /// Silence never makes a machine lost. Only a person does, by removing its line. A worker is drained even then: its pods may still run.
     private func record(ofSilent member: HostInventory.Member, in cluster: ClusterIdentity) -> MachineRecord? {
         let design = member.design
-        guard let address = member.address, design.role == .worker || inventory.listed[member.host.address] != nil else { return nil }
+        guard let address = member.address, design.role == .worker || !isGivenUp(member.host) else { return nil }
         let receipt = HostReceipt(
             cluster: cluster, machine: design.name, token: "", role: design.role, zone: design.zone, address: address, since: "", tags: [:])
         var record = MachineRecord(receipt, at: member.host.address, isStopped: false)

@@ -14,18 +14,46 @@ extension HostsCloud: HostChecking {
         var address: IPv4Address?
     }
 
-    /// Checks the hosts that are about to be claimed. Spares are not looked at, and a member that is silent holds up nothing.
+    /// Of a new cluster the hosts that it is going to get are checked, so that nothing is stored of one that cannot be made. Of any other,
+    /// only what would make every plan wrong.
     public func preflight(_ spec: Cluster) async throws {
-        let claimed = members.values.filter { $0.address != nil }
+        guard inventory.cluster != nil else {
+            let counts = [(MachineRole.controlPlanePool, spec.spec.controlPlane.count)] + spec.spec.pools.map { ($0.name, $0.count) }
+            return try await refuseFaults(of: counts.flatMap { (spec.spec.hosts(of: $0) ?? []).prefix($1) }, in: spec)
+        }
+        let claimed = members.values.filter { $0.address != nil }.sorted { $0.design.name < $1.design.name }
         try await survey(claimed.map(\.host))
         let silent = silentHosts
-        // Then the reason is on this side, and all plans would be wrong.
-        let listed = claimed.filter { inventory.listed[$0.host.address] != nil }.sorted { $0.design.name < $1.design.name }
-        if claimed.allSatisfy({ silent[$0.host.address] != nil }), let error = listed.first.flatMap({ silent[$0.host.address] }) {
+        // Then the reason is on this side.
+        if claimed.allSatisfy({ silent[$0.host.address] != nil }),
+            let error = claimed.first(where: { inventory.listed[$0.host.address] != nil }).flatMap({ silent[$0.host.address] })
+        {
             throw error
         }
-        let needed = neededHosts(of: spec.spec)
-        guard !needed.isEmpty else { return }
+        try await checkMoves(of: claimed, in: spec.spec)
+    }
+
+    /// Spares are not looked at.
+    public func preflight(_ machines: [MachineDesign], of spec: Cluster) async throws {
+        try await refuseFaults(of: machines.compactMap(\.host), in: spec)
+    }
+
+    /// A host that gets another pool, zone or address is wiped before it is claimed again. A mistake in its line has to show before.
+    private func checkMoves(of claimed: [HostInventory.Member], in spec: ClusterSpec) async throws {
+        let pools = Dictionary(spec.poolNames.map { ($0, PoolHosts($0, of: spec)) }, uniquingKeysWith: { first, _ in first })
+        let controlPlane = Set((spec.controlPlane.hosts ?? []).map(\.address))
+        for member in claimed where pools[member.design.pool]??.lists(member.design) != true {
+            guard let host = inventory.listed[member.host.address], let survey = try? surveys[host.address]?.get() else { continue }
+            let rules = HostRules(
+                host: host, role: controlPlane.contains(host.address) ? .controlPlane : .worker, inventory: inventory,
+                facts: try await inspect(host, survey, tools: ":"), architecture: nil)
+            if let finding = rules.findingsBeforeMove.first { throw finding.refusal(of: host) }
+        }
+    }
+
+    private func refuseFaults(of hosts: [HostSpec], in spec: Cluster) async throws {
+        guard !hosts.isEmpty else { return }
+        let needed = Set(hosts.map(\.address))
         let report = try await check(spec.spec) { needed.contains($0.address) }
         let warnings = report.hosts.flatMap { host in host.findings.filter { $0.severity == .warning }.map { ($0.cause, host.address) } }
         for (cause, hosts) in Dictionary(grouping: warnings, by: \.0).sorted(by: { $0.key < $1.key }) {
@@ -41,23 +69,6 @@ extension HostsCloud: HostChecking {
     public func check(_ cluster: Cluster) async throws -> HostReport {
         try await survey(members.values.map(\.host))
         return try await check(cluster.spec) { _ in true }
-    }
-
-    /// Those that the planner is going to choose.
-    private func neededHosts(of spec: ClusterSpec) -> Set<IPv4Address> {
-        let present = members.values.filter { member in
-            guard member.address != nil, let cluster = inventory.cluster, case .success? = surveys[member.host.address] else { return true }
-            return receipt(on: member.host, of: member.design.name, in: cluster) != nil
-        }
-        let taken = Set(present.map(\.host.address))
-        let counts = [(MachineRole.controlPlanePool, spec.controlPlane.count)] + spec.pools.map { ($0.name, $0.count) }
-        return Set(
-            counts.flatMap { pool, count in
-                let lines = PoolHosts(pool, of: spec)
-                let staying = present.filter { $0.design.pool == pool && lines?.lists($0.design) == true }
-                let new = (lines?.free(besides: taken) ?? []).prefix(max(0, count - staying.count))
-                return new.map(\.address) + staying.filter { $0.address == nil }.map(\.host.address)
-            })
     }
 
     private func check(_ spec: ClusterSpec, where isWanted: (HostSpec) -> Bool) async throws -> HostReport {
@@ -127,7 +138,9 @@ extension HostsCloud: HostChecking {
         var owners: [String: IPv4Address] = [:]
         for member in members.values where member.address != nil {
             let id = try? surveys[member.host.address]?.get().machineID
-            for sign in [id, member.hostKey].compactMap(\.self) { owners[sign] = member.host.address }
+            // One that was reinstalled is about to be replaced.
+            guard (try? surveys[member.host.address]?.get()).map({ $0.receipt != nil }) ?? true else { continue }
+            for sign in [id, member.hostKey, member.address.map { "\($0)" }].compactMap(\.self) { owners[sign] = member.host.address }
         }
         for index in lines.indices {
             guard let facts = lines[index].inspection else { continue }
@@ -165,27 +178,29 @@ extension HostsCloud: HostChecking {
             peers.append(ReachProbe.Peer(host: member.host, address: receipt.address, role: receipt.role, isNew: false))
         }
         let probe = ReachProbe(peers: peers, tunnel: inventory.network.connectsPods ? inventory.settings.tunnel : nil)
-        let servers = try await peers.filter { !$0.isNew && $0.role == .controlPlane }.concurrentMap { peer in
-            let listens = "ss -Hltn 'sport = :\(NodePorts.api)'"
-            return try await self.attempt(listens, on: peer.host, timeout: Self.patience).text.isEmpty ? nil : peer.address
-        }.compactMap(\.self)
+        let listening = try await peers.filter { !$0.isNew }.concurrentMap(atOnce: Self.atOnce) { peer in
+            let ports = try? await self.attempt("ss -Hltn | awk '{ sub(/.*:/, \"\", $4); print $4 }'", on: peer.host, timeout: Self.patience)
+            return (peer.address, Set((ports?.text ?? "").split(separator: "\n").compactMap { Int($0) }))
+        }
+        let ports = Dictionary(listening, uniquingKeysWith: { first, _ in first })
         // All at the same time: each one answers only while it tries.
         let outputs = try await peers.concurrentMap(atOnce: peers.count) { peer in
-            let script = probe.script(for: peer, servers: Set(servers))
+            let script = probe.script(for: peer, listening: ports)
             return (peer.address, try await self.attempt(script, on: peer.host, timeout: .seconds(60)).text)
         }
         var found = probe.findings(Dictionary(outputs, uniquingKeysWith: +))
         for index in lines.indices {
             lines[index].report.findings += lines[index].address.flatMap { found.removeValue(forKey: $0) } ?? []
         }
-        // What is left is about API servers of the cluster.
+        // What is left is about hosts that the cluster has.
         for (address, findings) in found.sorted(by: { $0.key < $1.key }) {
             guard let host = peers.first(where: { $0.address == address })?.host else { continue }
             if let index = lines.firstIndex(where: { $0.host.address == host.address }) {
                 lines[index].report.findings += findings
             } else {
-                let report = HostReport.Host(address: host.address, pool: MachineRole.controlPlanePool, findings: findings)
-                lines.append(Line(host: host, role: .controlPlane, report: report))
+                let design = members.values.first { $0.host.address == host.address }?.design
+                let report = HostReport.Host(address: host.address, pool: design?.pool ?? "", findings: findings)
+                lines.append(Line(host: host, role: design?.role ?? .worker, report: report))
             }
         }
     }

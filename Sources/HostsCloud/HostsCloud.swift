@@ -7,8 +7,8 @@ import Templates
 public actor HostsCloud: Cloud {
     /// How long a host may take to answer before it counts as silent.
     static let patience: Duration = .seconds(15)
-    /// Each host has a connection of its own.
-    static let atOnce = 256
+    /// A jump host opens the ways to them one after the other, and the last one still has to answer in time.
+    static let atOnce = 64
 
     nonisolated let inventory: HostInventory
     nonisolated let logins: HostLogins
@@ -21,6 +21,8 @@ public actor HostsCloud: Cloud {
     /// The last word of each host, by the address of its login.
     var surveys: [IPv4Address: Result<HostSurvey, SlipwayError>] = [:]
     var isSurveyed = false
+    /// Those that have answered at some time.
+    var heard: Set<IPv4Address> = []
     /// Members that are on their way out, and in no table any more.
     var unrouted: Set<String> = []
     /// Whether the hosts have been sent the table as it is now.
@@ -74,7 +76,7 @@ public actor HostsCloud: Cloud {
     func attempt(
         _ script: String, on host: HostSpec, token: String = "", _ environment: [(String, String)] = [], timeout: Duration
     ) async throws -> HostResult {
-        let values = [("TOKEN", token), ("UNITS", NodeFootprint.nodeUnits.joined(separator: " "))] + environment
+        let values = [("TOKEN", token)] + environment
         let text = values.map { "\($0)=\($1.shellQuoted)\n" }.joined() + HostTemplates.common + script
         return try await logins.ssh.run(text, on: root(on: host, timeout: timeout), timeout: timeout)
     }

@@ -2,25 +2,10 @@ import Bootstrap
 import ClusterModel
 
 /// All that a node puts on its host's disk. What is there at the claim is kept, and put back at the end.
-enum NodeFootprint {
-    static let nodeUnits =
-        (NodeService.node + NodeService.controlPlane).filter { $0 != .apiAddress }.map(\.unit)
-        + ["slipway-api-watch.service", "slipway-etcd-backup.service"]
-    static let networkUnits = [
+struct NodeFootprint {
+    private static let networkUnits = [
         "slipway-pod-tunnel.timer", "slipway-pod-tunnel.service", "slipway-api-proxy.socket", "slipway-api-proxy.service",
     ]
-
-    /// Patterns of the shell. The API's audit log is not among them: it stays.
-    static let paths =
-        (nodeUnits + networkUnits).flatMap { ["\(NodePaths.units)/\($0)*", "\(NodePaths.units)/*.wants/\($0)"] } + [
-            NodePaths.kubernetes, "/etc/cni", "/etc/containerd", "/etc/crictl.yaml", "/etc/systemd/logind.conf.d/99-kubelet.conf",
-            "/opt/slipway", "/opt/cni", "/opt/containerd", "/usr/libexec/kubernetes",
-            "/usr/local/bin/ctr", "/usr/local/bin/crictl", "/usr/local/bin/etcdctl", "/usr/local/bin/etcdutl",
-            NodePaths.etcdData, "/var/lib/kubelet", "/var/lib/containerd", "/var/lib/cni", "/var/lib/dockershim", "/var/lib/slipway/etcd-*",
-            "/var/lib/systemd/timers/stamp-slipway-*", "/var/log/pods", "/var/log/containers",
-            "/run/containerd", "/run/nri", "/run/kubernetes", "/run/slipway/containerd.toml", "/run/slipway/resolv.conf",
-            "/run/slipway/egress", "/run/slipway/api-restarts", "/run/slipway/incoming.*",
-        ]
 
     /// Folders that others use, too. They go if they were not there before, and are empty.
     static let parents = [
@@ -28,5 +13,39 @@ enum NodeFootprint {
         "/var/lib/slipway", "/run/slipway", "/run/netns",
     ]
 
-    static let environment = [("PATHS", paths.joined(separator: " ")), ("PARENTS", parents.joined(separator: " "))]
+    private let role: MachineRole
+
+    /// An etcd on a worker is its owner's.
+    init(_ role: MachineRole) { self.role = role }
+
+    private var units: [String] {
+        let controlPlane =
+            NodeService.controlPlane.filter { $0 != .apiAddress }.map(\.unit) + ["slipway-api-watch.service", "slipway-etcd-backup.service"]
+        return NodeService.node.map(\.unit) + (role == .controlPlane ? controlPlane : [])
+    }
+
+    /// Patterns of the shell. The API's audit log is not among them: it stays.
+    var paths: [String] {
+        let unitFiles = (units + Self.networkUnits).flatMap { unit in
+            ["", ".new", ".slipway-new"].map { "\(NodePaths.units)/\(unit)\($0)" } + ["\(NodePaths.units)/*.wants/\(unit)"]
+        }
+        let node = [
+            NodePaths.kubernetes, "/etc/cni", "/etc/containerd", "/etc/crictl.yaml", "/etc/systemd/logind.conf.d/99-kubelet.conf",
+            "/opt/slipway", "/opt/cni", "/opt/containerd", "/usr/libexec/kubernetes", "/usr/local/bin/ctr", "/usr/local/bin/crictl",
+            "/var/lib/kubelet", "/var/lib/containerd", "/var/lib/cni", "/var/lib/dockershim", "/var/log/pods", "/var/log/containers",
+            "/run/containerd", "/run/nri", "/run/kubernetes", "/run/slipway/containerd.toml", "/run/slipway/resolv.conf",
+            "/run/slipway/egress", "/run/slipway/incoming.*",
+        ]
+        let controlPlane = [
+            "/usr/local/bin/etcdctl", "/usr/local/bin/etcdutl", NodePaths.etcdData, "/var/lib/slipway/etcd-*",
+            "/var/lib/systemd/timers/stamp-slipway-*", "/run/slipway/api-restarts",
+        ]
+        return unitFiles + node + (role == .controlPlane ? controlPlane : [])
+    }
+
+    /// For the scripts that claim, stop and release a host.
+    var environment: [(String, String)] {
+        [("ROLE", [role.rawValue]), ("UNITS", units), ("NETWORK_UNITS", Self.networkUnits), ("PATHS", paths), ("PARENTS", Self.parents)]
+            .map { ($0, $1.joined(separator: " ")) }
+    }
 }

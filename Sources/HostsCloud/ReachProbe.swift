@@ -27,15 +27,18 @@ struct ReachProbe: Sendable {
             + (tunnel.map { ["udp:\($0.port)", "large:\($0.port)"] } ?? [])
     }
 
-    /// Only an API server that runs answers, so of a cluster's own ports a new host tries those.
-    func script(for own: Peer, servers: Set<IPv4Address>) -> String {
+    /// - Parameter listening: the TCP ports of the hosts that are not new, by their addresses. A service that is down cannot be tried.
+    func script(for own: Peer, listening: [IPv4Address: Set<Int>]) -> String {
         var orders = peers.flatMap { other in
             ways(from: own, to: other).map { "try:\(other.address):\($0)" } + ways(from: other, to: own).map { "expect:\(other.address):\($0)" }
         }
         if own.isNew {
             orders += HostRules.ports(of: own.role, askedBy: .controlPlane).map { "listen:tcp:\($0)" }
             orders += tunnel.map { ["listen:udp:\($0.port)"] } ?? []
-            orders += servers.sorted().map { "try:\($0):tcp:\(NodePorts.api)" }
+            for other in peers where !other.isNew {
+                let ports = HostRules.ports(of: other.role, askedBy: own.role).filter { listening[other.address]?.contains($0) == true }
+                orders += ports.map { "try:\(other.address):tcp:\($0)" }
+            }
         }
         // A packet of the tunnel without its headers of IP and UDP.
         let large = (tunnel?.mtu ?? 0) + TunnelSpec.overhead - 28
@@ -77,6 +80,11 @@ struct ReachProbe: Sendable {
         return HostReport.Finding(
             .error, "reach", "\(way.kind.uppercased()) port \(way.port) does not answer \(names)",
             remedy: "open it to the cluster's hosts in every firewall on the way, for example: "
-                + "ufw allow proto \(way.kind) from \(sources.first.map { "\($0)" } ?? "") to any port \(way.port)")
+                + "ufw allow proto \(way.kind) from \(sources.first.flatMap(Self.network) ?? .everywhere) to any port \(way.port)")
+    }
+
+    /// An example of a range with room for the hosts that come later.
+    private static func network(of address: IPv4Address) -> IPv4CIDR? {
+        IPv4CIDR(base: IPv4Address(rawValue: address.rawValue & IPv4CIDR.mask(24)), prefix: 24)
     }
 }

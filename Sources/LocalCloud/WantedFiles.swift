@@ -6,8 +6,8 @@ import SystemPackage
 /// Files that machines have from their first boot on: a lower layer of the machine's disk. Its files are second names of copies
 /// in the cache, so all machines share them, on the host's disk and in its memory, and none can change them.
 ///
-/// What is in the cache is not trusted: each copy is compared with its source, whose digest the caller has checked. That takes a
-/// tenth of the time that the machine would need for the digest.
+/// What is in the cache is not trusted: each copy is compared with its source, whose digest the caller has checked. That is
+/// faster than a digest on the machine.
 struct WantedFiles: Sendable {
     /// Copies in the cache, by their path in a machine.
     private let copies: [String: String]

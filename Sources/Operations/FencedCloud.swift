@@ -16,6 +16,7 @@ struct FencedCloud: Cloud {
     var calls: [String: Int]? { base.calls }
     func account() async throws -> String? { try await base.account() }
     func preflight(_ spec: Cluster) async throws { try await base.preflight(spec) }
+    func preflight(_ machines: [MachineDesign], of spec: Cluster) async throws { try await base.preflight(machines, of: spec) }
     func remarks(on spec: Cluster) async throws -> [String] { try await base.remarks(on: spec) }
     func obstacleToEgress() async -> String? { await base.obstacleToEgress() }
     func obstacle(to addon: String) async -> String? { await base.obstacle(to: addon) }

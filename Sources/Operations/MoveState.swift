@@ -115,6 +115,10 @@ public struct MoveState: Sendable {
             // so it is the last.
             let tags = [Tag.store: destination.location, Tag.storeID: try await destination.id() ?? ""]
             for machine in seen.machines where machine.status != .terminated {
+                guard machine.isSilent != true else {
+                    context.say("\(machine.name) does not answer, and goes on naming the old store")
+                    continue
+                }
                 try await infrastructure.cloud.tagMachine(state.identity, name: machine.name, tags: tags)
             }
             try await infrastructure.cloud.tagNetwork(state.identity, tags: tags)

@@ -70,8 +70,8 @@ extension OperationContext {
                 // Later plans depend on what comes of this one.
                 guard yes else { return results + [OperationResult(plan: plan, report: nil)] }
                 results.append(try await open.execute(plan, of: run, towards: desired))
-                // A bastion, then etcd, then the API: each lets more be looked at. A control plane host may have to leave and join again.
-                for _ in 1...3 + 2 * (desired.spec.controlPlane.hosts?.count ?? 0) where plan.isFirstPart == true {
+                // A bastion, then etcd, then the API: each lets more be looked at. A host may have to leave before it joins again.
+                for _ in 1...3 + 2 * desired.spec.listedHosts.count where plan.isFirstPart == true {
                     plan = try await planner(open, desired, plan)
                     guard !plan.isEmpty else { continue }
                     preview(plan)
@@ -103,6 +103,7 @@ extension ClusterSession {
     /// Applies a plan that was shown.
     fileprivate func execute(_ plan: Plan, of run: PlanRun, towards desired: Cluster) async throws -> OperationResult {
         try await refuseLosses(plan, accepting: run.acceptingLosses)
+        if run.checksCloud { try await cloud.preflight(plan.newMachines, of: desired) }
         if let change = run.begins { try await session.record(change) }
         if run.storesSpec, try await session.known().desired != desired { try await session.record(.desired(desired)) }
         let state = try await session.known()

@@ -32,6 +32,7 @@ public struct RotateCluster: Sendable {
             }
             var results: [OperationResult] = []
             while secrets.rotation != nil {
+                try await refuseSilentWorkers(in: session)
                 // Before any machine sees them: a key that only a machine has can be lost with it, and all that it encrypted.
                 context.sayIfCreated(try await session.saveSecrets(secrets.encoded()))
                 results += try await execute(secrets, in: session, drain: drain, preview: preview)
@@ -39,6 +40,19 @@ public struct RotateCluster: Sendable {
             }
             context.sayIfCreated(try await session.saveSecrets(secrets.encoded()))
             return results
+        }
+    }
+
+    /// Plans pass over a worker whose host lets nobody in. One that serves would lose the API with the next stage.
+    private func refuseSilentWorkers(in session: any StateSession) async throws {
+        let state = try await session.known()
+        guard state.desired.spec.cloud.provider.traits.borrowsHosts else { return }
+        let seen = try await ClusterSession.open(context, session, place: state.place) { try await $0.observe() }
+        for node in seen.cluster.nodes where node.isReady {
+            guard case .unreachable(let reason) = seen.hosts[node.name] else { continue }
+            throw SlipwayError(
+                .unreachable, at: Address(.machine, node.name), doing: "rotating keys",
+                cause: "its node serves, and nobody can bring it the new ones: \(reason)", hint: "fix the login, then run the same command again")
         }
     }
 

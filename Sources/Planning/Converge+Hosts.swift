@@ -15,7 +15,12 @@ extension Converge {
     /// Hosts that were removed while they were silent, and are listed again. They still say that they are machines of the cluster.
     private var returnedHosts: [MachineRecord] {
         guard input.desired.spec.cloud.provider.traits.borrowsHosts else { return [] }
-        return input.observation.cloud.machines.filter { input.state.machines[$0.name] == nil }
+        let members = ControlPlaneRules.memberNames(input)
+        return input.observation.cloud.machines.filter { machine in
+            // Whatever the state says, nothing is wiped that etcd may count on.
+            let mayVote = members?.contains(machine.name) ?? machine.name.hasPrefix("\(name)-\(MachineRole.controlPlanePool)-")
+            return input.state.machines[machine.name] == nil && !mayVote
+        }
     }
 
     /// They are cleaned before anything else, as a new machine may be about to get the same host.

@@ -6,8 +6,8 @@ import Testing
 @testable import HostsCloud
 
 @Suite struct NodeFootprintTests {
-    private func isCovered(_ path: String) -> Bool {
-        (NodeFootprint.paths + ["/etc/slipway"]).contains { fnmatch($0, path, 0) == 0 || fnmatch($0 + "/*", path, 0) == 0 }
+    private func isCovered(_ path: String, on role: MachineRole) -> Bool {
+        (NodeFootprint(role).paths + ["/etc/slipway"]).contains { fnmatch($0, path, 0) == 0 || fnmatch($0 + "/*", path, 0) == 0 }
     }
 
     /// What is not in the footprint would stay on a host that is given back.
@@ -23,7 +23,7 @@ import Testing
             var paths: [String] = content.files.map(\.path)
             paths += content.certificates.flatMap(\.paths)
             paths += content.folders.map(\.path).filter { !NodeFootprint.parents.contains($0) }
-            let uncovered = paths.filter { !isCovered($0) }
+            let uncovered = paths.filter { !isCovered($0, on: role) }
             let logins = paths.filter { $0.contains("authorized_keys") }
             #expect(!paths.isEmpty)
             #expect(uncovered == [], "\(release.title)")

@@ -20,17 +20,17 @@ import Testing
         let (member, new) = (peer(1, .controlPlane, isNew: false), peer(2, .worker, isNew: true))
         let probe = ReachProbe(peers: [member, new], tunnel: TunnelSpec())
         let ofMember: Set<String> = ["try:192.0.2.2:tcp:10250", "try:192.0.2.2:udp:8472", "try:192.0.2.2:large:8472"]
-        #expect(orders(probe.script(for: member, servers: [member.address])) == ofMember)
+        #expect(orders(probe.script(for: member, listening: [member.address: [6443]])) == ofMember)
         let ofNew: Set<String> = [
             "expect:192.0.2.1:tcp:10250", "expect:192.0.2.1:udp:8472", "expect:192.0.2.1:large:8472", "listen:tcp:10250",
             "listen:udp:8472", "try:192.0.2.1:tcp:6443",
         ]
-        #expect(orders(probe.script(for: new, servers: [member.address])) == ofNew)
+        #expect(orders(probe.script(for: new, listening: [member.address: [6443]])) == ofNew)
     }
 
     @Test func withoutATunnelWorkersLeaveEachOtherAlone() {
         let peers = [peer(1, .worker, isNew: true), peer(2, .worker, isNew: true)]
-        let script = ReachProbe(peers: peers, tunnel: nil).script(for: peers[0], servers: [])
+        let script = ReachProbe(peers: peers, tunnel: nil).script(for: peers[0], listening: [:])
         #expect(orders(script) == ["listen:tcp:10250"])
     }
 

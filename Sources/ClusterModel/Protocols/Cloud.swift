@@ -15,6 +15,8 @@ public protocol Cloud: Sendable {
     /// Checks that this cloud can be used from here at all: rights, tools, space, images, and machines of the spec's size.
     /// Throws `.refused` or `.unreachable`, naming everything that is missing at once.
     func preflight(_ spec: Cluster) async throws
+    /// The same for the machines that a plan is about to make, on a cloud where each may have faults of its own.
+    func preflight(_ machines: [MachineDesign], of spec: Cluster) async throws
 
     /// What the user should know before machines of the spec are made here, though none of it is wrong. Reads only.
     func remarks(on spec: Cluster) async throws -> [String]
@@ -92,6 +94,7 @@ extension Cloud {
     public var sharesAPIAddress: Bool { provider.traits.sharesAPIAddress }
     public var hostKeysAreSeeds: Bool { provider.traits.hostKeysAreSeeds }
     public var calls: [String: Int]? { nil }
+    public func preflight(_ machines: [MachineDesign], of spec: Cluster) async throws {}
     public func account() async throws -> String? { nil }
     public func obstacleToEgress() async -> String? { nil }
     public func obstacle(to addon: String) async -> String? { nil }

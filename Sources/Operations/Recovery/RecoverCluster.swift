@@ -79,17 +79,18 @@ public struct RecoverCluster: Sendable {
     private func recoverState(of name: String, spec: Cluster?, after old: ClusterState? = nil, into session: any StateSession) async throws
     {
         let (cluster, open) =
-            if let old { (old.identity, try context.infrastructure((spec ?? old.desired).spec.place)) } else {
+            if let old { (old.identity, try context.infrastructure(Self.place(of: [spec ?? old.desired], after: old))) } else {
                 try await find(name, spec: spec)
             }
-        let infrastructure = open.behind(Fence(session, interrupt: context.interrupt))
+        let fence = Fence(session, interrupt: context.interrupt)
+        var infrastructure = open.behind(fence)
         let stored = try await knownSecrets(of: cluster, in: session)
         let identities = identities(stored, on: infrastructure.cloud)
         guard !identities.isEmpty else {
             throw Self.noKey(
                 name, on: infrastructure.cloud, "the state and the secrets are lost, and no key is here that its machines let in")
         }
-        let asked = try await ask(cluster, infrastructure, identities: identities)
+        var asked = try await ask(cluster, infrastructure, identities: identities)
         let kit = newest(asked.answers)
         // A state that is here says what no control plane is left to say.
         let isAlone = old != nil && !asked.seen.machines.contains { $0.role == .controlPlane }
@@ -108,10 +109,22 @@ public struct RecoverCluster: Sendable {
                 cause: "the spec that was given does not name the Kubernetes version that its machines run",
                 hint: "add spec.kubernetesVersion to it")
         }
+        let given = spec ?? old?.desired ?? desired
+        if infrastructure.cloud.provider.traits.borrowsHosts {
+            // The control plane may know of hosts that the spec at hand does not list.
+            infrastructure = try context.infrastructure(Self.place(of: [given, desired], after: old)).behind(fence)
+            asked.seen = try await infrastructure.cloud.observe(cluster)
+        }
         var rebuilt = try StateRebuild(
             cluster, lineage: old?.lineage ?? kit?.lineage ?? UUID().uuidString.lowercased(),
             serial: max(kit?.serial ?? 0, old?.serial ?? 0) + Self.serialsLeftOut, desired: desired, cloud: asked.seen)
         let remark = try await addLost(to: &rebuilt, infrastructure: infrastructure, secrets: &secrets, asked)
+        if remark != nil, infrastructure.cloud.provider.traits.borrowsHosts {
+            // Only its node tells of a machine whose host is silent. Without the API, a look that forgives no silence has to pass.
+            var strict = Self.place(of: [given], after: old)
+            strict.inventory?.forgetsSilentHosts = false
+            _ = try await context.infrastructure(strict).cloud.observe(cluster)
+        }
         var state = rebuilt.state
         // Its tags were found there.
         state.account = try await infrastructure.cloud.account()
@@ -235,6 +248,20 @@ public struct RecoverCluster: Sendable {
 
     // MARK: Parts
 
+    /// Where the first spec's cloud is asked; on hosts, those of all the specs, with the host keys that an older state has.
+    private static func place(of specs: [Cluster], after old: ClusterState? = nil) -> CloudPlace {
+        var place = specs.first?.spec.place ?? CloudPlace(.local)
+        guard var inventory = place.inventory else { return place }
+        for spec in specs.dropFirst() { inventory.listed.merge(spec.spec.listedHosts) { first, _ in first } }
+        for entry in (old?.machines ?? [:]).values {
+            guard let address = entry.host?.address, inventory.listed[address]?.hostKey == nil else { continue }
+            inventory.listed[address]?.hostKey = entry.hostKeyFingerprint
+        }
+        inventory.forgetsSilentHosts = true
+        place.inventory = inventory
+        return place
+    }
+
     /// The keys to try. On people's hosts their own login serves, whichever key is named.
     private func identities(_ secrets: ClusterSecrets?, on cloud: any Cloud) -> [Secret] {
         cloud.provider.traits.borrowsHosts ? [Secret([])] : [secrets?.sshKey.privateKeyFile, request.sshKey].compactMap(\.self)
@@ -245,7 +272,7 @@ public struct RecoverCluster: Sendable {
         let lost = LostCluster(name: name, store: context.store)
         var clouds: [any Cloud] = []
         var unanswered: SlipwayError?
-        let places = spec.map { [$0.spec.place] } ?? request.places
+        let places = spec.map { [Self.place(of: [$0])] } ?? request.places
         for place in places {
             do {
                 let infrastructure = try context.infrastructure(place)

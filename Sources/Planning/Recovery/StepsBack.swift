@@ -19,6 +19,7 @@ public enum StepsBack {
                     + "\(later.count == 1 ? "was" : "were") created after it",
                 hint: recovery(of: state.name, seen))
         }
+        try checkHosts(state, seen: seen)
         for (name, host) in seen.hosts.sorted(by: { $0.key < $1.key }) {
             try checkUpgrade(of: name, to: host.facts?.binaries, state: state)
         }
@@ -29,6 +30,16 @@ public enum StepsBack {
         for (name, host) in seen.hosts.sorted(by: { $0.key < $1.key }) {
             if let facts = host.facts { try check(secrets, on: name, facts, cluster: state.name) }
         }
+    }
+
+    /// An older copy does not list the hosts that came after it, so nobody has asked those. The control plane has counted them.
+    private static func checkHosts(_ state: ClusterState, seen: Observation) throws {
+        guard state.desired.spec.cloud.provider.traits.borrowsHosts else { return }
+        let counted = try NetworkMarks.highWater(seen.cloud.network?.tags ?? [:], of: state.name)
+        guard let pool = counted.filter({ $0.value > state.highWater[$0.key] ?? 0 }).keys.min() else { return }
+        throw SlipwayError(
+            .refused, at: Address(.state, state.name), doing: doing,
+            cause: "the store has an older copy of the state: pool \(pool) got a machine after it", hint: recovery(of: state.name))
     }
 
     /// An upgrade in place leaves no new machine to tell an older copy by. That copy would put an earlier etcd on a later one's data.

@@ -216,6 +216,10 @@ extension Converge {
 
     /// Those of a machine's services that can be stopped in order. Where nobody can log in, only a cloud's endpoint can be left.
     func stoppable(_ services: [NodeService], on machine: Retirement) -> [NodeService] {
+        // A run that was killed may have half given its host back, and systemd refuses to stop a unit that is gone.
+        if machine.entry.host != nil, let facts = input.observation.hosts[machine.entry.name]?.facts {
+            return services.filter { facts.services[$0] != nil }
+        }
         guard !machine.isReached else { return services }
         return input.desired.spec.cloud.provider.traits.sharesAPIAddress ? [] : services.filter { $0 == .apiAddress }
     }

@@ -63,13 +63,7 @@ struct PoolRoster: Equatable {
         }
         self.lost = lost.map { $0.retirement(Reason("machine", old: "lost: its cloud no longer has it"), input) }
 
-        if scope.removes, let hosts = PoolHosts(pool, of: input.desired.spec) {
-            for victim in members where !hosts.lists(victim.entry.design) {
-                leaving.append(victim.retirement(.unlisted(victim.entry), input))
-                if !victim.isCreated { ranges.handOn(victim.entry.podCIDR, by: .lost) }
-            }
-            members.removeAll { !hosts.lists($0.entry.design) }
-        }
+        let moving = scope.removes ? removeUnlisted(from: &members, input: input, ranges: &ranges) : []
         if scope.removes {
             var victims = Self.surplus(of: members, count: count, scope: scope)
             let names = Set(members.map(\.entry.name))
@@ -95,6 +89,7 @@ struct PoolRoster: Equatable {
                 if !victim.isCreated { ranges.handOn(victim.entry.podCIDR, by: .lost) }
             }
         }
+        members += moving
         least = max(0, count - members.count { !$0.isHealthy })
         guard let spec else {
             kept = members.map(\.situation.design)
@@ -106,7 +101,11 @@ struct PoolRoster: Equatable {
             occupied: members.map(\.entry.zone))
         let lacking = max(0, count - members.count)
         var replaceable = Dictionary(grouping: lost.reversed(), by: \.entry.zone)
-        isFirstPart = scope.removes && lacking > names.room
+        if scope.removes, lacking > names.room {
+            isFirstPart = true
+            // Nothing can come before a host has left: its place is empty in between.
+            least = max(0, least - (lacking - names.room))
+        }
         for _ in 0..<min(names.room, scope == .repair ? min(lost.count, lacking) : lacking) {
             var design = try names.next(ranges: &ranges)
             design.replaces = replaceable[design.zone]?.popLast()?.entry.name
@@ -114,7 +113,7 @@ struct PoolRoster: Equatable {
             added.append(design)
         }
         outdated = members.compactMap { member in member.outdated.map { Outdated(name: member.entry.name, reason: $0) } }
-        guard case .roll(let selection) = scope else {
+        guard case .roll(let selection) = scope, !isFirstPart else {
             kept = members.map(\.situation.design)
             return
         }
@@ -122,6 +121,29 @@ struct PoolRoster: Equatable {
         kept = members.map(\.situation.design) + changes.map(\.design) + started
         let done = Set(swaps.map(\.old.entry.name) + changes.map(\.machine.entry.name) + started.map(\.name))
         outdated.removeAll { done.contains($0.name) }
+    }
+
+    /// Takes out of `members` the machines whose hosts the pool does not list as they are.
+    /// - Returns: those of them that stay for now. Hosts that are to join again, here or in another pool, leave one in each plan.
+    private mutating func removeUnlisted(from members: inout [Member], input: PlanningInput, ranges: inout PodRanges) -> [Member] {
+        guard members.contains(where: { $0.entry.host != nil }) else { return [] }
+        let hosts = PoolHosts(pool, of: input.desired.spec)
+        let listed = input.desired.spec.listedHosts
+        var moving: [Member] = []
+        var hasMover = false
+        for member in members where hosts?.lists(member.entry.design) != true {
+            let moves = member.isCreated && member.entry.host.map { listed[$0.address] != nil } == true
+            if moves, hasMover {
+                moving.append(member)
+                continue
+            }
+            hasMover = hasMover || moves
+            leaving.append(member.retirement(.unlisted(member.entry), input))
+            if !member.isCreated { ranges.handOn(member.entry.podCIDR, by: .lost) }
+        }
+        members.removeAll { hosts?.lists($0.entry.design) != true }
+        isFirstPart = !moving.isEmpty
+        return moving
     }
 
     /// Takes out of `members` what is replaced.
@@ -143,6 +165,9 @@ struct PoolRoster: Equatable {
         let budget = try RollBudget(spec.update, count: count, unhealthy: unhealthy, pool: pool, cluster: input.state.name)
         self.budget = budget
         least = max(0, count - max(budget.allowed, unhealthy))
+        // A silent host is not waited for, as long as another one serves.
+        let silent = (members + chosen.map(\.0)).count { Converge.isLeftAlone($0.situation) && !$0.isHealthy }
+        least = max(min(1, least), least - silent)
         // Those that do not serve cost nothing, and go first; of these first those that are down, which hold up DaemonSets.
         let idle = Dictionary(grouping: chosen.filter { !$0.0.serves }) { $0.0.retirement($0.1, input).isDown }
         var ordered = idle[true, default: []] + idle[false, default: []]

@@ -44,7 +44,7 @@ struct JournalRecord: Codable, Sendable, Equatable {
         rest = rest.dropFirst(sumBytes * 2)
         guard take(middle), rest.last == end[0] else { return nil }
         rest = rest.dropLast()
-        guard sum.begins(with: Array(StateCoding.checksum(rest, bytes: sumBytes).utf8)) else { return nil }
+        guard String(decoding: sum, as: UTF8.self) == StateCoding.checksum(rest, bytes: sumBytes) else { return nil }
         return rest
     }
 }

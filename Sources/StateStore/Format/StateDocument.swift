@@ -81,7 +81,7 @@ struct StateDocument: Sendable, Equatable {
             rest.suffix(end.count).elementsEqual(end)
         else { throw version > upgrades.current ? newer(version, upgrades) : .document(cause: "the file is incomplete") }
         let content = rest.dropFirst(middle.count).dropLast(end.count)
-        guard checksum.begins(with: Array(StateCoding.checksum(content).utf8)) else {
+        guard String(decoding: checksum, as: UTF8.self) == StateCoding.checksum(content) else {
             throw version > upgrades.current ? newer(version, upgrades) : .document(cause: "its checksum does not match")
         }
         if version != upgrades.current, let inside = versionInside(content), inside != version { throw contradiction(version, inside) }

@@ -34,7 +34,7 @@ enum Setup {
         (environment["PATH"] ?? "").split(separator: ":").lazy.map { "\($0)/\(program)" }.first { access($0, X_OK) == 0 }
     }
 
-    /// Others make machines on this host meanwhile, as in `make test`, which compares all of it itself: here it is compared only in what carries our names.
+    /// Other stories run meanwhile, so only what carries our names is compared. `make test` compares the whole host itself.
     static var isSharedHost: Bool { environment["SLIPWAY_TEST_SHARED_HOST"] != nil }
 }
 
