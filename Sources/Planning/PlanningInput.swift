@@ -64,7 +64,10 @@ extension Cluster {
     fileprivate var changedInPlace: Cluster {
         var copy = self
         copy.spec.controlPlane.update = ControlPlaneUpdateSpec(strategy: .inPlace)
-        for index in spec.pools.indices { copy.spec.pools[index].update.strategy = .inPlace }
+        // A pool with a spare can have what it asks for.
+        for (index, pool) in spec.pools.enumerated() where pool.hosts?.count ?? 0 <= pool.count {
+            copy.spec.pools[index].update.strategy = .inPlace
+        }
         return copy
     }
 }

@@ -147,7 +147,7 @@ import Testing
         let old = try machine(on: 12, world)
         let records = world.observation.cloud.machines.filter { $0.name == old.name }
         var record = try #require(records.first)
-        record.tags[Tag.podCIDR] = "\(old.podCIDR)"
+        record.tags[ClusterModel.Tag.podCIDR] = "\(old.podCIDR)"
         world.desired = cluster([pool("nodes", [host(11)])])
         try world.converge()
         world.observation.cloud.machines.append(record)
@@ -156,6 +156,65 @@ import Testing
         let clean = try step(.deleteMachine, old.name, in: plan)
         let before = ancestors(of: try step(.createMachine, in: plan), in: plan)
         #expect(before.contains(clean.id))
+    }
+
+    @Test func aRollWithASpareNeverLacksAWorker() throws {
+        var world = World(cluster([pool("nodes", [host(11), host(12), host(13)], count: 2)]))
+        try world.converge()
+        world.state.rolling = [MachineRole.controlPlanePool: 0, "nodes": 2]
+        var parts: [Bool] = []
+        repeat {
+            let plan = try Planner.roll(world.input, .all)
+            let admit = try step(.admitNode, try step(.createMachine, in: plan).address.name, in: plan)
+            #expect(ancestors(of: try step(.drainNode, in: plan), in: plan).contains(admit.id))
+            for step in plan.steps { world.perform(step) }
+            parts.append(plan.isFirstPart == true)
+        } while parts.last == true && parts.count < 3
+        #expect(parts == [true, false])
+        #expect(taken(world, by: "nodes") == [13, 11])
+    }
+
+    @Test func hostsThatMoveLeaveOneAtATime() throws {
+        var world = try standing()
+        world.desired = cluster([pool("renamed", [host(11), host(12)])])
+        #expect(try world.plan().steps.count { $0.action.name == .deleteMachine } == 1)
+        try world.converge()
+        #expect(taken(world, by: "renamed") == [11, 12])
+    }
+
+    @Test func theCordonOfAHostThatJoinsAgainDoesNotWaitForItsSuccessor() throws {
+        var world = try standing()
+        world.desired = cluster([pool("nodes", [host(11), host(12, zone: "b")])])
+        #expect(try step(.cordonNode, in: world.plan()).guards == [.poolAvailable(pool: "nodes", least: 1)])
+    }
+
+    @Test func aRollGoesOnBesideASilentWorker() throws {
+        var world = World(cluster([pool("nodes", [host(11), host(12), host(13)])]))
+        try world.converge()
+        silence(try machine(on: 13, world).name, in: &world)
+        let cordon = try step(.cordonNode, try machine(on: 11, world).name, in: Planner.roll(world.input, .all))
+        #expect(cordon.guards == [.poolAvailable(pool: "nodes", least: 1)])
+    }
+
+    @Test func aControlPlaneHostThatIsHalfGivenBackHasNoServicesToStop() throws {
+        var world = try standing(controlPlane: [host(1), host(2), host(3)])
+        let old = try machine(on: 1, world).name
+        world.desired = cluster(controlPlane: [host(2), host(3), host(4)], world.desired.spec.pools)
+        for step in try world.plan().steps where step.action.name != .deleteMachine { world.perform(step) }
+        world.observation.hosts[old] = .reached(HostFacts(specDigest: nil, services: [:]))
+        let plan = try world.plan()
+        _ = try step(.deleteMachine, old, in: plan)
+        #expect(!plan.steps.contains { $0.action.name == .stopServices })
+    }
+
+    /// It does not list the later host, so no look would find that.
+    @Test func anOlderCopyOfTheStoreIsKnownByTheOrdinalsOnTheControlPlane() throws {
+        var world = try standing()
+        world.observation.cloud.network?.tags[ClusterModel.Tag.highWaterPrefix + "nodes"] = "2"
+        try StepsBack.check(world.state, secrets: nil, seen: world.observation)
+        world.observation.cloud.network?.tags[ClusterModel.Tag.highWaterPrefix + "nodes"] = "3"
+        let error = #expect(throws: SlipwayError.self) { try StepsBack.check(world.state, secrets: nil, seen: world.observation) }
+        #expect(error?.code == .refused)
     }
 
     @Test func aStopPassesOverASilentWorker() throws {

@@ -187,6 +187,13 @@ struct PoolRoster: Equatable {
                 }
                 continue
             }
+            // The host that one swap frees is the spare of the next plan. A silent host cannot be given back.
+            let isSilent = Converge.isLeftAlone(member.situation)
+            guard names.room > 0, !isSilent else {
+                members.append(member)
+                if !isSilent { isFirstPart = true }
+                continue
+            }
             let zone = spec.zones.contains(member.entry.zone) ? member.entry.zone : nil
             let style = budget.style(index)
             if style == .unavailable { ranges.handOnNext(member.entry.podCIDR) }

@@ -14,9 +14,13 @@ extension SpecRules {
         for (index, pool) in spec.pools.enumerated() {
             let path = FieldPath.pools.index(index)
             checkList(pool.hosts, count: pool.count, zones: pool.zones, instanceType: pool.instanceType, at: path)
-            checkInPlace(pool.update.strategy, at: path)
+            if pool.update.strategy == .replace, pool.hosts?.count ?? 0 <= pool.count {
+                error(
+                    path.field("update").field("strategy"), "without a spare, hosts are changed in place", "list more hosts than the count",
+                    related: [path.field("hosts"), path.field("count")])
+            }
             if pool.update.maxSurge != SpecDefaults.update.maxSurge {
-                error(path.field("update").field("maxSurge"), "hosts are changed in place: none is added for an update", Self.swapAdvice)
+                error(path.field("update").field("maxSurge"), "hosts are changed in place, or swapped with a spare one at a time", "leave it out")
             }
         }
         checkHostLines()
@@ -93,7 +97,7 @@ extension SpecRules {
 
     private mutating func checkInPlace(_ strategy: UpdateStrategy, at path: FieldPath) {
         guard strategy == .replace else { return }
-        error(path.field("update").field("strategy"), "hosts are changed in place: Slipway cannot make new ones", Self.swapAdvice)
+        error(path.field("update").field("strategy"), "control plane hosts are changed in place", Self.swapAdvice)
     }
 
     /// Whoever names no zones has said nothing about what fails together.
