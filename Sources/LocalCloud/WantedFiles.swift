@@ -29,6 +29,12 @@ struct WantedFiles: Sendable {
                 guard try await !isThere(file) else { return }
                 let staged = "\(folder)/.new"
                 try await Self.copy(file.path, to: staged)
+                // The source may have been written to since its digest was checked, and no machine checks it again.
+                guard try await Tool.output("sha256sum", ["--", staged], doing: "copying \(file.path)").contains(file.sha256) else {
+                    throw SlipwayError(
+                        .failed, doing: "copying \(file.path)", cause: "the file has changed since its digest was checked",
+                        hint: "run the same command again once the mirror is whole")
+                }
                 try disk.setMode(staged, 0o755)
                 try disk.setOwner(staged, 0, group: 0)
                 try disk.rename(staged, path(file))

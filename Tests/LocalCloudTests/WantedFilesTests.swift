@@ -8,24 +8,26 @@ import Testing
 
 @Suite struct WantedFilesTests {
     private let path = "/opt/slipway/bin/kubelet"
+    /// Of "binary".
+    private let digest = "9a3a45d01531a20e89ac6ae10b0b0beb0492acd7216a368aa062d1a5fecaf9cd"
 
     private func source(_ folder: String, _ text: String = "binary") throws -> AssetFile {
         let path = "\(folder)/source"
         try disk.create(path, Array(text.utf8))
-        return AssetFile(path: path, sha256: "0a0b", size: text.utf8.count)
+        return AssetFile(path: path, sha256: digest, size: text.utf8.count)
     }
 
     @Test func machinesShareTheFile() async throws {
         try await withFolder { folder in
             let wanted = try await WantedFiles([path: try source(folder)], cacheRoot: "\(folder)/cache")
             for machine in ["a", "b"] { try await wanted.lay(at: "\(folder)/\(machine)") }
-            let copies = ["cache/files/0a0b", "a\(path)", "b\(path)"].map { "\(folder)/\($0)" }
+            let copies = ["cache/files/\(digest)", "a\(path)", "b\(path)"].map { "\(folder)/\($0)" }
             let found = try copies.map { try #require(disk.status($0)) }
             #expect(Set(found.map(\.inode)).count == 1)
             #expect(found[0].inode != disk.status("\(folder)/source")?.inode, "whoever writes to the source changes machines")
             #expect(found[0].mode == 0o755 && found[0].owner == 0)
             for parent in ["", "/opt", "/opt/slipway", "/opt/slipway/bin"] { #expect(disk.status("\(folder)/a\(parent)")?.mode == 0o755) }
-            #expect(try disk.list("\(folder)/cache/files") == ["0a0b"])
+            #expect(try disk.list("\(folder)/cache/files") == [digest])
         }
     }
 
@@ -40,11 +42,20 @@ import Testing
         }
     }
 
+    @Test func aSourceThatChangedAfterItsCheckReplacesNoCopy() async throws {
+        try await withFolder { folder in
+            _ = try await WantedFiles([path: source(folder)], cacheRoot: "\(folder)/cache")
+            let cut = try source(folder, "bin")
+            await #expect(throws: SlipwayError.self) { _ = try await WantedFiles([path: cut], cacheRoot: "\(folder)/cache") }
+            #expect(try disk.text("\(folder)/cache/files/\(digest)") == "binary")
+        }
+    }
+
     @Test(arguments: ["bin", "BINARY"]) func aDamagedCopyIsMadeAgain(_ damaged: String) async throws {
         try await withFolder { folder in
             let file = try source(folder)
             _ = try await WantedFiles([path: file], cacheRoot: "\(folder)/cache")
-            try disk.create("\(folder)/cache/files/0a0b", Array(damaged.utf8), mode: 0o755)
+            try disk.create("\(folder)/cache/files/\(digest)", Array(damaged.utf8), mode: 0o755)
             try await WantedFiles([path: file], cacheRoot: "\(folder)/cache").lay(at: "\(folder)/a")
             #expect(try disk.text("\(folder)/a\(path)") == "binary")
         }
