@@ -14,7 +14,8 @@ public struct MachineLogin: Sendable {
 
     /// - Throws: `.failed` for a machine that the state does not know or that has no address yet.
     public func endpoint(_ machine: String, state: ClusterState) async throws -> HostEndpoint {
-        guard let entry = state.machines[machine], let address = entry.loginAddress, entry.hostKeyFingerprint != nil || entry.host != nil else {
+        guard let entry = state.machines[machine], let address = entry.loginAddress, entry.hostKeyFingerprint != nil || entry.host != nil
+        else {
             throw SlipwayError(
                 .notFound, at: Address(.machine, machine), doing: "logging in", cause: "the state knows no address of it",
                 hint: "list the machines: slipway get machines \(state.name)")

@@ -79,7 +79,8 @@ public actor HostLogins {
 
     private func endpoint(_ hop: JumpHostSpec) async throws -> HostEndpoint {
         let port = hop.port ?? HostLogin.defaultPort
-        let pins = if let key = hop.hostKey { [key] } else { await KnownHosts.fingerprints(of: hop.address, port: port, in: person.knownHosts) }
+        let pins =
+            if let key = hop.hostKey { [key] } else { await KnownHosts.fingerprints(of: hop.address, port: port, in: person.knownHosts) }
         let (key, login) = try person.key(hop.identity)
         var endpoint = HostEndpoint(
             machine: hop.address, address: try Self.resolve(hop.address), port: UInt16(clamping: port),
@@ -97,7 +98,8 @@ public actor HostLogins {
         defer { freeaddrinfo(found) }
         guard status == 0, let address = found?.pointee.ai_addr else {
             throw SlipwayError(
-                .unreachable, doing: "finding the jump host", cause: "\(name) has no IPv4 address: \(String(cString: gai_strerror(status)))",
+                .unreachable, doing: "finding the jump host",
+                cause: "\(name) has no IPv4 address: \(String(cString: gai_strerror(status)))",
                 hint: "check the name in login.via")
         }
         return address.withMemoryRebound(to: sockaddr_in.self, capacity: 1) {
@@ -132,7 +134,9 @@ public actor HostLogins {
             "sudo -k -S -p '' /bin/sh -c :", on: host, input: password.reveal() + [UInt8(ascii: "\n")], timeout: .seconds(30))
         guard proof.exitStatus != 0 else { return .success(.password(password)) }
         let isWrong = proof.errorText.contains("incorrect password") || proof.errorText.contains("try again")
-        return isWrong ? refusal("sudo does not accept the password of \(host.user)", "give the right one, or \(rule)") : refusal(proof.lastWords, rule)
+        return isWrong
+            ? refusal("sudo does not accept the password of \(host.user)", "give the right one, or \(rule)")
+            : refusal(proof.lastWords, rule)
     }
 
     private func askForPassword() async throws {

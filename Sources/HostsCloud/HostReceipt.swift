@@ -23,7 +23,8 @@ struct HostReceipt: Codable, Sendable, Equatable {
 
     /// Whose it is, for a person.
     var owner: String {
-        "it is \(machine) of the cluster \(cluster.name) (\(cluster.uid)) since \(since)" + (tags[Tag.store].map { ", kept in \($0)" } ?? "")
+        "it is \(machine) of the cluster \(cluster.name) (\(cluster.uid)) since \(since)"
+            + (tags[Tag.store].map { ", kept in \($0)" } ?? "")
     }
 }
 

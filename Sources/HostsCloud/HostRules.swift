@@ -47,7 +47,8 @@ struct HostRules {
         if (facts.lines.number("systemd") ?? 0) < 247 {
             all.append(Finding(.error, "system", "it does not run systemd 247 or later", remedy: supported))
         } else if !Self.systems.contains(facts.lines.first("release") ?? "") {
-            all.append(Finding(.warning, "system", "Slipway is not made for \(facts.lines.first("system") ?? "its system")", remedy: supported))
+            all.append(
+                Finding(.warning, "system", "Slipway is not made for \(facts.lines.first("system") ?? "its system")", remedy: supported))
         }
         if facts.survey.architecture == nil {
             all.append(Finding(.error, "system", "its processor is \(facts.survey.processor)", remedy: "use an amd64 or arm64 host"))
@@ -107,7 +108,8 @@ struct HostRules {
         let routes = facts.lines.all("route").compactMap { IPv4CIDR($0) ?? IPv4CIDR("\($0)/32") }.filter { $0.prefix > 8 }
         return [("podCIDR", inventory.network.podCIDR), ("serviceCIDR", inventory.network.serviceCIDR)].compactMap { field, range in
             routes.first { $0.overlaps(range) }.map { route in
-                Finding(.error, "ranges", "it has a route to \(route), which overlaps \(range)", remedy: "choose another spec.network.\(field)")
+                Finding(
+                    .error, "ranges", "it has a route to \(route), which overlaps \(range)", remedy: "choose another spec.network.\(field)")
             }
         }
     }
@@ -122,21 +124,25 @@ struct HostRules {
     private var firewall: [Finding] {
         let bridges = facts.lines.all("bridge").map { bridge in
             Finding(
-                .warning, "firewall", "Kubernetes needs br_netfilter, with which the firewall also judges what crosses the bridge \(bridge)",
+                .warning, "firewall",
+                "Kubernetes needs br_netfilter, with which the firewall also judges what crosses the bridge \(bridge)",
                 remedy: "iptables -I FORWARD -i \(bridge) -o \(bridge) -j ACCEPT")
         }
         guard inventory.network.connectsPods else { return bridges }
-        return bridges + facts.lines.rows("firewall").map { row in
-            guard row.first == "nftables" else {
+        return bridges
+            + facts.lines.rows("firewall").map { row in
+                guard row.first == "nftables" else {
+                    return Finding(
+                        .error, "firewall", "firewalld would drop the packets of pods",
+                        remedy:
+                            "firewall-cmd --permanent --zone=trusted --add-interface=cni0 --add-interface=slipway0 && firewall-cmd --reload"
+                    )
+                }
                 return Finding(
-                    .error, "firewall", "firewalld would drop the packets of pods",
-                    remedy: "firewall-cmd --permanent --zone=trusted --add-interface=cni0 --add-interface=slipway0 && firewall-cmd --reload")
+                    .error, "firewall", "the table \(row.dropFirst().joined(separator: " ")) of nftables would drop the packets of pods",
+                    remedy: "add to its input and forward chains: iifname { \"cni0\", \"slipway0\" } accept; "
+                        + "and to forward: ct state established,related accept; ct status dnat accept")
             }
-            return Finding(
-                .error, "firewall", "the table \(row.dropFirst().joined(separator: " ")) of nftables would drop the packets of pods",
-                remedy: "add to its input and forward chains: iifname { \"cni0\", \"slipway0\" } accept; "
-                    + "and to forward: ct state established,related accept; ct status dnat accept")
-        }
     }
 
     private var modules: [Finding] {
@@ -168,11 +174,15 @@ struct HostRules {
             let programs = facts.missing.map(\.program).joined(separator: ", ")
             return [Finding(.error, "packages", "it lacks \(programs)", remedy: "install them; on Debian: apt-get install \(list)")]
         }
-        return [Finding(.warning, "packages", "Slipway will install \(list), and they stay", remedy: "or do it yourself: apt-get install \(list)")]
+        return [
+            Finding(
+                .warning, "packages", "Slipway will install \(list), and they stay", remedy: "or do it yourself: apt-get install \(list)")
+        ]
     }
 
     private var size: [Finding] {
-        lack("cpus", role == .controlPlane ? InstanceType.host.cpus : 1, "processors") + lack("memory", Self.leastMemoryMiB, "MiB of memory")
+        lack("cpus", role == .controlPlane ? InstanceType.host.cpus : 1, "processors")
+            + lack("memory", Self.leastMemoryMiB, "MiB of memory")
     }
 
     private var disk: [Finding] { lack("disk", Self.leastDiskMiB, "MiB free in /var/lib") }

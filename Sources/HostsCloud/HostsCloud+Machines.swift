@@ -21,7 +21,8 @@ extension HostsCloud {
         let tags = mergedTags(of: request.cluster)
         let values = [("RECEIPT", try receipt.line), ("TAGS", try tags.line), ("MISSING", request.toolsCheck ?? ":")]
         let result = try await attempt(
-            HostTemplates.claimScript, on: host, token: receipt.token, NodeFootprint(design.role).environment + values, timeout: Self.claimPatience)
+            HostTemplates.claimScript, on: host, token: receipt.token, NodeFootprint(design.role).environment + values,
+            timeout: Self.claimPatience)
         if result.exitStatus == 77, let other = try HostSurvey("receipt \(result.text)").receipt {
             throw HostReport.Finding.owned(other).refusal(of: host)
         }
@@ -30,7 +31,8 @@ extension HostsCloud {
             survey.receipt = receipt
             survey.tags = tags
         }
-        members[design.name] = HostInventory.Member(design: design, host: host, address: receipt.address, hostKey: receipt.tags[Tag.hostKey])
+        members[design.name] = HostInventory.Member(
+            design: design, host: host, address: receipt.address, hostKey: receipt.tags[Tag.hostKey])
         isPublished = false
         return MachineRecord(receipt, at: host.address, isStopped: false)
     }
@@ -45,14 +47,17 @@ extension HostsCloud {
         var tags = request.tags
         tags[Tag.hostKey] = inspection.hostKeys.first(where: pins.contains) ?? pins.first
         return HostReceipt(
-            cluster: request.cluster, machine: request.name, token: HostReceipt.token(request.name, of: request.cluster), role: request.role,
+            cluster: request.cluster, machine: request.name, token: HostReceipt.token(request.name, of: request.cluster),
+            role: request.role,
             zone: request.zone, address: rules.clusterAddress ?? host.address, since: Date().formatted(.iso8601), tags: tags)
     }
 
     /// Gives the host back, and says what differs from how it was.
     public func deleteMachine(_ cluster: ClusterIdentity, name: String) async throws {
         guard let host = try await host(of: name, in: cluster) else { return }
-        if try await answers(host, as: name, in: cluster, doing: "giving the host back"), let receipt = receipt(on: host, of: name, in: cluster) {
+        if try await answers(host, as: name, in: cluster, doing: "giving the host back"),
+            let receipt = receipt(on: host, of: name, in: cluster)
+        {
             try await release(host, receipt)
         } else if case .failure(let error)? = surveys[host.address] {
             say(
@@ -91,7 +96,8 @@ extension HostsCloud {
         guard let member = members[name], try await answers(member.host, as: name, in: cluster, doing: "stopping it") else { return }
         let host = member.host
         try await run(
-            "lock_ours\nstop_node\nput \"$kept/stopped\" 644 yes", on: host, token: HostReceipt.token(name, of: cluster), NodeFootprint(member.design.role).environment, doing: "stopping it",
+            "lock_ours\nstop_node\nput \"$kept/stopped\" 644 yes", on: host, token: HostReceipt.token(name, of: cluster),
+            NodeFootprint(member.design.role).environment, doing: "stopping it",
             timeout: .seconds(280))
         amendSurvey(of: host) { $0.isStopped = true }
     }
@@ -107,7 +113,8 @@ extension HostsCloud {
     public func tagMachine(_ cluster: ClusterIdentity, name: String, tags: [String: String]) async throws {
         var (host, receipt) = try await claimed(name, in: cluster, doing: "tagging it")
         receipt.tags.merge(tags) { _, new in new }
-        try await run("lock_ours\nput \"$receipt\" 644 \(try receipt.line.shellQuoted)", on: host, token: receipt.token, doing: "tagging it")
+        try await run(
+            "lock_ours\nput \"$receipt\" 644 \(try receipt.line.shellQuoted)", on: host, token: receipt.token, doing: "tagging it")
         amendSurvey(of: host) { [receipt] in $0.receipt = receipt }
     }
 

@@ -35,7 +35,8 @@ extension HostsCloud {
         return Dictionary(grouping: receipts, by: \.cluster).map { cluster, receipts in
             // A host that was silent when the state moved still names the old store.
             let tags = (receipts.first?.tags ?? [:]).merging(storedTags(of: cluster).tags) { _, network in network }
-            return ClusterFootprint(identity: cluster, store: tags[Tag.store], storeID: tags[Tag.storeID], machines: receipts.map(\.machine))
+            return ClusterFootprint(
+                identity: cluster, store: tags[Tag.store], storeID: tags[Tag.storeID], machines: receipts.map(\.machine))
         }.sorted { $0.identity.uid < $1.identity.uid }
     }
 
@@ -71,7 +72,8 @@ extension HostsCloud {
 
     private func answer(of host: HostSpec) async throws -> Result<HostSurvey, SlipwayError> {
         do {
-            return .success(try HostSurvey(await run(HostTemplates.surveyScript, on: host, doing: "asking whose it is", timeout: Self.patience)))
+            return .success(
+                try HostSurvey(await run(HostTemplates.surveyScript, on: host, doing: "asking whose it is", timeout: Self.patience)))
         } catch let error as SlipwayError {
             await logins.noteSilence(of: host, claimedKey: claimedKey(of: host), error)
             return .failure(error)
@@ -108,7 +110,9 @@ extension HostsCloud {
         }
         guard !records.isEmpty else { return CloudObservation() }
         let behind = hostsBehind(table(of: cluster), in: cluster).map { "\($0.host.address)" }.sorted()
-        let peers = behind.isEmpty ? HostsCloudSpec.peersAreCurrent : "behind on \(behind.count > 3 ? "\(behind.count) hosts" : behind.joined(separator: ", "))"
+        let peers =
+            behind.isEmpty
+            ? HostsCloudSpec.peersAreCurrent : "behind on \(behind.count > 3 ? "\(behind.count) hosts" : behind.joined(separator: ", "))"
         let machines = records.values.sorted { $0.name < $1.name }
         return CloudObservation(
             network: CloudObservation.Network(

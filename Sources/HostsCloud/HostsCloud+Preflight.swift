@@ -62,7 +62,8 @@ extension HostsCloud: HostChecking {
         guard !report.isReady else { return }
         let errors = report.hosts.flatMap { host in host.errors.map { "\n  \(host.address): \($0.cause)\n    \($0.remedy)" } }
         throw SlipwayError(
-            .refused, at: Address(.cluster, spec.name), doing: "checking its hosts", cause: "nothing was changed, because:" + errors.joined(),
+            .refused, at: Address(.cluster, spec.name), doing: "checking its hosts",
+            cause: "nothing was changed, because:" + errors.joined(),
             hint: "to check them again: slipway validate hosts -f FILE")
     }
 
@@ -80,7 +81,8 @@ extension HostsCloud: HostChecking {
             }
         }
         try await survey(wanted.map(\.host).filter { surveys[$0.address] == nil })
-        let architecture = memberArchitecture ?? wanted.lazy.compactMap { [surveys] in try? surveys[$0.host.address]?.get().architecture }.first
+        let architecture =
+            memberArchitecture ?? wanted.lazy.compactMap { [surveys] in try? surveys[$0.host.address]?.get().architecture }.first
         let version = spec.kubernetesVersion ?? SupportedVersions.example
         var lines = try await wanted.concurrentMap(atOnce: Self.atOnce) {
             try await self.checked($0, version: version, architecture: architecture)
@@ -115,7 +117,8 @@ extension HostsCloud: HostChecking {
         guard let member = members[receipt.machine] else {
             return [
                 HostReport.Finding(
-                    .warning, "owner", "it was \(receipt.machine), which was removed while it did not answer", remedy: "the next update cleans it")
+                    .warning, "owner", "it was \(receipt.machine), which was removed while it did not answer",
+                    remedy: "the next update cleans it")
             ]
         }
         guard member.host.address != host.address else { return [] }
@@ -174,12 +177,15 @@ extension HostsCloud: HostChecking {
         }
         guard !peers.isEmpty else { return }
         for member in members.values {
-            guard let cluster = inventory.cluster, let receipt = receipt(on: member.host, of: member.design.name, in: cluster) else { continue }
+            guard let cluster = inventory.cluster, let receipt = receipt(on: member.host, of: member.design.name, in: cluster) else {
+                continue
+            }
             peers.append(ReachProbe.Peer(host: member.host, address: receipt.address, role: receipt.role, isNew: false))
         }
         let probe = ReachProbe(peers: peers, tunnel: inventory.network.connectsPods ? inventory.settings.tunnel : nil)
         let listening = try await peers.filter { !$0.isNew }.concurrentMap(atOnce: Self.atOnce) { peer in
-            let ports = try? await self.attempt("ss -Hltn | awk '{ sub(/.*:/, \"\", $4); print $4 }'", on: peer.host, timeout: Self.patience)
+            let ports = try? await self.attempt(
+                "ss -Hltn | awk '{ sub(/.*:/, \"\", $4); print $4 }'", on: peer.host, timeout: Self.patience)
             return (peer.address, Set((ports?.text ?? "").split(separator: "\n").compactMap { Int($0) }))
         }
         let ports = Dictionary(listening, uniquingKeysWith: { first, _ in first })

@@ -20,7 +20,9 @@ struct NodeFootprint {
 
     private var units: [String] {
         let controlPlane =
-            NodeService.controlPlane.filter { $0 != .apiAddress }.map(\.unit) + ["slipway-api-watch.service", "slipway-etcd-backup.service"]
+            NodeService.controlPlane.filter { $0 != .apiAddress }.map(\.unit) + [
+                "slipway-api-watch.service", "slipway-etcd-backup.service",
+            ]
         return NodeService.node.map(\.unit) + (role == .controlPlane ? controlPlane : [])
     }
 

@@ -30,7 +30,8 @@ struct ReachProbe: Sendable {
     /// - Parameter listening: the TCP ports of the hosts that are not new, by their addresses. A service that is down cannot be tried.
     func script(for own: Peer, listening: [IPv4Address: Set<Int>]) -> String {
         var orders = peers.flatMap { other in
-            ways(from: own, to: other).map { "try:\(other.address):\($0)" } + ways(from: other, to: own).map { "expect:\(other.address):\($0)" }
+            ways(from: own, to: other).map { "try:\(other.address):\($0)" }
+                + ways(from: other, to: own).map { "expect:\(other.address):\($0)" }
         }
         if own.isNew {
             orders += HostRules.ports(of: own.role, askedBy: .controlPlane).map { "listen:tcp:\($0)" }
@@ -75,7 +76,8 @@ struct ReachProbe: Sendable {
             let mtu = tunnel?.mtu ?? 0
             return HostReport.Finding(
                 .error, "reach", "packets of \(mtu + TunnelSpec.overhead) bytes from \(names) do not arrive whole",
-                remedy: "take the smallest MTU on the way less \(TunnelSpec.overhead), for example: spec.cloud.hosts.tunnel.mtu: \(mtu - 100)")
+                remedy:
+                    "take the smallest MTU on the way less \(TunnelSpec.overhead), for example: spec.cloud.hosts.tunnel.mtu: \(mtu - 100)")
         }
         return HostReport.Finding(
             .error, "reach", "\(way.kind.uppercased()) port \(way.port) does not answer \(names)",

@@ -31,7 +31,8 @@ public struct DeleteCluster: Sendable {
                 try await Whereabouts.check(state, seen: seen, by: cloud, doing: "planning the delete", forgetting: true)
             }
             let plan = try Planner.delete(
-                identity, state: state, observation: seen, volumes: try await cloud.volumes(identity), deletingVolumes: deletingVolumes, on: cloud.provider)
+                identity, state: state, observation: seen, volumes: try await cloud.volumes(identity), deletingVolumes: deletingVolumes,
+                on: cloud.provider)
             preview(plan)
             guard yes, !plan.isEmpty else { return OperationResult(plan: plan, report: nil) }
             // Without a state there is nothing to write down: the tags say again what is left after a kill.

@@ -81,7 +81,9 @@ public struct Inspect: Sendable {
             let record = records.first { $0.name == entry.name }
             return MachineSummary(
                 name: entry.name, pool: entry.pool, role: entry.role, zone: entry.zone, instanceType: entry.instanceType,
-                market: entry.market, status: record.map { $0.isSilent == true ? "silent" : $0.status.rawValue } ?? (entry.providerID == nil ? "planned" : "gone"),
+                market: entry.market,
+                status: record.map { $0.isSilent == true ? "silent" : $0.status.rawValue }
+                    ?? (entry.providerID == nil ? "planned" : "gone"),
                 address: entry.address.map { "\($0)" },
                 accessAddress: (record == nil ? entry.accessAddress : record?.accessAddress).map { "\($0)" }, podCIDR: "\(entry.podCIDR)",
                 providerID: entry.providerID,

@@ -25,7 +25,8 @@ struct Observer: Sendable {
     }
 
     func observe(_ state: ClusterState, hasSecrets: Bool) async throws -> Observation {
-        let inCloud = if let machines { try await cloud.observe(state.identity, only: machines) } else { try await cloud.observe(state.identity) }
+        let inCloud =
+            if let machines { try await cloud.observe(state.identity, only: machines) } else { try await cloud.observe(state.identity) }
         guard hasSecrets else { return Observation(cloud: inCloud) }
         // Who was stopped and started behind our back is elsewhere now.
         let located = state.refreshed(by: inCloud)

@@ -52,7 +52,8 @@ public struct RotateCluster: Sendable {
             guard case .unreachable(let reason) = seen.hosts[node.name] else { continue }
             throw SlipwayError(
                 .unreachable, at: Address(.machine, node.name), doing: "rotating keys",
-                cause: "its node serves, and nobody can bring it the new ones: \(reason)", hint: "fix the login, then run the same command again")
+                cause: "its node serves, and nobody can bring it the new ones: \(reason)",
+                hint: "fix the login, then run the same command again")
         }
     }
 

@@ -38,7 +38,8 @@ extension Converge {
         for machine in returnedHosts where input.seen.nodes[machine.name] != nil {
             builder.add(
                 Address(.node, machine.name), .cluster(.deleteNode),
-                after: apiReady + [Step.id(Address(.machine, machine.name), .deleteMachine)], reason: Reason("node", old: "its machine is gone"))
+                after: apiReady + [Step.id(Address(.machine, machine.name), .deleteMachine)],
+                reason: Reason("node", old: "its machine is gone"))
         }
     }
 }

@@ -307,7 +307,8 @@ public struct RecoverCluster: Sendable {
         if isWaking { seen = try await infrastructure.cloud.observe(cluster) }
         let controlPlane = seen.machines.filter { $0.role == .controlPlane && $0.status == .running }
         let reading = KitReading(
-            cluster: cluster, hosts: infrastructure.hosts, identities: identities, hasOwnHostKeys: infrastructure.cloud.hostKeysAreSeeds || infrastructure.cloud.provider.traits.borrowsHosts,
+            cluster: cluster, hosts: infrastructure.hosts, identities: identities,
+            hasOwnHostKeys: infrastructure.cloud.hostKeysAreSeeds || infrastructure.cloud.provider.traits.borrowsHosts,
             bastion: seen.machines.first { $0.role == .bastion && $0.status == .running })
         var answers: [String: KitReading.Answer]?
         if isWaking {

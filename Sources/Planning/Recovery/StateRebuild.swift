@@ -83,7 +83,8 @@ public struct StateRebuild: Sendable {
                 MachineDesign(
                     name: node.name, pool: pool, zone: zone, role: pool == MachineRole.controlPlanePool ? .controlPlane : .worker,
                     ordinal: ordinal, instanceType: node.labels[NodeDesigns.instanceTypeLabel] ?? "", podCIDR: podCIDR),
-                token: "\(state.uid)-\(node.name)", providerID: providerID, address: node.addresses.lazy.compactMap { IPv4Address($0) }.first)
+                token: "\(state.uid)-\(node.name)", providerID: providerID,
+                address: node.addresses.lazy.compactMap { IPv4Address($0) }.first)
             // A host that is only silent stays the machine that it was. Its line or `known_hosts` has its key.
             if let host = state.desired.spec.hosts(of: pool)?.first(where: { $0.clusterAddress ?? $0.address == entry.address }) {
                 entry.host = host

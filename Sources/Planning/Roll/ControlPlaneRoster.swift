@@ -99,7 +99,9 @@ struct ControlPlaneRoster: Equatable {
             occupied: left.map(\.zone))
         let lacking = max(0, spec.count - left.count)
         if scope.removes, lacking > names.room { isFirstPart = true }
-        for _ in 0..<min(names.room, scope == .repair ? min(lost.count, lacking) : lacking) { added.append(try names.next(ranges: &ranges)) }
+        for _ in 0..<min(names.room, scope == .repair ? min(lost.count, lacking) : lacking) {
+            added.append(try names.next(ranges: &ranges))
+        }
 
         outdated = left.compactMap { entry in
             Outdated.reason(entry, spec, input.desired.spec).map { Outdated(name: entry.name, reason: $0) }

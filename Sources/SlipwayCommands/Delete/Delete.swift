@@ -45,7 +45,8 @@ struct DeleteClusterCommand: AsyncParsableCommand {
         let preview = Preview(console: console, options: run)
         try await CommandContext.with(store, run: run) { context in
             let result = try await DeleteCluster(context)(
-                name, lostAt: spec?.spec.place ?? CloudPlace(provider), uid: uid, forgetsMachines: forgetMachines, yes: run.yes, deletingVolumes: deleteVolumes,
+                name, lostAt: spec?.spec.place ?? CloudPlace(provider), uid: uid, forgetsMachines: forgetMachines, yes: run.yes,
+                deletingVolumes: deleteVolumes,
                 deletingBackups: deleteBackups
             ) { preview.show($0) }
             try preview.finish(result)

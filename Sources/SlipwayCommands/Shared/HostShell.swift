@@ -25,7 +25,8 @@ struct HostShell {
         // OpenSSH wants the key itself. It gets the one that the host shows, if that has an accepted fingerprint.
         let accept = "case %f in \(host.acceptedFingerprints.joined(separator: "|"))) echo '%H' %t %K ;; esac"
         var words = [
-            "-F", "/dev/null", "-o", "StrictHostKeyChecking=yes", "-o", "UserKnownHostsFile=/dev/null", "-o", "GlobalKnownHostsFile=/dev/null",
+            "-F", "/dev/null", "-o", "StrictHostKeyChecking=yes", "-o", "UserKnownHostsFile=/dev/null", "-o",
+            "GlobalKnownHostsFile=/dev/null",
             "-o", "KnownHostsCommand=/bin/sh -c \"\(accept)\"", "-o", "LogLevel=ERROR", "-o", "PreferredAuthentications=publickey",
             "-p", "\(host.port)", "-l", host.user,
         ]

@@ -18,13 +18,16 @@ extension Operator {
             // On a thread of its own, as other hosts are asked meanwhile.
             return try await withCheckedThrowingContinuation { continuation in
                 Thread.detachNewThread {
-                    continuation.resume(with: Result { try surroundings.hiddenAnswer("Password for sudo on the hosts: ").map { Secret($0) } })
+                    continuation.resume(
+                        with: Result { try surroundings.hiddenAnswer("Password for sudo on the hosts: ").map { Secret($0) } })
                 }
             }
         }
         let doing = "reading $\(sudoPasswordVariable)"
-        guard let bytes = try PrivateFile.contents(at: path, refuse: { throw SlipwayError(.refused, doing: doing, cause: $0, hint: $1) }) else {
-            throw SlipwayError(.notFound, doing: doing, cause: "there is no file \(path)", hint: "name a file whose first line is the password")
+        guard let bytes = try PrivateFile.contents(at: path, refuse: { throw SlipwayError(.refused, doing: doing, cause: $0, hint: $1) })
+        else {
+            throw SlipwayError(
+                .notFound, doing: doing, cause: "there is no file \(path)", hint: "name a file whose first line is the password")
         }
         return Secret(Array(TextFile.body(bytes).prefix { $0 != UInt8(ascii: "\n") && $0 != UInt8(ascii: "\r") }))
     }

@@ -20,7 +20,9 @@ extension SpecRules {
                     related: [path.field("hosts"), path.field("count")])
             }
             if pool.update.maxSurge != SpecDefaults.update.maxSurge {
-                error(path.field("update").field("maxSurge"), "hosts are changed in place, or swapped with a spare one at a time", "leave it out")
+                error(
+                    path.field("update").field("maxSurge"), "hosts are changed in place, or swapped with a spare one at a time",
+                    "leave it out")
             }
         }
         checkHostLines()

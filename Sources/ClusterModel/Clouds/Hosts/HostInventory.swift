@@ -46,7 +46,8 @@ public struct HostInventory: Sendable, Hashable {
         for entry in (state?.machines ?? [:]).values {
             guard let host = entry.host else { continue }
             members[entry.name] = Member(
-                design: entry.design, host: listed[host.address] ?? host, address: entry.address, hostKey: host.hostKey ?? entry.hostKeyFingerprint)
+                design: entry.design, host: listed[host.address] ?? host, address: entry.address,
+                hostKey: host.hostKey ?? entry.hostKeyFingerprint)
         }
     }
 }
