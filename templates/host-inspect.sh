@@ -27,7 +27,8 @@ ss -Hlntup 2>/dev/null | awk '{ port = $5; sub(/.*:/, "", port); split($7, user,
 has_module() { [ -e "/sys/module/$1" ] || [ -e "$2" ] || modinfo "$1" >/dev/null 2>&1; }
 has_module br_netfilter /proc/sys/net/bridge || echo 'module br_netfilter'
 grep -qw overlay /proc/filesystems || has_module overlay '' || echo 'module overlay'
-has_module vxlan '' || echo 'module vxlan'
+# A container shows no modules. The link that is tried goes with its namespace.
+has_module vxlan '' || unshare --net ip link add probe type vxlan id 1 dstport 4789 2>/dev/null || echo 'module vxlan'
 
 [ ! -e /etc/slipway/content.json ] || echo 'foreign it is a machine of another cluster of Slipway (/etc/slipway/content.json)'
 for unit in kubelet k3s k3s-agent rke2-server rke2-agent k0scontroller k0sworker snap.microk8s.daemon-kubelite etcd docker containerd crio; do

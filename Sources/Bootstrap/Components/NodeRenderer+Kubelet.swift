@@ -34,8 +34,13 @@ extension NodeRenderer {
             ("KUBELET_PKI", NodePaths.kubeletPKI), ("POD_RESOLV_CONF", NodePaths.podResolvConf), ("KERNEL_SETTINGS", "/proc/sys"),
         ]
         if input.network.connectsPods { values += [("BRIDGE", PodBridge.name), ("BRIDGE_IP", input.bridgeAddress.description)] }
+        // A worker on a host has the API on its loopback address, which no packet of the pod range reaches: only the Service tells.
+        let (host, port) =
+            !isControlPlane && input.provider.traits.borrowsHosts
+            ? (input.network.apiServiceAddress.description, 443)
+            : (isControlPlane ? input.late.address : input.late.apiAddress, NodePorts.api)
         values += [
-            ("API_HOST", isControlPlane ? input.late.address : input.late.apiAddress), ("API_PORT", String(NodePorts.api)),
+            ("API_HOST", host), ("API_PORT", String(port)),
             ("SERVICE_IP", input.network.apiServiceAddress.description), ("GATE_SECONDS", "60"),
             ("GATE_PASSED", NodePaths.gatePassed), ("GATE_KNOWN", NodePaths.gateKnown),
         ]
