@@ -116,7 +116,7 @@ public struct MoveState: Sendable {
             let tags = [Tag.store: destination.location, Tag.storeID: try await destination.id() ?? ""]
             for machine in seen.machines where machine.status != .terminated {
                 guard machine.isSilent != true else {
-                    context.say("\(machine.name) does not answer, and goes on naming the old store")
+                    context.say("\(machine.name) does not answer, and still names the old store")
                     continue
                 }
                 try await infrastructure.cloud.tagMachine(state.identity, name: machine.name, tags: tags)

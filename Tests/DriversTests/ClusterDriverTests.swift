@@ -475,7 +475,7 @@ import Testing
         state.network?.apiAddress = "100.96.8.3"
         _ = try await connection.access(state)
         #expect(urls.all == ["https://100.96.8.2:6443", "https://100.96.8.3:6443"])
-        #expect(log.all == ["api.close"], "the old one is not left open")
+        #expect(log.all == [], "steps that began with the old one still use it")
         await connection.close()
         #expect(log.all == ["api.close", "api.close"])
         _ = try await connection.access(state)

@@ -37,7 +37,7 @@ struct HostsLongTests {
                 try await expectJoinsAsNew(cluster, after: old)
 
                 try await expectRecovered(cluster)
-                try await cluster.slipway("delete", "cluster", cluster.name, "--yes").expect(0)
+                try await expectDeletedAroundADeadHost(cluster)
                 try await found.expectUnchanged(world.hosts)
             }
         }
@@ -108,6 +108,17 @@ struct HostsLongTests {
         try await cluster.expectHealthy(workers: Self.workers)
         let new = try await cluster.machine(on: .w1)
         try check(new != old, "the host is still \(old)")
+    }
+
+    private func expectDeletedAroundADeadHost(_ cluster: HostsCluster) async throws {
+        try await cluster.world.cause(.kill, .w2)
+        try await cluster.slipway("delete", "cluster", cluster.name, "--yes").expect(69).expectErrors(contain: "--forget-machines")
+        let forgotten = try await cluster.slipway("delete", "cluster", cluster.name, "--forget-machines", "--yes").expect(0)
+        let uid = try unwrap(
+            forgotten.errors.firstMatch(of: /--uid\s+([0-9a-f]{8})/), "nothing says how to clean it:\(forgotten.lastWords)"
+        ).1
+        try await cluster.world.cause(.boot, .w2)
+        try await cluster.slipway("delete", "cluster", cluster.name, "-f", cluster.specFile, "--uid", String(uid), "--yes").expect(0)
     }
 
     private func expectRecovered(_ cluster: HostsCluster) async throws {

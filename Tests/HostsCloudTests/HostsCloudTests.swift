@@ -36,6 +36,11 @@ private final class Site: Sendable {
         }
     }
 
+    /// As a create has it before anything is stored.
+    func cloud(forNew cluster: Cluster) throws -> HostsCloud {
+        HostsCloud(try #require(HostInventory(cluster.spec)), logins: HostLogins(ssh: hosts, person: Sample.person())) { _ in }
+    }
+
     func claim(_ design: MachineDesign, in cloud: HostsCloud) async throws {
         let request = MachineRequest(
             cluster: Sample.identity, design: design, token: "token", tags: [:], hostKey: Secret("unused"), authorizedKeys: [],
@@ -62,7 +67,7 @@ private final class Site: Sendable {
         site.hosts.change(2) { $0.facts = "foreign docker.service runs\n" }
         site.hosts.change(3) { $0.isSilent = true }
         site.hosts.change(4) { $0.facts = "port tcp 10250 nginx\n" }
-        let error = try await failure { try await site.cloud().preflight(cluster) }
+        let error = try await failure { try await site.cloud(forNew: cluster).preflight(cluster) }
         #expect(error.code == .refused)
         for words in ["192.0.2.2: it has another", "192.0.2.3: 192.0.2.3 is silent", "192.0.2.4: TCP port 10250"] {
             #expect(error.cause.contains(words))
@@ -76,8 +81,35 @@ private final class Site: Sendable {
         cluster.spec.pools[0].count = 1
         let site = Site(cluster)
         site.hosts.change(3) { $0.isSilent = true }
-        try await site.cloud().preflight(cluster)
+        try await site.cloud(forNew: cluster).preflight(cluster)
         #expect(site.hosts.asked(.inspect) == [Sample.address(1), Sample.address(2)])
+    }
+
+    /// A start or a restore has to work while a host that is still to come is off.
+    @Test func onlyAPlanThatClaimsAHostIsRefusedForIt() async throws {
+        let site = try await Site.standing()
+        let grown = Sample.cluster(workers: [2, 3])
+        site.hosts.change(3) { $0.isSilent = true }
+        try await site.cloud(towards: grown).preflight(grown)
+        let error = try await failure { try await site.cloud(towards: grown).preflight([Sample.design(3, .worker)], of: grown) }
+        #expect(error.cause.contains("192.0.2.3 is silent"))
+    }
+
+    @Test func aWrongAddressShowsBeforeItsHostIsWiped() async throws {
+        let site = try await Site.standing()
+        var moved = Sample.cluster()
+        moved.spec.pools[0].hosts?[0].clusterAddress = Sample.address(99)
+        let error = try await failure { try await site.cloud(towards: moved).preflight(moved) }
+        #expect(error.cause.contains("no link with the address 192.0.2.99"))
+    }
+
+    @Test func aHostThatHasJustAnsweredIsNotGivenUp() async throws {
+        let site = try await Site.standing()
+        let cloud = try site.cloud(towards: Sample.cluster(workers: []))
+        _ = try await cloud.observe(Sample.identity)
+        site.hosts.change(2) { $0.isSilent = true }
+        let error = try await failure { try await cloud.deleteMachine(Sample.identity, name: worker) }
+        #expect(error.code == .unreachable)
     }
 
     @Test func copiesOfAHostAreFound() async throws {

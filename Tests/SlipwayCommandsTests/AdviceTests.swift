@@ -243,6 +243,11 @@ import Testing
             "remove what nobody needs any more", "save what it holds, delete it by kubectl", "delete objects that nobody needs",
             "if it never answers, remove it there", "remove it by hand", "if nothing works on the cluster, remove that object",
             "remove one of them", "remove what is not Slipway's", "remove the foreign node", "delete them first",
+            "remove it with its data, or use another host", "remove it from that cluster first",
+            "to give it another address, remove its line",
+        ],
+        "it needs real hosts, and HostsLongTests follows it": [
+            "is gone for good, remove its line from the spec", "clean it with: slipway delete cluster",
         ],
         "it brings back what a copy has": [
             "restore both from one backup", "restore both from the same copy", "restore it from a copy", "restore the image, or replace",

@@ -8,7 +8,7 @@ extension HostsCloudSpec {
             "network", \.network, .range, "Hosts reach each other at their addresses in this range. Absent: at those that are listed."),
         SpecField(
             "apiAddress", \.apiAddress, .text,
-            "A DNS name or an address of your own that leads to the control plane hosts. Absent: the first of them."),
+            "A DNS name or an address of your own that points to the control plane hosts. Absent: the first of them."),
         SpecField("tunnel", \.tunnel, TunnelSpec.fields, example: "{port: 8472, mtu: 1450}"),
     ]
 }

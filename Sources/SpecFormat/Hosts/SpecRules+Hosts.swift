@@ -51,7 +51,7 @@ extension SpecRules {
 
     private mutating func checkHostSettings() {
         if spec.network.egress == false {
-            error(.egress, "Slipway does not close the hosts' way out: their own firewalls decide", "true, or no egress")
+            error(.egress, "Slipway does not take internet access from hosts: their own firewalls decide", "true, or no egress")
         }
         if !spec.access.sshPublicKeys.isEmpty {
             error(.sshPublicKeys, "Slipway never changes who may log in to a host", "leave it out, and add the keys on the hosts yourself")
