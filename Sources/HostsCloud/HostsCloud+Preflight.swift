@@ -24,12 +24,11 @@ extension HostsCloud: HostChecking {
         let claimed = members.values.filter { $0.address != nil }.sorted { $0.design.name < $1.design.name }
         try await survey(claimed.map(\.host))
         let silent = silentHosts
-        // Then the reason is on this side.
-        if claimed.allSatisfy({ silent[$0.host.address] != nil }),
-            let error = claimed.first(where: { inventory.listed[$0.host.address] != nil }).flatMap({ silent[$0.host.address] })
-        {
-            throw error
-        }
+        let errors = claimed.filter { inventory.listed[$0.host.address] != nil }.compactMap { silent[$0.host.address] }
+        // Another host key or a wrong password is no silence, and does not pass by itself.
+        if let refusal = errors.first(where: { $0.code == .refused }) { throw refusal }
+        // Where none answers, the reason is on this side.
+        if let error = errors.first, claimed.allSatisfy({ silent[$0.host.address] != nil }) { throw error }
         try await checkMoves(of: claimed, in: spec.spec)
     }
 

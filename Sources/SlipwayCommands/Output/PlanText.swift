@@ -42,7 +42,8 @@ struct PlanText {
 
     private var nothing: String {
         guard plan.warnings.isEmpty else {
-            let head = "no changes to cluster \(plan.cluster.name) apart from what has to be rolled"
+            let isRolled = plan.warnings.contains { $0.contains("roll") }
+            let head = "no changes to cluster \(plan.cluster.name)" + (isRolled ? " apart from what has to be rolled" : "")
             return ([head] + warnings(plan.warnings)).joined(separator: "\n") + "\n"
         }
         return switch plan.intent {
