@@ -68,9 +68,9 @@ public enum PrivateFile {
     static func contents(
         at path: String, _ files: FileSystem, refuse: (_ cause: String, _ hint: String) throws -> Void
     ) throws -> [UInt8]? {
-        // To open a named pipe again would wait for a second writer.
+        // To open a named pipe again would wait for a second writer. A file may have got the inode of a pipe that is gone.
         var found = stat()
-        if stat(path, &found) == 0,
+        if stat(path, &found) == 0, found.st_mode & S_IFMT != S_IFREG,
             let known = piped.withLock({ $0[FileIdentity(device: UInt64(found.st_dev), inode: UInt64(found.st_ino))] })
         {
             return known
