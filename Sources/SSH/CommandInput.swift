@@ -1,12 +1,11 @@
 internal import ClusterModel
-internal import Crypto
 internal import Glibc
 
 /// What goes to a command's standard input.
 enum CommandInput: Sendable {
     case bytes([UInt8])
-    /// A file of this machine. What is read must have this SHA-256 (lower-case hex) in the end.
-    case file(path: String, sha256: String)
+    /// A file of this machine.
+    case file(path: String)
 }
 
 /// A file of this machine cannot be read, or holds something else than was said.
@@ -26,7 +25,7 @@ final class InputReader {
 
     /// What goes ahead of the input, then what is in memory.
     private var memory: [ArraySlice<UInt8>]
-    private var file: (descriptor: Int32, path: String, sha256: String, hash: SHA256)?
+    private var file: (descriptor: Int32, path: String)?
     private(set) var prologueLeft: Int
 
     /// - Throws: `LocalFileFailure`
@@ -36,11 +35,11 @@ final class InputReader {
         switch input {
         case .bytes(let bytes):
             memory.append(bytes[...])
-        case .file(let path, let sha256):
+        case .file(let path):
             let descriptor = open(path, O_RDONLY | O_CLOEXEC)
             // All members have their values, so `deinit` runs when this throws.
             guard descriptor >= 0 else { throw LocalFileFailure(path: path, reason: SystemFailure.text(errno)) }
-            file = (descriptor, path, sha256, SHA256())
+            file = (descriptor, path)
         }
     }
 
@@ -77,18 +76,11 @@ final class InputReader {
         }
         guard let open = file else { return 0 }
         let count = read(open.descriptor, buffer.baseAddress, buffer.count)
-        if count > 0 {
-            file?.hash.update(bufferPointer: UnsafeRawBufferPointer(rebasing: buffer[..<count]))
-            return count
-        }
+        if count > 0 { return count }
         let reason = SystemFailure.text(errno)
         file = nil
         Glibc.close(open.descriptor)
         guard count == 0 else { throw LocalFileFailure(path: open.path, reason: reason) }
-        let found = open.hash.finalize().hexadecimal
-        guard found == open.sha256 else {
-            throw LocalFileFailure(path: open.path, reason: "its SHA-256 is \(found), expected was \(open.sha256)")
-        }
         return 0
     }
 }

@@ -12,6 +12,7 @@ struct FileUpload {
     private let host: HostEndpoint
     private let path: String
     private let input: CommandInput
+    private let sha256: String
     private let script: String
     private var doing: String { "uploading \(path)" }
 
@@ -31,7 +32,6 @@ struct FileUpload {
             )
         }
         let folder = slash == path.startIndex ? "/" : String(path[..<slash])
-        let sha256: String
         let isFlushed: Bool
         switch content {
         case .bytes(let bytes):
@@ -40,9 +40,10 @@ struct FileUpload {
             isFlushed = bytes.count <= Self.flushLimit
         case .file(let file, let expected):
             sha256 = expected
-            input = .file(path: file, sha256: expected)
+            input = .file(path: file)
             isFlushed = false
         }
+        // OpenSSL, where it is, takes longer to start and less time for a large file.
         script = """
             set -eu
             umask 022
@@ -54,7 +55,7 @@ struct FileUpload {
             trap 'rm -f -- "$new"' EXIT
             trap 'exit 1' HUP INT PIPE TERM
             cat > "$new"
-            sum=$(sha256sum < "$new")
+            sum=$(\(isFlushed ? "" : "openssl dgst -r -sha256 < \"$new\" 2>/dev/null || ")sha256sum < "$new")
             if [ "${sum%% *}" != \(sha256.shellQuoted) ]; then
                 echo "what arrived has SHA-256 ${sum%% *}" >&2
                 exit \(Self.corrupted)
@@ -73,11 +74,25 @@ struct FileUpload {
     /// - Throws: `SlipwayError` when the script did not do it.
     func check(_ result: HostResult) throws {
         guard result.exitStatus != 0 else { return }
+        // The host checks every upload. Only when that fails is it worth finding out which side has the wrong bytes.
+        if result.exitStatus == Self.corrupted, case .file(let file) = input, let found = try? Self.digest(of: input), found != sha256 {
+            throw command(timeout: .zero).failure(LocalFileFailure(path: file, reason: "its SHA-256 is \(found), expected was \(sha256)"))
+        }
         let lines = result.errorText.lastLines()
         throw SlipwayError(
             .failed, at: Address(.host, host.machine), doing: doing,
             cause: lines.last ?? "the host's script ended with status \(result.exitStatus)", log: lines,
             retry: result.exitStatus == Self.corrupted ? .transient : .permanent)
+    }
+
+    private static func digest(of input: CommandInput) throws -> String {
+        let reader = try InputReader(prologue: [], input: input)
+        var hash = SHA256()
+        while let piece = try reader.pending() {
+            hash.update(bufferPointer: piece)
+            reader.advance(by: piece.count)
+        }
+        return hash.finalize().hexadecimal
     }
 }
 
