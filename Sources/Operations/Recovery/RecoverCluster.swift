@@ -78,8 +78,10 @@ public struct RecoverCluster: Sendable {
     /// - Parameter old: the state of an older copy; nil where it is lost.
     private func recoverState(of name: String, spec: Cluster?, after old: ClusterState? = nil, into session: any StateSession) async throws
     {
+        // A state says where its cluster is. A spec counts before it only for its list of hosts.
+        let lister = old?.desired.spec.cloud.hosts != nil && spec?.spec.cloud.hosts != nil ? spec : nil
         let (cluster, open) =
-            if let old { (old.identity, try context.infrastructure(Self.place(of: [spec ?? old.desired], after: old))) } else {
+            if let old { (old.identity, try context.infrastructure(Self.place(of: [lister ?? old.desired], after: old))) } else {
                 try await find(name, spec: spec)
             }
         let fence = Fence(session, interrupt: context.interrupt)
