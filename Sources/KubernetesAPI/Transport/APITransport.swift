@@ -68,7 +68,12 @@ final class APITransport: Sendable {
         let deadline = ContinuousClock.now + time
         let server = if let known = chosen.withLock({ $0 }) { known } else { try await choose(within: min(time, limits.connect)) }
         var isServed = false
-        defer { chosen.withLock { $0 = isServed ? $0 ?? server : $0 == server ? nil : $0 } }
+        defer {
+            // Another request may have chosen another server meanwhile, which stays.
+            chosen.withLock { chosen in
+                if chosen == nil || chosen == server { chosen = isServed ? server : nil }
+            }
+        }
         let answer = try await exchange(request, with: server, within: deadline - .now)
         isServed = answer.status < 500
         return answer
