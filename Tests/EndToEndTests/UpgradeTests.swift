@@ -8,56 +8,70 @@ import Testing
 struct UpgradeTests {
     private static let name = "up"
 
+    /// That workers are replaced without a failed request is what `RollingPoolsTests` shows.
+    @Test("the control plane goes to the next release without a failed request, then a pool, and then the rest")
+    func theControlPlaneGoesFirst() async throws {
+        try await onBench { bench in try await upgrade(bench, measuresPool: false) }
+    }
+
     @Test("the control plane, a pool and then the rest go to the next release, and no request fails")
-    func noRequestFails() async throws {
-        try await onBench { bench in
-            let releases = try await Releases(bench)
-            let store = bench.store("state")
-            let create = ["create", "cluster", Self.name, "-f", try releases.specFile(bench), "--yes"]
-            try await bench.run(bench.binary, create, environment: store.environment).expect(0)
-            _ = bench.uids
-            let traffic = Traffic(store, cluster: Self.name)
-            try await traffic.deploy()
-            let before = try await store.machines(Self.name).map(\.name)
-            let changes = ["spec.kubernetesVersion=\(releases.newest)", "spec.assets.source=\(releases.new)"]
-            try await bench.run(bench.binary, ["set", "cluster", Self.name] + changes, environment: store.environment).expect(0)
-            // Pods that ask all the time are in a pool of their own, which is held back.
-            try await store.slipway("rolling-update", "cluster", Self.name, "--pool", "nodes", "--yes").expect(77).expectErrors(
-                contain: "no worker may be ahead of the control plane")
+    func noRequestFailsInAnUpgrade() async throws {
+        try await onBench { bench in try await upgrade(bench, measuresPool: true) }
+    }
 
-            var rolls: [ProgramResult] = []
-            var gap = 0.0
-            let (all, fewest) = try await traffic.during {
-                let probe = try await APIProbe.during(Self.name, on: bench) {
-                    for pool in ["control-plane", "nodes"] {
-                        rolls.append(
-                            try await store.slipway(
-                                "rolling-update", "cluster", Self.name, "--pool", pool, "--yes", "-o", "json"
-                            ).expect(0))
-                    }
+    /// - Parameter measuresPool: whether no request may fail while the pool is rolled, too. Its pods then move one at a time.
+    private func upgrade(_ bench: Bench, measuresPool: Bool) async throws {
+        let releases = try await Releases(bench)
+        let store = bench.store("state")
+        let create = ["create", "cluster", Self.name, "-f", try releases.specFile(bench, workers: measuresPool ? 2 : 1), "--yes"]
+        try await bench.run(bench.binary, create, environment: store.environment).expect(0)
+        _ = bench.uids
+        let traffic = Traffic(store, cluster: Self.name)
+        try await traffic.deploy()
+        let before = try await store.machines(Self.name).map(\.name)
+        let changes = ["spec.kubernetesVersion=\(releases.newest)", "spec.assets.source=\(releases.new)"]
+        try await bench.run(bench.binary, ["set", "cluster", Self.name] + changes, environment: store.environment).expect(0)
+        // Pods that ask all the time are in a pool of their own, which is held back.
+        try await store.slipway("rolling-update", "cluster", Self.name, "--pool", "nodes", "--yes").expect(77).expectErrors(
+            contain: "no worker may be ahead of the control plane")
+
+        let measured: [String] = measuresPool ? ["control-plane", "nodes"] : ["control-plane"]
+        var rolls: [ProgramResult] = []
+        var gap = 0.0
+        let (all, fewest) = try await traffic.during {
+            let probe = try await APIProbe.during(Self.name, on: bench) {
+                for pool in measured {
+                    rolls.append(
+                        try await store.slipway(
+                            "rolling-update", "cluster", Self.name, "--pool", pool, "--yes", "-o", "json"
+                        ).expect(0))
                 }
-                gap = probe.longestGap
             }
-            _ = try RollReport.expectNoFailure(all, in: RollReport.window(of: rolls), bench)
-            bench.say(
-                "\(releases.newest): \(rolls.map { text($0.seconds) }.joined(separator: " and ")); the API was away for \(text(gap)) at most"
-            )
-            try check(gap < RollingControlPlaneTests.longestGap, "the API was away for \(gap) s")
-            try check(fewest >= Traffic.replicas - 1, "only \(fewest) pods were available")
-            try await store.expectHealthy(Self.name)
-
-            let rest = try await store.slipway("upgrade", "cluster", Self.name, "--yes", "--delete-unmanaged-pods")
-            try rest.expect(0).expectErrors(contain: "has everything as it was")
-            try check(!rest.errors.contains("not checked"), "an API server was not asked for removed APIs: \(rest.errors)")
-            let after = try await store.machines(Self.name).map(\.name)
-            try check(Set(after).isDisjoint(with: before) && after.count == before.count, "the machines are \(after), and were \(before)")
-            let kubelets = try await store.kubectl(Self.name, "get", "nodes", "-o", "jsonpath={.items[*].status.nodeInfo.kubeletVersion}")
-            try check(Set(kubelets.split(separator: " ")) == ["v\(releases.newest)"], "the kubelets are \(kubelets)")
-            try await store.expectSettled(Self.name)
-            let host = try await HostMachines(Self.name, of: store)
-            try await store.slipway("delete", "cluster", Self.name, "--yes", "--delete-backups").expect(0)
-            try await EndToEndTests.expectNothing(host, bench)
+            gap = probe.longestGap
         }
+        _ = try RollReport.expectNoFailure(all, in: RollReport.window(of: rolls), bench)
+        bench.say(
+            "\(releases.newest): \(rolls.map { text($0.seconds) }.joined(separator: " and ")); the API was away for \(text(gap)) at most"
+        )
+        try check(gap < RollingControlPlaneTests.longestGap, "the API was away for \(gap) s")
+        try check(fewest >= Traffic.replicas - 1, "only \(fewest) pods were available")
+        if !measuresPool {
+            try await store.kubectl(Self.name, "delete", "poddisruptionbudget", "web")
+            try await store.slipway("rolling-update", "cluster", Self.name, "--pool", "nodes", "--yes").expect(0)
+        }
+        try await store.expectHealthy(Self.name)
+
+        let rest = try await store.slipway("upgrade", "cluster", Self.name, "--yes", "--delete-unmanaged-pods")
+        try rest.expect(0).expectErrors(contain: "has everything as it was")
+        try check(!rest.errors.contains("not checked"), "an API server was not asked for removed APIs: \(rest.errors)")
+        let after = try await store.machines(Self.name).map(\.name)
+        try check(Set(after).isDisjoint(with: before) && after.count == before.count, "the machines are \(after), and were \(before)")
+        let kubelets = try await store.kubectl(Self.name, "get", "nodes", "-o", "jsonpath={.items[*].status.nodeInfo.kubeletVersion}")
+        try check(Set(kubelets.split(separator: " ")) == ["v\(releases.newest)"], "the kubelets are \(kubelets)")
+        try await store.expectSettled(Self.name)
+        let host = try await HostMachines(Self.name, of: store)
+        try await store.slipway("delete", "cluster", Self.name, "--yes", "--delete-backups").expect(0)
+        try await EndToEndTests.expectNothing(host, bench)
     }
 }
 
@@ -82,7 +96,7 @@ private struct Releases {
                 old=$(cat "$1/stable.txt")
                 new=${old%.*}.$((${old##*.} + 1))
                 mkdir -p "$2/$new/bin/linux/amd64"
-                ln -s "$1/slipway" "$2/slipway"
+                ln -sfn "$1/slipway" "$2/slipway"
                 echo "$new" >"$2/stable.txt"
                 cd "$2/$new/bin/linux/amd64"
                 for file in "$1/$old"/bin/linux/amd64/*; do
@@ -96,7 +110,7 @@ private struct Releases {
         newest = try String(contentsOfFile: "\(new)/stable.txt", encoding: .utf8).trimmingCharacters(in: ["v", "\n"])
     }
 
-    func specFile(_ bench: Bench) throws -> String {
+    func specFile(_ bench: Bench, workers: Int) throws -> String {
         let path = "\(bench.folder)/up.yaml"
         let text = """
             apiVersion: slipway.dev/v1alpha1
@@ -106,7 +120,7 @@ private struct Releases {
               cloud: {provider: local}
               controlPlane: {zones: [local-a, local-b, local-c], count: \(controlPlane)}
               pools:
-                - {name: nodes, zones: [local-a, local-b], count: 2}
+                - {name: nodes, zones: [local-a, local-b], count: \(workers)}
                 - {name: other, zones: [local-a], count: 1}
               assets: {source: "\(old)"}
 
