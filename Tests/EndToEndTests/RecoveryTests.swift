@@ -1,3 +1,4 @@
+import ClusterModel
 import Foundation
 import Glibc
 import TestSupport
@@ -120,7 +121,9 @@ struct RecoveryTests {
     func onlyDeleteIsLeft() async throws {
         try await onBench { bench in
             let lost = try await Lost(bench, name: "gone")
-            try await lost.create(workers: 0)
+            // Without a key nobody gets into the machine, so Kubernetes need not run there.
+            let booted = Moment("when its machine has booted") { $0.kind == .stepDone && $0.action == .connect }
+            try await lost.store.kill(at: booted, lost.createArguments(workers: 0) + ["--yes"])
             let host = try await HostMachines(lost.name, of: lost.store)
             try lost.loseStore()
             try await lost.store.slipway("update", "cluster", lost.name, "--recover", "--yes").expect(77).expectErrors(
@@ -150,14 +153,18 @@ private struct Lost: Sendable {
         try await bench.run("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "operator", "-f", key]).expect(0)
     }
 
-    /// Does nothing when the cluster is there.
-    func create(workers: Int = 1) async throws {
-        guard !FileManager.default.fileExists(atPath: "\(store.folder(of: name))/state.json") else { return }
-        let arguments = [
+    /// Without `--yes`.
+    func createArguments(workers: Int) -> [String] {
+        [
             "create", "cluster", name, "--cloud", "local", "--zones", "local-a", "--control-plane-count", "1", "--node-count",
             "\(workers)", "--assets", bench.mirror,
         ]
-        try await bench.run(bench.binary, arguments, environment: store.environment).expect(0)
+    }
+
+    /// Does nothing when the cluster is there.
+    func create() async throws {
+        guard !FileManager.default.fileExists(atPath: "\(store.folder(of: name))/state.json") else { return }
+        try await bench.run(bench.binary, createArguments(workers: 1), environment: store.environment).expect(0)
         try await store.slipway("update", "cluster", name, "--yes").expect(0)
         try await store.slipway("export", "kubeconfig", name).expect(0)
         _ = bench.uids
