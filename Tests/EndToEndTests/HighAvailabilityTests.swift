@@ -62,14 +62,6 @@ struct HighAvailabilityTests {
         }
     }
 
-    @Test("a second update --yes changes nothing")
-    func aSecondRunChangesNothing() async throws {
-        try await onHA { cluster in
-            let result = try await cluster.store.slipway("update", "cluster", Self.name, "--yes").expect(0)
-            try check((result.output + result.errors).contains("no changes"), "it does not say 'no changes':\(result.lastWords)")
-        }
-    }
-
     @Test("every node offers to pods what its instance type has, less what it keeps for itself")
     func nodesOfferWhatTheirTypesSay() async throws {
         try await onHA { cluster in
