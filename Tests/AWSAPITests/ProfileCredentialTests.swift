@@ -242,6 +242,12 @@ import Testing
         #expect(refused?.cause.contains("no role Admin Role in account 123") == true)
     }
 
+    @Test func aNameWithABlankIsQuotedInAdvice() async throws {
+        let config = Self.session.replacing("[profile work]", with: "[profile \"my company\"]")
+        let error = try await fails(config, environment: ["AWS_PROFILE": "my company"])
+        #expect(error.hint == "aws sso login --profile 'my company'")
+    }
+
     // MARK: Programs
 
     @Test func aProgramPrintsCredentials() async throws {

@@ -39,6 +39,27 @@ import Testing
         }
     }
 
+    @Test func namesMayHaveBlanks() {
+        let config = """
+            [profile "my company"]
+            region = eu-west-1
+            [profile 'it is']
+            region = eu-west-2
+            [profile two words]
+            region = ignored
+            [profile "open]
+            region = ignored
+            [sso-session 'my company']
+            sso_region = eu-west-3
+            """
+        var shared = SharedConfig()
+        shared.read(config, isConfig: true)
+        shared.read("[my company]\naws_access_key_id = A\n", isConfig: false)
+        #expect(shared.profiles.keys.sorted() == ["it is", "my company"])
+        #expect(shared.profiles["my company"] == ["region": "eu-west-1", "aws_access_key_id": "A"])
+        #expect(shared.sessions["my company"] == ["sso_region": "eu-west-3"])
+    }
+
     @Test(arguments: ["localhost:9000", "ftp://x", "https://", "nonsense"])
     func whatIsNoAddressIsRefused(_ text: String) throws {
         let settings = try Sample.settings(["AWS_ENDPOINT_URL": text])

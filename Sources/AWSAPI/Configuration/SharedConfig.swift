@@ -43,7 +43,7 @@ struct SharedConfig: Sendable, Equatable {
         case services(String)
     }
 
-    /// In the config file a profile's section is called `profile NAME`, but for `default`.
+    /// In the config file a profile's section is called `profile NAME`, but for `default`. NAME may be quoted as in a shell.
     mutating func read(_ text: String, isConfig: Bool) {
         var section: Section?
         // The service that indented lines are of.
@@ -77,17 +77,15 @@ struct SharedConfig: Sendable, Equatable {
 
     private static func section(_ line: Substring, isConfig: Bool) -> Section? {
         guard let start = line.firstIndex(of: "["), let end = line.firstIndex(of: "]") else { return nil }
-        let words = line[line.index(after: start)..<end].split(whereSeparator: \.isWhitespace).map(String.init)
-        switch (words.count, isConfig) {
-        case (1, true): return words[0] == "default" ? .profile("default") : nil
-        case (1, false): return .profile(words[0])
-        case (2, true):
-            switch words[0] {
-            case "profile": return .profile(words[1])
-            case "sso-session": return .session(words[1])
-            case "services": return .services(words[1])
-            default: return nil
-            }
+        let title = line[line.index(after: start)..<end].trimmingCharacters(in: .whitespaces)
+        // In the credentials file all of it is the name, blanks and quotes included.
+        guard isConfig else { return title.isEmpty ? nil : .profile(title) }
+        if title == "default" { return .profile(title) }
+        guard let words = CommandWords.words(title), words.count == 2 else { return nil }
+        switch words[0] {
+        case "profile": return .profile(words[1])
+        case "sso-session": return .session(words[1])
+        case "services": return .services(words[1])
         default: return nil
         }
     }

@@ -9,7 +9,8 @@ enum ProfileRole {
         guard (profile["mfa_serial"] ?? "").isEmpty else {
             throw CredentialChain.error(
                 "profile \(name) has an mfa_serial, and Slipway asks nobody for a code while it works",
-                hint: "get credentials for a while first: eval \"$(aws configure export-credentials --profile \(name) --format env)\"")
+                hint: "get credentials for a while first: "
+                    + "eval \"$(aws configure export-credentials --profile \(name.shellWord) --format env)\"")
         }
         var duration: Int?
         if let text = profile["duration_seconds"], !text.isEmpty {

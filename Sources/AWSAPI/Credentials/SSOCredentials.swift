@@ -68,13 +68,13 @@ struct SSOCredentials: Sendable {
             guard let found = settings.shared.sessions[session] else {
                 throw CredentialChain.error(
                     "sso_session of profile \(name) is '\(session)', which does not exist",
-                    hint: "add [sso-session \(session)] to ~/.aws/config")
+                    hint: "add [sso-session \(session.shellWord)] to ~/.aws/config")
             }
             all.merge(found) { $1 }
         }
         func need(_ setting: String) throws -> String {
             guard let value = all[setting], !value.isEmpty else {
-                throw CredentialChain.error("profile \(name) has no \(setting)", hint: "aws configure sso --profile \(name)")
+                throw CredentialChain.error("profile \(name) has no \(setting)", hint: "aws configure sso --profile \(name.shellWord)")
             }
             return value
         }
@@ -111,6 +111,6 @@ struct SSOCredentials: Sendable {
     }
 
     private static func login(_ name: String, _ cause: String) -> SlipwayError {
-        CredentialChain.error("profile \(name) is of a single sign-on, and \(cause)", hint: "aws sso login --profile \(name)")
+        CredentialChain.error("profile \(name) is of a single sign-on, and \(cause)", hint: "aws sso login --profile \(name.shellWord)")
     }
 }
