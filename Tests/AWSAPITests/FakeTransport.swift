@@ -41,6 +41,17 @@ extension HTTPMessage {
     func header(_ name: String) -> String? { headers.first { $0.name == name }?.value }
 }
 
+/// A call of EC2 that needs nothing and answers nothing.
+struct DescribeVpcs: AWSOperation {
+    typealias Output = AWSNoOutput
+    static let service = AWSService(
+        name: "EC2", id: "EC2", endpointPrefix: "ec2", signingName: "ec2", version: "2016-11-15", wire: .ec2, isGlobal: false)
+    static let name = "DescribeVpcs"
+    static let isReadOnly = true
+
+    func encode(into fields: inout AWSFields) {}
+}
+
 enum Sample {
     /// Nothing of this machine's own settings.
     static let nowhere = ["AWS_CONFIG_FILE": "/nonexistent", "AWS_SHARED_CREDENTIALS_FILE": "/nonexistent", "HOME": "/nonexistent"]

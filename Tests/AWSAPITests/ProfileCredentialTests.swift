@@ -72,6 +72,31 @@ import Testing
             ])
     }
 
+    @Test(arguments: [
+        ("aws", "ap-east-1", "sts.ap-east-1.amazonaws.com"), ("aws-cn", "cn-northwest-1", "sts.cn-northwest-1.amazonaws.com.cn"),
+        ("aws-us-gov", "us-gov-east-1", "sts.us-gov-east-1.amazonaws.com"),
+    ])
+    func aRoleIsTakenOnWhereTheClusterIs(_ partition: String, _ region: String, _ host: String) async throws {
+        let config = "[default]\nrole_arn = arn:\(partition):iam::1:role/a\nsource_profile = base\nregion = eu-west-1\n"
+        let transport = Self.tokens()
+        try await Sample.withFiles(config: config, credentials: Self.base) { home in
+            let account = try AWSAccount(settings: AWSSettings(home), region: region, transport: transport, context: TestClock().context)
+            _ = try await account.send(DescribeVpcs())
+        }
+        let message = try #require(transport.messages.first)
+        #expect(message.url == "https://\(host)/")
+        #expect(message.header("authorization")?.contains("/\(region)/sts/") == true)
+    }
+
+    @Test func aRoleIsOnlyAskedForInItsPartition() async throws {
+        let config = "[profile work]\nrole_arn = arn:aws-us-gov:iam::1:role/a\nsource_profile = base\n"
+        let transport = Self.tokens()
+        let error = try await fails(config + "region = eu-west-1\n", credentials: Self.base, transport)
+        #expect(error.cause.hasSuffix("is in partition aws-us-gov, and region eu-west-1 is in aws"))
+        _ = try await find(config, credentials: Self.base, transport)
+        #expect(transport.messages.map(\.url) == ["https://sts.us-gov-west-1.amazonaws.com/"])
+    }
+
     @Test func rolesLeadToRoles() async throws {
         let config = """
             [profile work]

@@ -49,7 +49,7 @@ public final class AWSAccount: Sendable {
         attempts = try settings.attempts()
         let transport = try transport ?? settings.transport()
         self.transport = transport
-        chain = CredentialChain(settings, transport: transport, context: context)
+        chain = CredentialChain(settings.choosing(region: region), transport: transport, context: context)
     }
 
     /// How often each operation was called, as `EC2.RunInstances`.

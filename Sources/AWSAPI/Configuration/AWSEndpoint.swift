@@ -35,16 +35,6 @@ package enum AWSPartition: String, Sendable {
         case .china: service.endpointPrefix == "route53" ? "cn-northwest-1" : "cn-north-1"
         }
     }
-
-    /// The host of a global service.
-    func globalHost(of service: AWSService) -> String {
-        switch (self, service.endpointPrefix) {
-        case (.standard, let prefix): "\(prefix).\(domain)"
-        case (.government, let prefix): "\(prefix).us-gov.\(domain)"
-        case (.china, "route53"): "route53.\(domain)"
-        case (.china, let prefix): "\(prefix).cn-north-1.\(domain)"
-        }
-    }
 }
 
 /// Where a service answers, and what requests to it are signed for.
@@ -54,17 +44,19 @@ struct AWSEndpoint: Sendable, Equatable {
 
     /// - Throws: `.usage` when the settings name an address that is none, or the region is unknown.
     init(_ service: AWSService, region: String, settings: AWSSettings) throws {
-        if let custom = try settings.endpoint(of: service.id) {
-            url = custom
-            signingRegion = service.isGlobal ? (try? AWSPartition(region: region).home(of: service)) ?? region : region
-            return
+        url = try Self.url(id: service.id, region: region, settings: settings) { hosts in
+            service.isGlobal ? hosts.global(service.endpointPrefix) : hosts.regional(service.endpointPrefix)
         }
-        let partition = try AWSPartition(region: region)
-        let host = service.isGlobal ? partition.globalHost(of: service) : "\(service.endpointPrefix).\(region).\(partition.domain)"
-        guard let url = URL(string: "https://\(host)") else {
-            throw SlipwayError(.bug, doing: "looking for AWS' endpoints", cause: "'\(host)' is not a valid host")
+        signingRegion = service.isGlobal ? (try? AWSPartition(region: region).home(of: service)) ?? region : region
+    }
+
+    /// The address that the settings name for the service of this id, else AWS' own.
+    static func url(id: String, region: String, settings: AWSSettings, host: (AWSHosts) -> String) throws -> URL {
+        if let custom = try settings.endpoint(of: id) { return custom }
+        let name = host(try AWSHosts(region: region, settings: settings))
+        guard let url = URL(string: "https://\(name)") else {
+            throw SlipwayError(.bug, doing: "looking for AWS' endpoints", cause: "'\(name)' is not a valid host")
         }
-        self.url = url
-        signingRegion = service.isGlobal ? partition.home(of: service) : region
+        return url
     }
 }

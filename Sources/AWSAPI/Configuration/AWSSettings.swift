@@ -10,6 +10,7 @@ public struct AWSSettings: Sendable {
     let isProfileNamed: Bool
     let profile: [String: String]
     let shared: SharedConfig
+    private var chosenRegion: String?
 
     /// Reads `environment` and the files that it names.
     /// - Throws: `.usage` for a profile that is named and in neither file.
@@ -35,9 +36,17 @@ public struct AWSSettings: Sendable {
     /// A path of the shared files, with `~` for the home.
     func expanded(_ path: String) -> String { path.hasPrefix("~/") ? shared.home + path.dropFirst() : path }
 
-    /// From the environment, else from the profile.
+    /// From the environment, else from the profile, unless one was chosen.
     public var region: String? {
-        variable("AWS_REGION") ?? variable("AWS_DEFAULT_REGION") ?? profile["region"].flatMap { $0.isEmpty ? nil : $0 }
+        if let chosenRegion { return chosenRegion }
+        return variable("AWS_REGION") ?? variable("AWS_DEFAULT_REGION") ?? profile["region"].flatMap { $0.isEmpty ? nil : $0 }
+    }
+
+    /// The same for work in `region`, whatever the environment and the profile name.
+    func choosing(region: String) -> AWSSettings {
+        var settings = self
+        settings.chosenRegion = region
+        return settings
     }
 
     /// The address to use in place of AWS' own for a service, as `s3`.
@@ -73,6 +82,17 @@ public struct AWSSettings: Sendable {
     private static func wrong(_ setting: (value: String, place: String), hint: String) -> SlipwayError {
         SlipwayError(.usage, doing: "reading AWS' settings", cause: "\(setting.place) is '\(setting.value)'", hint: hint)
     }
+
+    /// - Throws: `.usage` for what is neither true nor false: a slip must not switch FIPS off unnoticed.
+    private func isOn(_ variable: String, _ name: String) throws -> Bool {
+        guard let setting = setting(variable, name) else { return false }
+        guard let isOn = Bool(setting.value.lowercased()) else { throw Self.wrong(setting, hint: "the value can be true or false") }
+        return isOn
+    }
+
+    func usesFIPS() throws -> Bool { try isOn("AWS_USE_FIPS_ENDPOINT", "use_fips_endpoint") }
+
+    func usesDualStack() throws -> Bool { try isOn("AWS_USE_DUALSTACK_ENDPOINT", "use_dualstack_endpoint") }
 
     /// Tries in all of one request.
     /// - Throws: `.usage` for what is no number of tries.

@@ -96,9 +96,8 @@ struct SSOCredentials: Sendable {
     }
 
     private func ask(_ place: Place, _ token: Secret) async throws -> HTTPAnswer {
-        let server =
-            try settings.endpoint(of: "SSO")?.absoluteString
-            ?? "https://portal.sso.\(place.region).\(try AWSPartition(region: place.region).domain)"
+        let server = try AWSEndpoint.url(id: "SSO", region: place.region, settings: settings, host: { $0.regional("portal.sso") })
+            .absoluteString
         let query = CanonicalRequest.canonicalQuery([("account_id", place.account), ("role_name", place.role)])
         let base = server.hasSuffix("/") ? String(server.dropLast()) : server
         let message = HTTPMessage(

@@ -21,10 +21,25 @@ struct SecurityTokens: Sendable {
         try await ask(AssumeRoleWithWebIdentity(role: role, token: token), as: nil, role)
     }
 
+    /// Where the work is done; if that is not known, at home in the role's partition.
+    /// - Throws: `.unreachable` for a role of another partition: each knows only its own keys and roles.
+    private func region(for role: AssumedRole) throws -> String {
+        let partition = role.arn.split(separator: ":").dropFirst().first.flatMap { AWSPartition(rawValue: String($0)) }
+        guard let region = settings.region else { return (partition ?? .standard).home(of: Self.service) }
+        guard let partition, try settings.endpoint(of: Self.service.id) == nil else { return region }
+        let own = try AWSPartition(region: region)
+        guard own == partition else {
+            throw CredentialChain.error(
+                "role \(role.arn) is in partition \(partition.rawValue), and region \(region) is in \(own.rawValue)",
+                hint: "name a profile for \(own.rawValue) with $AWS_PROFILE")
+        }
+        return region
+    }
+
     private func ask<Operation: AWSOperation>(
         _ operation: Operation, as credentials: AWSCredentials?, _ role: AssumedRole
     ) async throws -> AWSCredentials where Operation.Output == Lent {
-        let endpoint = try AWSEndpoint(Self.service, region: settings.region ?? "us-east-1", settings: settings)
+        let endpoint = try AWSEndpoint(Self.service, region: region(for: role), settings: settings)
         let client = AWSClient(
             endpoint: endpoint.url, region: endpoint.signingRegion, service: Self.service.signingName, pathStyle: .normalised,
             sendsDigest: false, chain: credentials.map { CredentialChain([FixedCredentials(value: $0)], context: context) },

@@ -21,12 +21,8 @@ struct S3Address: Sendable, Equatable {
                 .usage, doing: "looking for bucket \(bucket)", cause: "no region is set", hint: "set $AWS_REGION to the bucket's region")
         }
         self.region = region
-        let address = S3Folder.address(of: bucket, region: region)
-        root = address.root
-        guard let url = URL(string: address.server) else {
-            throw SlipwayError(
-                .usage, doing: "looking for bucket \(bucket)", cause: "'\(region)' is not a valid region", hint: "set $AWS_REGION")
-        }
-        endpoint = url
+        let root = S3Folder.address(of: bucket, region: region).root
+        self.root = root
+        endpoint = try AWSEndpoint.url(id: "s3", region: region, settings: settings) { root.isEmpty ? "\(bucket).\($0.s3)" : $0.s3 }
     }
 }

@@ -116,6 +116,7 @@ public struct AWSError: Error, Sendable, Equatable, CustomStringConvertible {
             "UnrecognizedClientException", "InvalidSignatureException":
             "are the credentials right, and of this endpoint?"
         case "OptInRequired": "the region or the service is not enabled in this account"
+        case "RegionDisabledException": "activate this region's STS endpoint in IAM's account settings"
         case "ExpiredToken", "ExpiredTokenException", "TokenRefreshRequired", "RequestExpired":
             "the credentials have ended: get new ones"
         case "RequestTimeTooSkewed", "RequestInTheFuture": "this machine's clock is wrong: set it"
