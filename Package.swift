@@ -106,7 +106,9 @@ let package = Package(
         target("StateStore", ["AWSRequests", "AWSAPI", "HostFiles", "ClusterModel", crypto, cryptoExtras]),
         // Made by scripts/aws-requests.
         target("AWSRequests", ["AWSAPI"]),
-        target("AWSAPI", ["ProxiedHTTP", "ClusterModel", http, nioCore, nioPosix, nioHTTP1, nioSSL, crypto, subprocess, systemPackage]),
+        target(
+            "AWSAPI",
+            ["ProxiedHTTP", "HostFiles", "ClusterModel", http, nioCore, nioPosix, nioHTTP1, nioSSL, crypto, subprocess, systemPackage]),
         target("KubernetesAPI", ["ClusterModel", http, nioCore, nioPosix, nioHTTP1, nioSSL]),
         target("Assets", ["ProxiedHTTP", "HostFiles", "ClusterModel", http, nioCore, nioHTTP1, crypto, subprocess, systemPackage]),
         target("ProxiedHTTP", ["ClusterModel", http, nioCore, nioHTTP1]),
@@ -139,7 +141,7 @@ let package = Package(
         tests(
             "StateStore", ["AWSAPI", "AWSRequests", "HostFiles", "SpecFormat", crypto, subprocess, systemPackage], exclude: ["Fixtures"]),
         tests("AWSRequests", ["AWSAPI"], exclude: ["Golden"]),
-        tests("AWSAPI", [], exclude: ["SignatureVectors.json"]),
+        tests("AWSAPI", [crypto], exclude: ["SignatureVectors.json"]),
         tests("KubernetesAPI", [nioCore, nioPosix, nioHTTP1, nioSSL]),
         tests("Assets", [crypto]),
         tests("SSH", ["Bootstrap", crypto, subprocess]),

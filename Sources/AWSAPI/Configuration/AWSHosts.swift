@@ -42,5 +42,17 @@ struct AWSHosts {
         return "\(prefix)\(mark).\(domain)"
     }
 
+    /// Of the console's sign-on.
+    var signIn: String {
+        if isDualStack { return regional("signin") }
+        switch partition {
+        case .standard: return isFIPS ? regional("signin") : "\(region).signin.aws.amazon.com"
+        case .china: return "\(region).signin.amazonaws.cn"
+        case .government:
+            if isFIPS, region == "us-gov-west-1" { return "signin-fips.amazonaws-us-gov.com" }
+            return "\(region).signin\(mark).amazonaws-us-gov.com"
+        }
+    }
+
     var s3: String { "s3\(mark)\(isDualStack ? ".dualstack" : "").\(region).\(partition.domain)" }
 }

@@ -10,7 +10,7 @@ public actor CredentialChain {
     private var search: Task<AWSCredentials, any Error>?
 
     /// How long before their end credentials are replaced.
-    private static let margin = Duration.seconds(300)
+    static let margin = Duration.seconds(300)
 
     init(_ sources: [any CredentialSource], context: RunContext) {
         self.sources = sources

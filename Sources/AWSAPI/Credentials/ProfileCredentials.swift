@@ -1,7 +1,7 @@
 import ClusterModel
 import Foundation
 
-/// What a profile in the shared files leads to: a role, a web identity, a single sign-on, keys, or a program.
+/// What a profile in the shared files leads to: a role, a web identity, a single sign-on, keys, a console login, or a program.
 struct ProfileCredentials: CredentialSource {
     let settings: AWSSettings
     let transport: any AWSTransport
@@ -38,6 +38,8 @@ struct ProfileCredentials: CredentialSource {
             return found
         }
         if let keys = try Self.keys(profile, name) { return keys }
+        let login = LoginCredentials(settings: settings, transport: transport, context: tokens.context)
+        if let found = try await login.credentials(profile, name) { return found }
         return try await ProcessCredentials.credentials(profile, name)
     }
 

@@ -9,21 +9,19 @@ struct SSOCredentials: Sendable {
     let context: RunContext
 
     private static let timeout = Duration.seconds(20)
+    /// Seconds before its end from which a token is renewed, as by AWS' own tools.
+    private static let margin: TimeInterval = 900
     private static let names = ["sso_session", "sso_start_url", "sso_region", "sso_account_id", "sso_role_name"]
 
     /// What a profile says of it.
-    private struct Place {
+    private struct Place: Sendable {
         var account: String
         var role: String
         var region: String
         /// Of this the cached token's file is named.
         var key: String
-    }
-
-    /// The file that `aws sso login` writes.
-    private struct Token: Decodable {
-        var accessToken: String
-        var expiresAt: String
+        /// Only the token of an `sso_session` can be renewed.
+        var isSession: Bool
     }
 
     /// The portal's answer.
@@ -41,11 +39,11 @@ struct SSOCredentials: Sendable {
     /// Nil when the profile is of no single sign-on.
     func credentials(_ profile: [String: String], _ name: String) async throws -> AWSCredentials? {
         guard let place = try place(profile, name) else { return nil }
-        let token = try token(place, name)
+        let token = try await token(place, name)
         let answer = try await ask(place, token)
         switch answer.status {
         case 200: break
-        case 401: throw Self.login(name, "the portal does not take its token any more")
+        case 401: throw Self.error(name, SignOnProblem(cause: "the portal does not take its token any more"))
         case 403, 404:
             throw CredentialChain.error(
                 "the single sign-on of profile \(name) gives no role \(place.role) in account \(place.account)",
@@ -80,19 +78,42 @@ struct SSOCredentials: Sendable {
         }
         let start = try need("sso_start_url")
         return Place(
-            account: try need("sso_account_id"), role: try need("sso_role_name"), region: try need("sso_region"), key: session ?? start)
+            account: try need("sso_account_id"), role: try need("sso_role_name"), region: try need("sso_region"), key: session ?? start,
+            isSession: session != nil)
     }
 
-    private func token(_ place: Place, _ name: String) throws -> Secret {
+    private func token(_ place: Place, _ name: String) async throws -> Secret {
         let digest = Insecure.SHA1.hash(data: Data(place.key.utf8)).hexadecimal
-        guard let data = FileManager.default.contents(atPath: "\(settings.shared.home)/.aws/sso/cache/\(digest).json"),
-            let token = try? JSONDecoder().decode(Token.self, from: data)
-        else { throw Self.login(name, "nobody has signed on") }
-        // Old ones end in UTC instead of Z.
-        guard let end = AWSTime.read(token.expiresAt.replacing("UTC", with: "Z")), end > context.now() else {
-            throw Self.login(name, "the sign-on ended at \(token.expiresAt)")
+        let cache = TokenCache(
+            path: "\(settings.shared.home)/.aws/sso/cache/\(digest).json", margin: Self.margin, context: context,
+            end: { Self.time($0["expiresAt"]) }, renew: { try await self.renew($0, place) })
+        do {
+            let found = try await cache.token()
+            guard let text = found["accessToken"]?.text else { throw SignOnProblem(cause: "nobody has signed on") }
+            return Secret(text)
+        } catch let problem as SignOnProblem {
+            throw Self.error(name, problem)
         }
-        return Secret(token.accessToken)
+    }
+
+    private static func time(_ value: JSONValue?) -> Date? {
+        guard let text = value?.text else { return nil }
+        // Old ones end in UTC instead of Z.
+        return AWSTime.read(text.replacing("UTC", with: "Z"))
+    }
+
+    private func renew(_ token: JSONValue, _ place: Place) async throws -> [String: JSONValue] {
+        guard place.isSession else { throw SignOnProblem(cause: "only that of a profile with an sso_session is renewed") }
+        guard let registered = Self.time(token["registrationExpiresAt"]), registered > context.now() else {
+            throw SignOnProblem(cause: "it has no valid registration to be renewed with")
+        }
+        let server = try AWSEndpoint.url(id: "SSO OIDC", region: place.region, settings: settings, host: { $0.regional("oidc") })
+        let renewal = TokenRenewal(server: server, path: "/token", transport: transport)
+        let (answer, end) = try await renewal.ask(with: ["refreshToken", "clientId", "clientSecret"], of: token, at: context.now())
+        guard let access = answer["accessToken"]?.text else { throw TokenRenewal.noToken }
+        var changes: [String: JSONValue] = ["accessToken": .string(access), "expiresAt": end]
+        changes["refreshToken"] = answer["refreshToken"]?.text.map { JSONValue.string($0) }
+        return changes
     }
 
     private func ask(_ place: Place, _ token: Secret) async throws -> HTTPAnswer {
@@ -109,7 +130,7 @@ struct SSOCredentials: Sendable {
         }
     }
 
-    private static func login(_ name: String, _ cause: String) -> SlipwayError {
-        CredentialChain.error("profile \(name) is of a single sign-on, and \(cause)", hint: "aws sso login --profile \(name.shellWord)")
+    private static func error(_ name: String, _ problem: SignOnProblem) -> SlipwayError {
+        problem.error("profile \(name) is of a single sign-on", command: "aws sso login --profile \(name.shellWord)")
     }
 }

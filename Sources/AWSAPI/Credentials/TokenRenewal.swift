@@ -1,0 +1,54 @@
+import ClusterModel
+import Foundation
+
+/// OAuth's exchange of a refresh token for a new token. It is not signed.
+struct TokenRenewal {
+    let url: String
+    let transport: any AWSTransport
+
+    private static let timeout = Duration.seconds(20)
+
+    init(server: URL, path: String, transport: any AWSTransport) {
+        let base = server.absoluteString
+        url = (base.hasSuffix("/") ? String(base.dropLast()) : base) + path
+        self.transport = transport
+    }
+
+    /// The answer, and when what it gives ends.
+    /// - Parameter names: the members of `token` that are sent.
+    /// - Throws: `SignOnProblem`.
+    func ask(
+        with names: [String], of token: JSONValue, headers: [(name: String, value: String)] = [], at now: Date
+    ) async throws -> (answer: JSONValue, end: JSONValue) {
+        var fields = ["grantType": "refresh_token"]
+        for name in names {
+            guard let value = token[name]?.text else { throw SignOnProblem(cause: "it has no \(name) to be renewed with") }
+            fields[name] = value
+        }
+        var message = HTTPMessage(method: "POST", url: url, headers: headers, body: [UInt8](try JSONEncoder().encode(fields)))
+        message.headers.append((name: "content-type", value: "application/json"))
+        let answer: HTTPAnswer
+        do {
+            answer = try await transport.send(message, within: Self.timeout)
+        } catch let failure as TransportFailure {
+            throw SignOnProblem(cause: "renewing it at \(url): \(failure)", hint: "is the network there?", retry: .transient)
+        }
+        let body = try? JSONDecoder().decode(JSONValue.self, from: Data(answer.body))
+        guard answer.status == 200 else { throw problem(answer, code: body?["error"]?.text) }
+        guard let body, let seconds = body["expiresIn"]?.number else { throw Self.noToken }
+        return (body, JSONValue.string(AWSTime.text(now.addingTimeInterval(Double(seconds)))))
+    }
+
+    static var noToken: SignOnProblem { SignOnProblem(cause: "the answer to its renewal holds no token") }
+
+    /// Of the answer only its code is told: the rest may repeat what was sent.
+    private func problem(_ answer: HTTPAnswer, code: String?) -> SignOnProblem {
+        let error = AWSError(answer)
+        let cause = "its renewal was refused (\(code ?? error.code), status \(answer.status))"
+        if answer.status == 429 || code == "slow_down" || RetryTable.isTransient(error) {
+            return SignOnProblem(cause: cause, hint: "run the same command again", retry: .transient)
+        }
+        guard code == "INSUFFICIENT_PERMISSIONS" else { return SignOnProblem(cause: cause) }
+        return SignOnProblem(cause: cause, hint: "whoever signed on needs the permission signin:CreateOAuth2Token")
+    }
+}
