@@ -105,7 +105,11 @@ public final class AWSAccount: Sendable {
             } catch var error as AWSError {
                 error.operation = Operation.fullName
                 error.permission = "\(service.signingName):\(Operation.name)"
-                guard let refusal = TransientRefusal.of(error) else { throw error }
+                guard let refusal = TransientRefusal.of(error) else {
+                    let check = RegionCheck(settings: settings, transport: transport, context: context)
+                    error.advice = await check.advice(on: error, of: service, in: region, chain: chain)
+                    throw error
+                }
                 let limit = min(refusal.patience, patience ?? refusal.patience)
                 guard waited < limit else {
                     if waited > .zero { error.waited = waited }

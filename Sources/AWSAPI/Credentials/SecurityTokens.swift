@@ -40,10 +40,10 @@ struct SecurityTokens: Sendable {
         _ operation: Operation, as credentials: AWSCredentials?, _ role: AssumedRole
     ) async throws -> AWSCredentials where Operation.Output == Lent {
         let endpoint = try AWSEndpoint(Self.service, region: region(for: role), settings: settings)
+        let chain = credentials.map { CredentialChain([FixedCredentials(value: $0)], context: context) }
         let client = AWSClient(
             endpoint: endpoint.url, region: endpoint.signingRegion, service: Self.service.signingName, pathStyle: .normalised,
-            sendsDigest: false, chain: credentials.map { CredentialChain([FixedCredentials(value: $0)], context: context) },
-            transport: transport, attempts: try settings.attempts(), context: context)
+            sendsDigest: false, chain: chain, transport: transport, attempts: try settings.attempts(), context: context)
         do {
             let lent = try await client.send(
                 try Self.service.request(operation, token: "", timeout: Self.timeout), willTry: {},
@@ -55,6 +55,10 @@ struct SecurityTokens: Sendable {
         } catch var error as AWSError {
             error.operation = Operation.fullName
             error.permission = "sts:\(Operation.name)"
+            if let chain {
+                let check = RegionCheck(settings: settings, transport: transport, context: context)
+                error.advice = await check.advice(on: error, of: Self.service, in: endpoint.signingRegion, chain: chain)
+            }
             var failure = error.error(doing: "looking for AWS credentials")
             failure.code = .unreachable
             failure.cause = "role \(role.arn) is not to be had: \(failure.cause)"

@@ -16,6 +16,8 @@ public struct AWSError: Error, Sendable, Equatable, CustomStringConvertible {
     public var permission: String?
     /// How long it was waited for in vain, where it may pass by itself.
     public var waited: Duration?
+    /// What helps, where more is known than the code says.
+    var advice: String?
 
     public init(
         status: Int, code: String, message: String, requestID: String? = nil, region: String? = nil, operation: String? = nil,
@@ -86,7 +88,7 @@ public struct AWSError: Error, Sendable, Equatable, CustomStringConvertible {
     /// As an error about what was being done.
     public func error(doing: String) -> SlipwayError {
         SlipwayError(
-            isFault ? .failed : .unreachable, doing: doing, cause: description, hint: denial?.hint ?? hint,
+            isFault ? .failed : .unreachable, doing: doing, cause: description, hint: advice ?? denial?.hint ?? hint,
             log: encoded.map { ["aws sts decode-authorization-message --encoded-message \($0)"] } ?? [],
             retry: isTransient ? .transient : .permanent)
     }

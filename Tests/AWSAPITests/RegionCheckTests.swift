@@ -1,0 +1,80 @@
+import ClusterModel
+import Foundation
+import TestSupport
+import Testing
+
+@testable import AWSAPI
+
+@Suite struct RegionCheckTests {
+    private static let usual = "are the credentials right, and of this endpoint?"
+
+    private static func regions(_ status: String) -> HTTPAnswer {
+        FakeTransport.xml(
+            200,
+            """
+            <DescribeRegionsResponse><regionInfo>\
+            <item><regionName>af-south-1</regionName><optInStatus>not-opted-in</optInStatus></item>\
+            <item><regionName>eu-south-1</regionName><optInStatus>\(status)</optInStatus></item>\
+            </regionInfo></DescribeRegionsResponse>
+            """)
+    }
+
+    /// Only us-east-1 may know the caller, and like AWS it lists regions that are not enabled only when asked for all.
+    private static func aws(home: HTTPAnswer) -> FakeTransport {
+        FakeTransport { message, _ in
+            if message.url.contains("//sts.") { return FakeTransport.error(403, "InvalidClientTokenId") }
+            guard message.url == "https://ec2.us-east-1.amazonaws.com/",
+                message.header("authorization")?.contains("/us-east-1/ec2/") == true
+            else { return FakeTransport.error(401, "AuthFailure") }
+            return FormReader.read(message.body)["AllRegions"] == "true" ? home : FakeTransport.xml(200, "<DescribeRegionsResponse/>")
+        }
+    }
+
+    private func hint(_ transport: FakeTransport, in region: String = "eu-south-1") async throws -> String {
+        let account = try AWSAccount(settings: Sample.settings(), region: region, transport: transport, context: TestClock().context)
+        let thrown = await #expect(throws: AWSError.self) { try await account.send(DescribeVpcs()) }
+        let error = try #require(thrown)
+        #expect(error.code == "AuthFailure")
+        return error.error(doing: "x").hint ?? ""
+    }
+
+    @Test func aRegionThatIsNotEnabledIsNamed() async throws {
+        let known = try await hint(Self.aws(home: Self.regions("not-opted-in")))
+        #expect(known.hasPrefix("region eu-south-1 is not enabled") && known.hasSuffix("enable-region --region-name eu-south-1"))
+        let likely = try await hint(Self.aws(home: FakeTransport.error(403, "UnauthorizedOperation")))
+        #expect(likely.contains("eu-south-1 is probably not enabled"))
+        let enabled = try await hint(Self.aws(home: Self.regions("opted-in")))
+        #expect(enabled.hasPrefix("region eu-south-1 is enabled"))
+    }
+
+    @Test func wrongCredentialsAreNotTheRegionsFault() async throws {
+        let said = try await hint(Self.aws(home: FakeTransport.error(401, "AuthFailure")))
+        #expect(said == Self.usual)
+    }
+
+    @Test(arguments: ["eu-west-1", "cn-north-1", "us-gov-east-1"])
+    func regionsThatAreAlwaysEnabledAreNotAskedAbout(_ region: String) async throws {
+        let transport = Self.aws(home: Self.regions("not-opted-in"))
+        let said = try await hint(transport, in: region)
+        #expect(said == Self.usual)
+        #expect(transport.messages.count == 1)
+    }
+
+    /// With a role, it is STS that refuses first.
+    @Test(arguments: [false, true]) func aRoleInSuchARegion(_ hasOwnServer: Bool) async throws {
+        let config = "[default]\nrole_arn = arn:aws:iam::1:role/a\nsource_profile = base\n"
+        let keys = "[base]\naws_access_key_id = BASE\naws_secret_access_key = b\n"
+        let transport = Self.aws(home: Self.regions("not-opted-in"))
+        try await Sample.withFiles(config: config, credentials: keys) { home in
+            var environment = home
+            if hasOwnServer { environment["AWS_ENDPOINT_URL_STS"] = "https://sts.invalid" }
+            let account = try AWSAccount(
+                settings: AWSSettings(environment), region: "eu-south-1", transport: transport, context: TestClock().context)
+            let error = await #expect(throws: SlipwayError.self) { try await account.send(DescribeVpcs()) }
+            let start = hasOwnServer ? Self.usual : "region eu-south-1 is not enabled"
+            #expect(error?.hint?.hasPrefix(start) == true)
+        }
+        let requests = hasOwnServer ? 1 : 2
+        #expect(transport.messages.count == requests)
+    }
+}
