@@ -3,27 +3,20 @@ import Glibc
 
 /// The server of `Traffic` on the workers of a cluster on hosts, and a client on the router.
 struct HostsTraffic: Sendable {
-    private static let replicas = 4
-
     let cluster: HostsCluster
+    var replicas = 4
 
     private var bench: Bench { cluster.bench }
-    private var files: String { "\(bench.folder)/traffic-image" }
-    private var program: String { "\(files)/bin/traffic" }
+    private var server: TrafficServer { TrafficServer(bench: bench, replicas: replicas, spreads: true) }
 
     func deploy() async throws {
-        let (source, archive) = ("\(bench.folder)/traffic.c", "\(bench.folder)/traffic.tar")
-        try Data(TrafficProgram.source.utf8).write(to: URL(filePath: source))
-        try await bench.run("install", ["-D", "-m", "755", bench.busybox, "\(files)/bin/busybox"]).expect(0)
-        let compiler = try unwrap(Setup.find("gcc") ?? Setup.find("clang"), "there is no C compiler on PATH")
-        try await bench.run(compiler, ["-O1", "-static", "-pthread", "-o", program, source]).expect(0)
-        try await PodImage.pack(files, as: Traffic.image, into: archive, bench)
-        try await cluster.slipway("load", "image", cluster.name, archive, "--yes").expect(0)
-        try await cluster.kubectl("apply", "-f", "-", input: Self.manifest)
+        try await server.build()
+        try await cluster.slipway("load", "image", cluster.name, server.archive, "--yes").expect(0)
+        try await cluster.kubectl("apply", "-f", "-", input: server.manifest)
         try await cluster.kubectl("rollout", "status", "deployment/web", "--timeout=300s")
     }
 
-    func remove() async throws { try await cluster.kubectl("delete", "-f", "-", input: Self.manifest) }
+    func remove() async throws { try await cluster.kubectl("delete", "-f", "-", input: server.manifest) }
 
     // MARK: From pod to pod
 
@@ -40,9 +33,9 @@ struct HostsTraffic: Sendable {
             // Pods of a host that has just booted are still changing their addresses, and the Service picks one by chance.
             _ = try await until(within: .seconds(120), "a pod on \(from.rawValue) reaches one on \(to.rawValue): \(answers)") {
                 () async throws -> Bool? in
-                guard let client = try await pod(on: from), let server = try await pod(on: to) else { return nil }
+                guard let client = try await pod(on: from), let target = try await pod(on: to) else { return nil }
                 let ask = "/bin/busybox timeout 5 /bin/busybox wget -qO-"
-                let script = "\(ask) http://\(server.address):8080/ && for i in 1 2 3 4 5 6 7 8; do \(ask) http://\(service)/; done"
+                let script = "\(ask) http://\(target.address):8080/ && for i in 1 2 3 4 5 6 7 8; do \(ask) http://\(service)/; done"
                 do {
                     answers = try await cluster.kubectl("exec", client.name, "--", "/bin/busybox", "sh", "-ec", script)
                 } catch {
@@ -50,7 +43,7 @@ struct HostsTraffic: Sendable {
                     return nil
                 }
                 let names = answers.split(separator: "\n").map(String.init)
-                return names.first == server.name && names.dropFirst().contains(server.name) ? true : nil
+                return names.first == target.name && names.dropFirst().contains(target.name) ? true : nil
             }
         }
     }
@@ -76,7 +69,8 @@ struct HostsTraffic: Sendable {
             let answer = try await cluster.world.run(at: .router, "curl", ["--silent", "--fail", "--max-time", "3", url])
             return answer.status == 0 ? true : nil
         }
-        let load = try await cluster.world.run(at: .router, program, ["load", gate.address, "\(Traffic.nodePort)", "8", "70"]) { client in
+        let arguments = ["load", gate.address, "\(Traffic.nodePort)", "8", "70"]
+        let load = try await cluster.world.run(at: .router, server.program, arguments) { client in
             _ = try await until("the client asks") { () -> Bool? in client.output.isEmpty ? nil : true }
             try await body()
             client.send(SIGTERM)
@@ -88,47 +82,4 @@ struct HostsTraffic: Sendable {
         // Eight clients with pauses of 70 ms make a hundred a second where nothing holds them up.
         try check(all.count >= Int(load.seconds * 20), "only \(all.count) requests were made")
     }
-
-    private static let manifest = """
-        apiVersion: apps/v1
-        kind: Deployment
-        metadata: {name: web}
-        spec:
-          replicas: \(replicas)
-          selector: {matchLabels: {app: web}}
-          template:
-            metadata: {labels: {app: web}}
-            spec:
-              nodeSelector: {slipway.dev/pool: nodes}
-              terminationGracePeriodSeconds: 40
-              affinity:
-                podAntiAffinity:
-                  preferredDuringSchedulingIgnoredDuringExecution:
-                    - weight: 100
-                      podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: web}}}
-              containers:
-                - name: web
-                  image: \(Traffic.image)
-                  imagePullPolicy: Never
-                  command: [/bin/traffic, serve, "8080"]
-                  readinessProbe: {httpGet: {path: /, port: 8080}, periodSeconds: 1, timeoutSeconds: 10}
-                  # Long enough for every proxy to hear that it goes.
-                  lifecycle: {preStop: {exec: {command: [/bin/traffic, prestop, "4"]}}}
-        ---
-        apiVersion: v1
-        kind: Service
-        metadata: {name: web}
-        spec:
-          type: NodePort
-          selector: {app: web}
-          ports: [{port: 80, targetPort: 8080, nodePort: \(Traffic.nodePort)}]
-        ---
-        apiVersion: \(Setup.budgetVersion)
-        kind: PodDisruptionBudget
-        metadata: {name: web}
-        spec:
-          minAvailable: \(replicas - 1)
-          selector: {matchLabels: {app: web}}
-
-        """
 }

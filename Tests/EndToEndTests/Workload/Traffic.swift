@@ -17,21 +17,16 @@ struct Traffic: Sendable {
     }
 
     private var bench: Bench { store.bench }
-    private var program: String { "\(bench.folder)/traffic" }
-    private var archive: String { "\(bench.folder)/traffic.tar" }
+    private var server: TrafficServer { TrafficServer(bench: bench, replicas: Self.replicas) }
 
     // MARK: Setting up
 
     /// The pods run on the pool `nodes`; one client is a pod of the pool `other`.
     func deploy() async throws {
-        let source = "\(bench.folder)/traffic.c"
-        try Data(TrafficProgram.source.utf8).write(to: URL(filePath: source))
-        let compiler = try unwrap(Setup.find("gcc") ?? Setup.find("clang"), "there is no C compiler on PATH")
-        try await bench.run(compiler, ["-O1", "-static", "-pthread", "-o", program, source]).expect(0)
-        try await PodImage.make(Self.image, of: program, into: archive, bench)
+        try await server.build()
         // There is no registry: the machines have the image, those of a roll too.
-        try await store.slipway("load", "image", cluster, archive, "--yes").expect(0)
-        try await store.kubectl(cluster, "apply", "-f", "-", input: Self.manifest)
+        try await store.slipway("load", "image", cluster, server.archive, "--yes").expect(0)
+        try await store.kubectl(cluster, "apply", "-f", "-", input: server.manifest)
         try await store.kubectl(cluster, "rollout", "status", "deployment/web", "--timeout=500s")
         let address = try await store.kubectl(cluster, "get", "service", "web", "-o", "jsonpath={.spec.clusterIP}")
         try await store.kubectl(cluster, "apply", "-f", "-", input: Self.clientPod(address))
@@ -81,7 +76,7 @@ struct Traffic: Sendable {
         }
         defer { watch.cancel() }
         func ask(_ arguments: String..., meanwhile: () async throws -> Void) async throws -> String {
-            try await bench.run(prefix[0], Array(prefix.dropFirst()) + [program, "load"] + arguments) { client in
+            try await bench.run(prefix[0], Array(prefix.dropFirst()) + [server.program, "load"] + arguments) { client in
                 try await meanwhile()
                 client.send(SIGTERM)
             }.expect(0).output
@@ -140,47 +135,6 @@ struct Traffic: Sendable {
 
         var text: String { "\(client) \(start.timeIntervalSince1970) \(kind) \(result) \(milliseconds) ms \(pod)" }
     }
-
-    // MARK: Manifests
-
-    private static let manifest = """
-        apiVersion: apps/v1
-        kind: Deployment
-        metadata: {name: web}
-        spec:
-          replicas: \(replicas)
-          selector: {matchLabels: {app: web}}
-          template:
-            metadata: {labels: {app: web}}
-            spec:
-              nodeSelector: {slipway.dev/pool: nodes}
-              terminationGracePeriodSeconds: 40
-              containers:
-                - name: web
-                  image: \(image)
-                  imagePullPolicy: Never
-                  command: [/bin/traffic, serve, "8080"]
-                  ports: [{containerPort: 8080}]
-                  readinessProbe: {httpGet: {path: /, port: 8080}, periodSeconds: 1, timeoutSeconds: 10}
-                  # Long enough for every proxy to hear that it goes.
-                  lifecycle: {preStop: {exec: {command: [/bin/traffic, prestop, "4"]}}}
-        ---
-        apiVersion: v1
-        kind: Service
-        metadata: {name: web}
-        spec:
-          type: NodePort
-          selector: {app: web}
-          ports: [{port: 80, targetPort: 8080, nodePort: \(nodePort)}]
-        ---
-        apiVersion: \(Setup.budgetVersion)
-        kind: PodDisruptionBudget
-        metadata: {name: web}
-        spec:
-          minAvailable: \(replicas - 1)
-          selector: {matchLabels: {app: web}}
-
-        """
 
     private static func clientPod(_ address: String) -> String {
         """

@@ -1,0 +1,70 @@
+import Foundation
+
+/// `TrafficProgram` as a program, as an image, and as the Deployment `web` with its Service and its budget.
+struct TrafficServer: Sendable {
+    private static let apart =
+        "{podAntiAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 100, "
+        + "podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: web}}}}]}}"
+
+    let bench: Bench
+    let replicas: Int
+    /// Whether a pod goes to a node that has none yet, where there is one.
+    var spreads = false
+
+    /// Also the client, for this host.
+    var program: String { "\(files)/bin/traffic" }
+    var archive: String { "\(bench.folder)/traffic.tar" }
+    private var files: String { "\(bench.folder)/traffic-image" }
+
+    /// Makes `program` and `archive`. The image has busybox, too, for commands in its pods.
+    func build() async throws {
+        let source = "\(bench.folder)/traffic.c"
+        try Data(TrafficProgram.source.utf8).write(to: URL(filePath: source))
+        try await bench.run("install", ["-D", "-m", "755", bench.busybox, "\(files)/bin/busybox"]).expect(0)
+        let compiler = try unwrap(Setup.find("gcc") ?? Setup.find("clang"), "there is no C compiler on PATH")
+        try await bench.run(compiler, ["-O1", "-static", "-pthread", "-o", program, source]).expect(0)
+        try await PodImage.pack(files, as: Traffic.image, into: archive, bench)
+    }
+
+    var manifest: String {
+        """
+        apiVersion: apps/v1
+        kind: Deployment
+        metadata: {name: web}
+        spec:
+          replicas: \(replicas)
+          selector: {matchLabels: {app: web}}
+          template:
+            metadata: {labels: {app: web}}
+            spec:
+              nodeSelector: {slipway.dev/pool: nodes}
+              terminationGracePeriodSeconds: 40
+              affinity: \(spreads ? Self.apart : "{}")
+              containers:
+                - name: web
+                  image: \(Traffic.image)
+                  imagePullPolicy: Never
+                  command: [/bin/traffic, serve, "8080"]
+                  ports: [{containerPort: 8080}]
+                  readinessProbe: {httpGet: {path: /, port: 8080}, periodSeconds: 1, timeoutSeconds: 10}
+                  # Long enough for every proxy to hear that it goes.
+                  lifecycle: {preStop: {exec: {command: [/bin/traffic, prestop, "4"]}}}
+        ---
+        apiVersion: v1
+        kind: Service
+        metadata: {name: web}
+        spec:
+          type: NodePort
+          selector: {app: web}
+          ports: [{port: 80, targetPort: 8080, nodePort: \(Traffic.nodePort)}]
+        ---
+        apiVersion: \(Setup.budgetVersion)
+        kind: PodDisruptionBudget
+        metadata: {name: web}
+        spec:
+          minAvailable: \(replicas - 1)
+          selector: {matchLabels: {app: web}}
+
+        """
+    }
+}
