@@ -69,7 +69,7 @@ struct HostsWorld: Sendable {
                 try await body(world)
             } catch {
                 failure = error
-                await world.keepLogs()
+                await world.keepLogs(in: bench.artifacts)
             }
             program.send(SIGTERM)
         }
@@ -99,6 +99,14 @@ struct HostsWorld: Sendable {
         bench.say("\(text(result.seconds))  \(fate.rawValue) \(host.rawValue)")
     }
 
+    /// Gives the host ufw, switched off.
+    func addUFW(to host: Host) async throws { try await bench.run(Self.script, ["add-ufw", folder, host.rawValue]).expect(0) }
+
+    /// Puts Debian's package where the host's apt finds it.
+    func offer(_ package: String, to host: Host) async throws {
+        try await bench.run(Self.script, ["offer", folder, host.rawValue, package]).expect(0)
+    }
+
     func fingerprint(_ host: Host) throws -> String { try read("fingerprints/\(host.rawValue)") }
 
     var jumpFingerprint: String { get throws { try read("fingerprints/jump") } }
@@ -110,15 +118,15 @@ struct HostsWorld: Sendable {
         try String(contentsOfFile: "\(folder)/\(name)", encoding: .utf8).trimmingCharacters(in: .whitespacesAndNewlines)
     }
 
-    private func keepLogs() async {
+    func keepLogs(in target: String) async {
         let files = FileManager.default
-        try? files.createDirectory(atPath: bench.artifacts, withIntermediateDirectories: true)
-        for name in ["consoles", "jump.log"] { try? files.copyItem(atPath: "\(folder)/\(name)", toPath: "\(bench.artifacts)/\(name)") }
-        let script = "journalctl --no-pager --output=short-precise; ip address; ip route; iptables-save -c"
+        try? files.createDirectory(atPath: target, withIntermediateDirectories: true)
+        for name in ["consoles", "jump.log"] { try? files.copyItem(atPath: "\(folder)/\(name)", toPath: "\(target)/\(name)") }
+        let script = "journalctl --no-pager --output=short-precise; ip address; ip route; iptables-save -c; nft list ruleset inet"
         for host in hosts {
             guard let journal = try? await on(host, script) else { continue }
-            try? Data(journal.utf8).write(to: URL(filePath: "\(bench.artifacts)/\(host.rawValue).journal"))
+            try? Data(journal.utf8).write(to: URL(filePath: "\(target)/\(host.rawValue).journal"))
         }
-        bench.say("journals and consoles of the hosts are in \(bench.artifacts)")
+        bench.say("journals and consoles of the hosts are in \(target)")
     }
 }

@@ -17,6 +17,7 @@ struct HostsAsFound: Sendable {
         ip netns list | sed 's/^/namespace /'
         iptables-save | awk '/^[*]/ { table = $1 } /^:/ && $2 != "ACCEPT" { print "chain", table, $1, $2 }
             /^-A/ { print "rule", table, ++place[table $2], $0 }'
+        nft --stateless list ruleset inet | awk '{ print "nft", NR, $0 }'
         awk '{ print "mount", $2, $3 }' /proc/1/mounts
         sysctl net 2>/dev/null | grep -vE 'nf_conntrack_count|tcp_fastopen_key'
         ps -e -o comm= | awk '/kube|etcd|containerd|socket-|pause|traffic/ { print "process", $0 }'
