@@ -14,7 +14,7 @@ struct HostsCluster: Sendable {
 
     /// Writes `specFile`, with the host keys that the hosts have now.
     /// - Parameter unpinned: a host whose key is left out.
-    func writeSpec(workers: [Host], count: Int = 2, unpinned: Host? = nil) throws {
+    func writeSpec(workers: [Host], count: Int = 2, controlPlaneCount: Int = 3, unpinned: Host? = nil) throws {
         func list(_ hosts: [Host]) throws -> String {
             try hosts.map { host -> String in
                 if host == unpinned { return "{address: \(host.address)}" }
@@ -37,7 +37,7 @@ struct HostsCluster: Sendable {
                     user: ops
                     identity: "\(world.keyFile)"
                     via: [{address: \(HostsWorld.jumpAddress), user: \(HostsWorld.jumpUser), hostKey: "\(jumpKey)"}]
-              controlPlane: {hosts: [\(controlPlane)]}
+              controlPlane: {count: \(controlPlaneCount), hosts: [\(controlPlane)]}
               pools:
                 - {name: nodes, count: \(count), hosts: [\(nodes)]}
               addons: []
@@ -101,10 +101,10 @@ struct HostsCluster: Sendable {
         return Set(lines.split(separator: "\n").filter { $0.hasPrefix("True ") }.map { String($0.dropFirst("True ".count)) })
     }
 
-    /// Healthy, with nodes on the control plane's hosts and these, and no others.
-    func expectHealthy(workers: [Host]) async throws {
+    /// Healthy, with nodes on these hosts and no others.
+    func expectHealthy(controlPlane: [Host] = Host.controlPlane, workers: [Host]) async throws {
         try await slipway("validate", "cluster", name, "--wait", "5m").expect(0)
-        let wanted = Set((Host.controlPlane + workers).map(\.address))
+        let wanted = Set((controlPlane + workers).map(\.address))
         let ready = try await readyNodes()
         try check(ready == wanted, "the nodes that are ready are on \(ready.sorted())")
         let nodes = try await kubectl("get", "nodes", "-o", "name")
@@ -120,10 +120,22 @@ struct HostsCluster: Sendable {
     /// - Returns: the errors of that check at the host, or at any host if none is named.
     @discardableResult
     func expectFinding(_ kind: String, at host: Host? = nil, passwordFile: String? = nil) async throws -> [HostReport.Finding] {
-        let result = try await slipway("validate", "hosts", "-f", specFile, "-o", "json", passwordFile: passwordFile).expect(2)
-        let hosts = try result.json(HostReport.self).hosts.filter { host == nil || "\($0.address)" == host?.address }
-        let found = hosts.flatMap(\.errors).filter { $0.check == kind }
-        try check(!found.isEmpty, "no error of the check '\(kind)' is at \(host?.rawValue ?? "any host"):\n\(result.output)")
+        try await refusal(passwordFile: passwordFile).expectErrors(of: kind, at: host)
+    }
+
+    /// Why `validate hosts` refuses `specFile`.
+    func refusal(passwordFile: String? = nil) async throws -> HostReport {
+        try await slipway("validate", "hosts", "-f", specFile, "-o", "json", passwordFile: passwordFile).expect(2).json(HostReport.self)
+    }
+}
+
+extension HostReport {
+    /// - Parameter host: nil for any.
+    /// - Throws: when there is none.
+    func expectErrors(of kind: String, at host: HostsWorld.Host?) throws -> [Finding] {
+        let asked = hosts.filter { host == nil || "\($0.address)" == host?.address }
+        let found = asked.flatMap(\.errors).filter { $0.check == kind }
+        try check(!found.isEmpty, "no error of the check '\(kind)' is at \(host?.rawValue ?? "any host"):\n\(hosts)")
         return found
     }
 }

@@ -1,0 +1,239 @@
+import ClusterModel
+import Foundation
+import Testing
+
+/// The verbs of a cluster's later life, on hosts with firewalls of their own. It takes too long for every day.
+@Suite("HostsVerbsTests", .serialized, .bench("hosts-verbs"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+struct HostsVerbsTests {
+    @Test("a cluster behind ufw and nftables is upgraded, rolled through a spare, restored, rotated and reconciled")
+    func verbsWorkOnHosts() async throws {
+        try await onBench { bench in
+            try await HostsWorld.with(bench) { world in
+                try await HostsVerbs(cluster: HostsCluster(world: world)).run()
+            }
+        }
+    }
+}
+
+/// `cp1` has ufw, `w2` has nftables, `w1` lacks a package, and `w3` is the spare. Most verbs take their time for each host of the control
+/// plane, so it has a single one until the parts that need three.
+private struct HostsVerbs {
+    typealias Host = HostsWorld.Host
+
+    private static let package = "conntrack"
+    /// Kubernetes gives up a node after 40 seconds of silence.
+    private static let longestWithoutAPI = 30.0
+
+    let cluster: HostsCluster
+
+    private var world: HostsWorld { cluster.world }
+    private var bench: Bench { cluster.bench }
+    private var name: String { cluster.name }
+    /// One pod for each worker: each eviction takes seconds.
+    private var traffic: HostsTraffic { HostsTraffic(cluster: cluster, replicas: 2) }
+
+    func run() async throws {
+        try await timed("checks") { try await prepareHosts() }
+        let found = try await HostsAsFound(world)
+        try await timed("create") { try await create() }
+        try await part("pods") { try await traffic.expectPodsReachEachOther(on: .w1, .w2) }
+        try await part("upgrade") { try await upgrade() }
+        try await part("spare") { try await rollThroughTheSpare(found) }
+        try await part("restore") { try await restore() }
+        try await part("rotate") { try await rotate() }
+        try await part("reconcile") { try await reconcile() }
+        try await part("cut") { try await cutOffTheAPIServerInUse() }
+        try await timed("delete") {
+            try await cluster.slipway("delete", "cluster", name, "--yes", "--delete-backups").expect(0)
+            try await found.expectUnchanged(world.hosts)
+        }
+    }
+
+    private func timed(_ title: String, _ body: () async throws -> Void) async throws {
+        let start = ContinuousClock.now
+        defer { bench.say("-- \(title): \(text(seconds(since: start)))") }
+        try await body()
+    }
+
+    /// After a failure the story goes on, if an update brings the cluster back.
+    private func part(_ title: String, _ body: () async throws -> Void) async throws {
+        do {
+            try await timed(title, body)
+        } catch {
+            bench.say("-- \(title): FAILED")
+            Issue.record("\(title): \(String(describing: error))")
+            await world.keepLogs(in: "\(bench.artifacts)/\(title)")
+            try await cluster.slipway("update", "cluster", name, "--yes").expect(0)
+        }
+    }
+
+    /// On whichever hosts an earlier part has left it.
+    private func expectValid() async throws { try await cluster.slipway("validate", "cluster", name, "--wait", "2m").expect(0) }
+
+    private func change(_ assignment: String) async throws { try await cluster.slipway("set", "cluster", name, assignment).expect(0) }
+
+    // MARK: Firewalls and packages
+
+    /// Slipway refuses both firewalls, and their owner does as told.
+    private func prepareHosts() async throws {
+        let firewalls = HostsFirewalls(world: world)
+        try await firewalls.enableUFW(on: .cp1)
+        try await firewalls.loadNftables(on: .w2)
+        try await world.offer(Self.package, to: .w1)
+        try await world.on(.w1, "dpkg --purge \(Self.package)")
+        try cluster.writeSpec(workers: [.w1, .w2, .w3], controlPlaneCount: 1)
+
+        let report = try await cluster.refusal()
+        let closed = try report.expectErrors(of: "reach", at: .cp1).map(\.cause).joined(separator: "\n")
+        for port in ["UDP port 8472", "TCP port 6443", "TCP port 10250", "TCP port 2379", "TCP port 2380"] {
+            #expect(closed.contains(port))
+        }
+        try await firewalls.openUFW(on: .cp1)
+
+        let remedy = try report.expectErrors(of: "firewall", at: .w2).map(\.remedy).joined()
+        let lines = try unwrap(remedy.firstMatch(of: /forward chains: (.+); and to forward: (.+)/), "nothing to paste is in: \(remedy)")
+        try await firewalls.loadNftables(on: .w2, both: String(lines.1), forward: String(lines.2))
+        try await cluster.slipway("validate", "hosts", "-f", cluster.specFile).expect(0)
+    }
+
+    private func create() async throws {
+        let said = try await cluster.slipway("create", "cluster", name, "-f", cluster.specFile, "--yes").expect(0).errors
+        #expect(said.contains("Slipway will install \(Self.package)"))
+        let installed = try await hasPackage(.w1)
+        #expect(installed)
+        try await cluster.expectHealthy(controlPlane: [.cp1], workers: [.w1, .w2])
+        try await traffic.deploy()
+    }
+
+    private func hasPackage(_ host: Host) async throws -> Bool {
+        try await world.on(host, "dpkg --status \(Self.package) || :").contains("install ok installed")
+    }
+
+    // MARK: Under load
+
+    /// The client asks at the control plane's host: its rules stay while its services stop, and no pod moves in that time.
+    private func upgrade() async throws {
+        let next = try await RelabelledMirror.make(bench)
+        let before = try await cluster.machines().map(\.name).sorted()
+        try await traffic.expectNoFailure(through: .cp1) {
+            let said = try await cluster.slipway("upgrade", "cluster", name, "--to", next.version, "--assets", next.folder, "--yes")
+                .expect(0).errors
+            #expect(said.contains("has everything as it was"))
+            #expect(!said.contains("not checked"))
+        }
+        let after = try await cluster.machines().map(\.name).sorted()
+        #expect(after == before)
+        let kubelets = try await cluster.kubectl("get", "nodes", "-o", "jsonpath={.items[*].status.nodeInfo.kubeletVersion}")
+        let wanted = before.map { _ in "v\(next.version)" }.joined(separator: " ")
+        #expect(kubelets == wanted)
+        try await expectValid()
+    }
+
+    /// The client asks through the pasted rules of nftables, and the host that leaves is the one that got a package.
+    private func rollThroughTheSpare(_ found: HostsAsFound) async throws {
+        try await change("spec.pools[nodes].update.strategy=replace")
+        let machine = try await cluster.machine(on: .w1)
+        var said = ""
+        try await traffic.expectNoFailure(through: .w2) {
+            said = try await cluster.slipway("rolling-update", "cluster", name, "--machine", machine, "--yes").expect(0).errors
+        }
+        try await cluster.expectHealthy(controlPlane: [.cp1], workers: [.w2, .w3])
+        try await traffic.expectPodsReachEachOther(on: .w2, .w3)
+
+        let comparison = try unwrap(
+            said.split(separator: "\n").first { $0.contains("\(Host.w1.address) is given back") }, "no comparison is in:\n\(said)")
+        bench.say(String(comparison))
+        let purge = try unwrap(comparison.firstMatch(of: /packages stay: (apt-get .+)/), "the comparison names no package").1
+        let stayed = try await hasPackage(.w1)
+        try await world.on(.w1, "\(purge) --yes")
+        let outlivedPurge = try await hasPackage(.w1)
+        #expect(stayed && !outlivedPurge)
+        try await found.expectUnchanged([.w1])
+    }
+
+    // MARK: Data and keys
+
+    private func restore() async throws {
+        try await cluster.kubectl("create", "configmap", "before")
+        let said = try await cluster.slipway("backup", "cluster", name).expect(0).output
+        let backup = try unwrap(said.firstMatch(of: /backup (\S+) of cluster/), "no backup is named in: \(said)").1
+        try await cluster.kubectl("delete", "configmap", "before")
+        try await cluster.kubectl("create", "configmap", "after")
+        try await cluster.slipway("restore", "cluster", name, "--backup", String(backup), "--yes").expect(0)
+        try await expectValid()
+        let maps = try await cluster.kubectl("get", "configmaps", "-o", "name")
+        #expect(maps.contains("configmap/before"))
+        #expect(!maps.contains("configmap/after"))
+    }
+
+    /// Without pods and in place, which halves the time of its roll. That the pods end shows that kubelets hear the restored API.
+    private func rotate() async throws {
+        try await change("spec.pools[nodes].update.strategy=inPlace")
+        try await traffic.remove()
+        _ = try await until(within: .seconds(90), "the pods have ended") { () async throws -> Bool? in
+            let pods = try await cluster.kubectl("get", "pods", "-o", "name")
+            return pods.isEmpty ? true : nil
+        }
+        try await cluster.kubectl("create", "secret", "generic", "kept", "--from-literal=word=kept")
+        let old = "\(bench.folder)/kubeconfig-from-before"
+        try FileManager.default.copyItem(atPath: bench.kubeconfig, toPath: old)
+
+        try await cluster.slipway("rotate", "cluster", name, "--authorities", "--encryption-key", "--login-key", "--yes").expect(0)
+        try await expectValid()
+        try await cluster.expectNothingToDo()
+        let word = try await cluster.kubectl("get", "secret", "kept", "-o", "jsonpath={.data.word}")
+        let encoded = Data("kept".utf8).base64EncodedString()
+        #expect(word == encoded)
+        let refused = try await world.run(at: .router, "kubectl", ["--kubeconfig", old, "--context", name, "get", "nodes"])
+        try refused.expect(1).expectErrors(contain: "certificate signed by unknown authority")
+    }
+
+    // MARK: Three hosts of the control plane
+
+    /// There is something to repair, and something to update.
+    private func reconcile() async throws {
+        try await change("spec.controlPlane.count=3")
+        try await world.on(.w2, "systemctl stop kube-proxy.service")
+        try await cluster.slipway("reconcile", "cluster", name, "--yes").expect(0)
+        try await expectValid()
+        let ready = try await cluster.readyNodes(asking: .cp3)
+        let wanted = Host.controlPlane.map(\.address)
+        #expect(ready.isSuperset(of: wanted))
+        try await cluster.slipway("reconcile", "cluster", name, "--yes").expect(0).expectErrors(contain: "no changes")
+    }
+
+    private func cutOffTheAPIServerInUse() async throws {
+        let taken = try await cluster.machines().compactMap(\.address)
+        let server = try await apiServer(of: .w2)
+        var users: [Host] = []
+        for worker in [Host.w1, .w2, .w3] where taken.contains(worker.address) {
+            if try await apiServer(of: worker) == server { users.append(worker) }
+        }
+
+        let start = ContinuousClock.now
+        try await world.cause(.cut, server)
+        var next: [Host?] = []
+        // The host is mended also if one of them finds none.
+        for worker in users { next.append(try? await apiServer(of: worker)) }
+        let gap = seconds(since: start)
+        try await world.cause(.mend, server)
+
+        let ways = zip(users, next).map { worker, found in "\(worker.rawValue) to \(found?.rawValue ?? "none")" }.joined(separator: ", ")
+        bench.say("without \(server.rawValue), its workers had no API for \(text(gap)) at most: \(ways)")
+        try check(!next.contains(nil) && !next.contains(server), "not every worker has found another API server: \(ways)")
+        try check(gap < Self.longestWithoutAPI, "workers had no API for \(text(gap))")
+        try await expectValid()
+    }
+
+    /// Waits until a ready API server answers where the worker's kubelet asks, and says whose it is.
+    private func apiServer(of worker: Host) async throws -> Host {
+        let script = """
+            cd /etc/kubernetes/pki
+            timeout 45 sh -c 'until curl --silent --fail --max-time 1 --output /dev/null --cacert ca.crt --cert kube-proxy.crt \
+                --key kube-proxy.key https://127.0.0.1:6443/readyz; do sleep 0.1; done'
+            ps -ww -o args= -p "$(systemctl show --property=MainPID --value slipway-api-proxy.service)"
+            """
+        let proxy = try await world.on(worker, script)
+        return try unwrap(Host.controlPlane.first { proxy.hasSuffix(" \($0.address):6443") }, "\(worker.rawValue) runs: \(proxy)")
+    }
+}
