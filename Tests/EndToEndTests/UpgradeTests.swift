@@ -82,7 +82,6 @@ private struct Releases {
     var newest: String
     var controlPlane = 1
 
-    /// Where there is only one, its programs are taken a second time under the next patch number: all else of an upgrade is real.
     init(_ bench: Bench) async throws {
         new = bench.mirror
         if let given = Setup.environment["SLIPWAY_TEST_OLDER_MIRROR"], !given.isEmpty {
@@ -90,22 +89,7 @@ private struct Releases {
             controlPlane = 3
         } else {
             old = bench.mirror
-            new = "\(bench.folder)/relabelled"
-            let script = """
-                set -eu
-                old=$(cat "$1/stable.txt")
-                new=${old%.*}.$((${old##*.} + 1))
-                mkdir -p "$2/$new/bin/linux/amd64"
-                ln -sfn "$1/slipway" "$2/slipway"
-                echo "$new" >"$2/stable.txt"
-                cd "$2/$new/bin/linux/amd64"
-                for file in "$1/$old"/bin/linux/amd64/*; do
-                    case $file in *.sha256) continue ;; esac
-                    LC_ALL=C sed "s/$(echo "$old" | sed 's/[.]/[.]/g')/$new/g" "$file" >"${file##*/}"
-                    sha256sum "${file##*/}" | cut -d ' ' -f 1 >"${file##*/}.sha256"
-                done
-                """
-            try await bench.run("sh", ["-c", script, "sh", bench.mirror, new]).expect(0)
+            new = try await RelabelledMirror.make(bench).folder
         }
         newest = try String(contentsOfFile: "\(new)/stable.txt", encoding: .utf8).trimmingCharacters(in: ["v", "\n"])
     }
