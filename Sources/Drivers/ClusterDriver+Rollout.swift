@@ -9,6 +9,8 @@ extension ClusterDriver {
     private static let progressDeadline = 600
     /// How long they may while images come over a slow line.
     static let pullPatience: Duration = .seconds(900)
+    /// Lists of nodes and pods are long, so only one in so many looks at a DaemonSet reads them.
+    private static let looksForEachList = 10
 
     /// Waits as long as the pods of a Deployment or the like get on.
     func waitUntilServing(_ object: JSONValue, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
@@ -21,6 +23,8 @@ extension ClusterDriver {
         let given = object["spec"]?["progressDeadlineSeconds"]?.number ?? Self.progressDeadline
         let deadline = max(Self.podPatience, .seconds(given < Int32.max ? given : Self.progressDeadline))
         let record = Mutex(RolloutRecord())
+        let isSet = reference.kind == "DaemonSet"
+        let looks = Mutex(0)
         var standstill: Duration = .zero
         var pods: [PodObservation] = []
         var mayStand = deadline
@@ -32,6 +36,11 @@ extension ClusterDriver {
                 guard let there = try await cluster.get(object) else { return nil }
                 let rollout = Rollout(there)
                 if rollout.isDone { return true }
+                let look: Int = looks.withLock { looks in
+                    looks += 1
+                    return looks
+                }
+                if isSet, look % Self.looksForEachList == 0, try await passSilentNodes(there, in: namespace, cluster, lines) { return true }
                 lines.say(rollout.progress)
                 return record.withLock { $0.note(rollout) } ? false : nil
             }
@@ -39,6 +48,10 @@ extension ClusterDriver {
             standstill = isDone == nil ? standstill + round : .zero
             guard isDone == nil else { continue }
             pods = try await cluster.explainedPods(namespace: namespace).filter { $0.name.hasPrefix("\(name)-") && !$0.isReady }
+            if isSet {
+                let silent = try await cluster.silentNodes()
+                pods.removeAll { silent.contains($0.node ?? "") }
+            }
             guard pods.contains(where: \.isStarting) else { break }
             let pulling = pods.count { $0.isStarting && $0.phase == "Pending" }
             if pulling > 0 { lines.say("its images are still being pulled") }
@@ -54,6 +67,26 @@ extension ClusterDriver {
             cause: pods.compactMap(\.waiting).first ?? said.last { $0.hasPrefix("Warning ") }
                 ?? "nothing has moved for \(standstill): \(lines.last ?? "it is not there")",
             hint: "\(state.kubectl) describe pods --namespace \(namespace)", log: said)
+    }
+
+    /// Takes the rollout of a DaemonSet one pod further, where silent nodes hold it up.
+    /// - Returns: whether only they are left.
+    private func passSilentNodes(
+        _ set: JSONValue, in namespace: String, _ cluster: any ClusterAccess, _ lines: ProgressOnChange
+    ) async throws -> Bool {
+        let silent = try await cluster.silentNodes()
+        guard !silent.isEmpty else { return false }
+        let pods = try await cluster.pods(namespace: namespace)
+        switch DaemonSetRemainder(set, pods: pods, silent: silent) {
+        case .waiting: return false
+        case .replace(let pod):
+            // One that a budget keeps is asked for again, until the rollout has stood still for too long.
+            _ = try await cluster.evict(pod)
+            return false
+        case .nothing:
+            lines.say("not waiting for silent nodes: \(silent.sorted().joined(separator: ", "))")
+            return true
+        }
     }
 }
 

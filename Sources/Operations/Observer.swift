@@ -112,7 +112,7 @@ struct Observer: Sendable {
     /// One machine asks for all: each has the same way to the name service. Only a validation wants to know.
     private func names(_ cloud: CloudObservation, state: ClusterState) async -> APIHealth? {
         guard workload == .systemPods, let server = state.desired.spec.dnsAddress else { return nil }
-        let running = cloud.machines.filter { $0.status == .running && state.machines[$0.name]?.address != nil }
+        let running = cloud.machines.filter { $0.status == .running && $0.isSilent != true && state.machines[$0.name]?.address != nil }
         let machine = running.first { $0.role == .worker } ?? running.first { $0.role == .controlPlane }
         guard let machine else { return nil }
         do {

@@ -187,6 +187,52 @@ import Testing
         #expect(error.hint == "kubectl --context demo describe pods --namespace shop")
     }
 
+    /// A DaemonSet on the nodes `a`, `b` and `c`, of which `c` has the status given. Its pod there uses up `maxUnavailable`, so another
+    /// one only becomes new when it is evicted.
+    private func stalledSet(lastNode: String, newPodsServe: Bool) -> String {
+        let node = NodeObservation(name: "c", conditions: [NodeObservation.Condition(type: "Ready", status: lastNode)])
+        store.nodes.withLock { $0 = [node] }
+        store.watch { store, title in
+            guard title == "DaemonSet shop/agent" else { return }
+            let updated: [String] = ["a", "b"].filter { store.log.all.contains("evict agent-\($0)") }
+            let pods: [PodObservation] = ["a", "b", "c"].map { (node: String) -> PodObservation in
+                let isNew = updated.contains(node)
+                let fails = isNew && !newPodsServe
+                return PodObservation(
+                    namespace: "shop", name: "agent-\(node)", uid: node, node: node, phase: "Running", isReady: node != "c" && !fails,
+                    podIP: nil, labels: ["pod-template-generation": isNew ? "2" : "1"],
+                    controller: PodObservation.Controller(kind: "DaemonSet", name: "agent"), waiting: fails ? "CrashLoopBackOff" : nil,
+                    isEnding: node == "c")
+            }
+            let ready = pods.filter(\.isReady).count
+            store.pods.withLock { $0 = pods }
+            store.setStatus(
+                title, ["desiredNumberScheduled": 3, "updatedNumberScheduled": .int(updated.count), "numberAvailable": .int(ready)])
+        }
+        let generation = ", annotations: {deprecated.daemonset.template.generation: \"2\"}"
+        return object("DaemonSet", "agent", metadata: generation, apiVersion: "apps/v1")
+    }
+
+    @Test func aDaemonSetRollsOutPastASilentNode() async throws {
+        let bench = try await bring([("agent", stalledSet(lastNode: "Unknown", newPodsServe: true))])
+        #expect(store.changes == ["apply DaemonSet shop/agent", "evict agent-a", "evict agent-b"])
+        #expect(bench.progress.contains("not waiting for silent nodes: c"))
+    }
+
+    @Test func aPodThatFailsBesideASilentNodeEndsTheRollout() async throws {
+        let text = stalledSet(lastNode: "Unknown", newPodsServe: false)
+        let error = try await expectError(.failed) { _ = try await bring([("agent", text)]) }
+        #expect(error.cause == "CrashLoopBackOff")
+        #expect(store.changes == ["apply DaemonSet shop/agent", "evict agent-a"])
+    }
+
+    /// The DaemonSet may be the network that it lacks.
+    @Test func aNodeThatSaysItIsNotReadyIsWaitedFor() async throws {
+        let text = stalledSet(lastNode: "False", newPodsServe: true)
+        try await expectError(.failed) { _ = try await bring([("agent", text)]) }
+        #expect(store.changes == ["apply DaemonSet shop/agent"])
+    }
+
     /// Kubernetes writes the highest number where a Deployment is to have no deadline.
     @Test(arguments: [("2147483647", 600.0, false), ("60", 150, true), ("60", 200, false)])
     func aDeploymentsDeadlineIsNeitherEndlessNorTooShort(deadline: String, seconds: Double, isDone: Bool) async throws {

@@ -19,6 +19,7 @@ final class ObjectStore: Sendable {
     let log = CallLog()
     /// In all namespaces.
     let pods = Mutex<[PodObservation]>([])
+    let nodes = Mutex<[NodeObservation]>([])
     private let contents = Mutex(Contents())
     /// Is called before an object is read: the world moves on.
     private let hook = Mutex<(@Sendable (ObjectStore, String) -> Void)?>(nil)
@@ -103,7 +104,11 @@ final class ObjectStore: Sendable {
             }
             answers.pods = { _ in self.pods.withLock { $0 } }
             answers.events = { _, _ in [] }
-            answers.nodes = { [] }
+            answers.nodes = { self.nodes.withLock { $0 } }
+            answers.evict = { pod in
+                self.log.add("evict \(pod.name)")
+                return .accepted
+            }
         }
     }
 }
