@@ -5,8 +5,8 @@ import Glibc
 public actor HostLogins {
     /// What errors say was being done when the login worked and sudo did not.
     static let becomingRoot = "becoming root"
-    /// A look at a cluster asks each host several times. One that is silent is waited for only once in this time.
-    private static let silenceMemory: Duration = .seconds(30)
+    /// Where nobody has asked for a silent host for this long, what is known of it is too old to act on.
+    private static let staleSilence: Duration = .seconds(120)
 
     private struct Way: Hashable {
         var host: HostSpec
@@ -15,6 +15,8 @@ public actor HostLogins {
 
     nonisolated let ssh: any HostAccess
     private let person: Operator
+    /// A command asks each host many times. One that is silent is waited for once, and then tried in the background after each such time.
+    private let silenceMemory: Duration
     private var endpoints: [Way: HostEndpoint] = [:]
     private var jumpHosts: [JumpHostSpec: HostEndpoint] = [:]
     /// A refusal is kept, too: further tries with a wrong password could lock the account.
@@ -24,8 +26,9 @@ public actor HostLogins {
     private let asking = SerialQueue()
     private var password: Secret??
 
-    public init(ssh: any HostAccess, person: Operator) {
+    public init(ssh: any HostAccess, person: Operator, silenceMemory: Duration = .seconds(30)) {
         self.ssh = ssh
+        self.silenceMemory = silenceMemory
         self.person = person
     }
 
@@ -53,7 +56,7 @@ public actor HostLogins {
     /// The same with what makes its scripts root's.
     func root(on host: HostSpec, claimedKey: String?, timeout: Duration) async throws -> HostEndpoint {
         let way = Way(host: host, claimedKey: claimedKey)
-        if let silence = silences[way], ContinuousClock.now < silence.until { throw silence.error }
+        if let error = knownSilence(of: way, timeout: timeout) { throw error }
         var endpoint = try await endpoint(of: host, claimedKey: claimedKey)
         guard endpoint.user != HostLogin.defaultUser else { return endpoint }
         if sudo[way] == nil {
@@ -74,7 +77,28 @@ public actor HostLogins {
     func noteSilence(of host: HostSpec, claimedKey: String?, _ error: SlipwayError) {
         let way = Way(host: host, claimedKey: claimedKey)
         guard silences[way].map({ $0.until <= .now }) ?? true else { return }
-        silences[way] = (error, .now + Self.silenceMemory)
+        silences[way] = (error, .now + silenceMemory)
+    }
+
+    private func knownSilence(of way: Way, timeout: Duration) -> SlipwayError? {
+        guard let silence = silences[way] else { return nil }
+        let now = ContinuousClock.now
+        if now < silence.until { return silence.error }
+        guard silence.error.code == .unreachable, now < silence.until + Self.staleSilence else { return nil }
+        silences[way] = (silence.error, now + silenceMemory)
+        Task { await self.tryAgain(way, timeout: timeout) }
+        return silence.error
+    }
+
+    /// Any answer ends the silence, also a refusal.
+    private func tryAgain(_ way: Way, timeout: Duration) async {
+        do {
+            let host = try await endpoint(of: way.host, claimedKey: way.claimedKey)
+            _ = try await ssh.run(":", on: host, timeout: timeout)
+        } catch {
+            if (error as? SlipwayError)?.code == .unreachable { return }
+        }
+        silences[way] = nil
     }
 
     private func endpoint(_ hop: JumpHostSpec) async throws -> HostEndpoint {

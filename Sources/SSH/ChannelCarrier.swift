@@ -67,7 +67,10 @@ final class ChannelCarrier {
 
     /// - Returns: whether an open came to its end, good or bad.
     private func advanceOpen() throws -> Bool {
-        if opening == nil, !isRetired, let next = gateway.nextRequest(for: waiter.wakeUp) { opening = (request: next, since: Deadline.now) }
+        if opening == nil, !isRetired, let next = gateway.nextRequest(for: waiter.wakeUp) {
+            next.begin()
+            opening = (request: next, since: Deadline.now)
+        }
         guard let request = opening?.request else { return false }
         let handle = session.handle
         var opened: OpaquePointer?

@@ -9,6 +9,7 @@ final class ChannelRequest: Sendable {
     private let socket: Int32
     private let wakeUp: WakeUp
     private let result = Mutex<Result<Void, any Error>?>(nil)
+    private let beginning = Mutex<Deadline?>(nil)
 
     /// - Parameter wakeUp: is signalled with the answer.
     init(address: IPv4Address, port: UInt16, socket: Int32, wakeUp: WakeUp) {
@@ -20,6 +21,10 @@ final class ChannelRequest: Sendable {
 
     var outcome: Result<Void, any Error>? { result.withLock { $0 } }
     var isWaiting: Bool { outcome == nil }
+    /// When the gateway was asked; nil while the request waits for a login or for its turn.
+    var begun: Deadline? { beginning.withLock { $0 } }
+
+    func begin() { beginning.withLock { $0 = Deadline.now } }
 
     /// - Returns: the socket, now the caller's to close; nil when nobody waits any more.
     func grant() -> Int32? { answer(.success(())) ? socket : nil }

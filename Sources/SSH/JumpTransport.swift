@@ -8,9 +8,37 @@ final class JumpTransport: SSHTransport {
     private struct Answered: Error {}
 
     private let gateways = Mutex<[Gateway]>([])
+    /// People's hosts that have accepted a connection.
+    private let heard = Mutex<Set<HostWorker.Key>>([])
 
     func connect(to host: HostEndpoint, options: SSHOptions, waiter: Waiter, until deadline: Deadline) throws -> Int32 {
+        let key = HostWorker.Key(host)
+        let isHeard: Bool = heard.withLock { $0.contains(key) }
+        var tried: Deadline?
+        guard host.personal != nil, !isHeard else {
+            return try reach(host, options, waiter, until: deadline, patience: nil, tried: &tried)
+        }
+        do {
+            let descriptor = try reach(host, options, waiter, until: deadline, patience: options.connectTimeout, tried: &tried)
+            heard.withLock { _ = $0.insert(key) }
+            return descriptor
+        } catch {
+            guard let since = tried else { throw error }
+            if let failure = error as? TransportFailure { throw NoAnswer(reason: failure.reason, since: since) }
+            if error is DeadlinePassed { throw NoAnswer(reason: NoAnswer.silence, since: since) }
+            throw error
+        }
+    }
+
+    /// - Parameters:
+    ///   - patience: how long a jump host may try the host; nil: until the deadline.
+    ///   - tried: is set to when the host itself was tried, if it came to that.
+    private func reach(
+        _ host: HostEndpoint, _ options: SSHOptions, _ waiter: Waiter, until deadline: Deadline, patience: Duration?,
+        tried: inout Deadline?
+    ) throws -> Int32 {
         guard var jumpHost = host.via.last else {
+            tried = Deadline.now
             return try TCPTransport().connect(to: host, options: options, waiter: waiter, until: deadline)
         }
         jumpHost.via = Array(host.via.dropLast())
@@ -26,9 +54,10 @@ final class JumpTransport: SSHTransport {
         guard socketpair(AF_UNIX, Int32(kind), 0, &ends) == 0 else { throw TransportFailure(reason: SystemFailure.text(errno)) }
         let request = ChannelRequest(address: host.address, port: host.port, socket: ends[1], wakeUp: waiter.wakeUp)
         do {
-            try ask(gateway(for: command, options: options), for: request, command, waiter, until: deadline)
+            try ask(gateway(for: command, options: options), for: request, command, waiter, until: deadline, patience: patience)
             return ends[0]
         } catch {
+            tried = request.begun
             request.fail(error)
             Glibc.close(ends[0])
             if let failure = error as? ConnectionFailure {
@@ -60,7 +89,8 @@ final class JumpTransport: SSHTransport {
     }
 
     private func ask(
-        _ gateway: Gateway, for request: ChannelRequest, _ command: RemoteCommand, _ waiter: Waiter, until deadline: Deadline
+        _ gateway: Gateway, for request: ChannelRequest, _ command: RemoteCommand, _ waiter: Waiter, until deadline: Deadline,
+        patience: Duration?
     ) throws {
         let untilAnswered = Waiter(
             wakeUp: waiter.wakeUp,
@@ -71,6 +101,7 @@ final class JumpTransport: SSHTransport {
         gateway.submit(request)
         while true {
             if let outcome = request.outcome { return try outcome.get() }
+            if let patience, let begun = request.begun, Deadline.now >= begun + patience { throw DeadlinePassed() }
             guard Deadline.now < deadline else {
                 guard let login = gateway.unfinishedLogin else { throw DeadlinePassed() }
                 throw command.unreachable(login.reason, attempts: login.attempts, within: command.timeout)

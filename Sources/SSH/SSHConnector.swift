@@ -9,6 +9,7 @@ struct ConnectAttempts {
     var onFailure: ((String, Int) -> Void)?
     private(set) var count = 0
     private var lastReason = "there was no time left to try"
+    private var firstUnanswered: Deadline?
 
     init(command: RemoteCommand, start: Deadline, deadline: Deadline) {
         self.command = command
@@ -28,6 +29,17 @@ struct ConnectAttempts {
         let next = Deadline.now + .seconds(Double.random(in: longest / 2...longest))
         guard next < deadline else { throw unreachable }
         try waiter.sleep(until: next)
+    }
+
+    /// The same, but the attempts end once they have together taken about as long as one may.
+    mutating func pause(after failure: NoAnswer, connectTimeout: Duration, _ waiter: Waiter) throws {
+        let since = firstUnanswered ?? failure.since
+        firstUnanswered = since
+        lastReason = failure.reason
+        let waited: Duration = Deadline.now - since
+        // All hosts behind a jump host would fail with it.
+        guard command.isForJumpHost || waited < connectTimeout * 0.8 else { throw unreachable }
+        try pause(after: failure.reason, waiter)
     }
 
     /// - Throws: `SlipwayError` when the time is over.
@@ -75,6 +87,8 @@ struct SSHConnector: Sendable {
                 try attempts.pause(after: failure.reason, waiter)
             } catch let failure as TransportFailure {
                 try attempts.pause(after: failure.reason, waiter)
+            } catch let failure as NoAnswer {
+                try attempts.pause(after: failure, connectTimeout: options.connectTimeout, waiter)
             } catch let error as SlipwayError where error.code == .unreachable {
                 // Of a host on the way, which may only have had too little time left.
                 try attempts.checkCutOff()
@@ -102,7 +116,7 @@ struct SSHConnector: Sendable {
         do {
             return try transport.connect(to: command.host, options: options, waiter: waiter, until: min(deadline, .now + time))
         } catch is DeadlinePassed {
-            throw ConnectionFailure(reason: "no answer to the TCP connection")
+            throw ConnectionFailure(reason: NoAnswer.silence)
         }
     }
 

@@ -3,7 +3,8 @@ public struct SSHOptions: Sendable {
     /// How long one call may spend on getting a connection, all attempts and the waiting between them together.
     /// A call's own timeout ends it earlier. Those who wait for a machine to boot call again.
     public var connectBudget: Duration
-    /// How long one attempt waits for the TCP connection.
+    /// How long one attempt waits for the TCP connection. A person's host that has not accepted one yet gets about this long for all
+    /// attempts together, unless it is a jump host.
     public var connectTimeout: Duration
     /// How long one attempt waits for banner, key exchange, host key and login together, and how long an open
     /// connection may take to begin a command before it is taken for dead.

@@ -4,13 +4,22 @@ internal import Glibc
 /// Opens the byte stream that an SSH connection runs over: a TCP connection, or a channel through a jump host.
 protocol SSHTransport: Sendable {
     /// A connected, non-blocking, close-on-exec socket that is now the caller's to close.
-    /// - Throws: `TransportFailure`, `DeadlinePassed`, or what the waiter throws.
+    /// - Throws: `TransportFailure`, `NoAnswer`, `DeadlinePassed`, or what the waiter throws.
     func connect(to host: HostEndpoint, options: SSHOptions, waiter: Waiter, until deadline: Deadline) throws -> Int32
 }
 
 /// Why there is no byte stream. Trying again may help.
 struct TransportFailure: Error {
     let reason: String
+}
+
+/// Why there is no byte stream to a person's host that has never given one. Such a host is not on its way up, as a new machine is.
+struct NoAnswer: Error {
+    static let silence = "no answer to the TCP connection"
+
+    let reason: String
+    /// When the host itself was tried: the login to a jump host does not count.
+    let since: Deadline
 }
 
 struct TCPTransport: SSHTransport {

@@ -69,6 +69,18 @@ private final class Sudoers: HostAccess {
         #expect(hosts.timesAsked == 0)
     }
 
+    /// The host answers again, so whoever gets the old error has not waited for it.
+    @Test(.timeLimit(.minutes(1))) func aSilentHostIsTriedAgainInTheBackground() async throws {
+        let logins = HostLogins(ssh: PlayedHosts(), person: Sample.person(), silenceMemory: .zero)
+        await logins.noteSilence(of: Sample.host(1), claimedKey: nil, SlipwayError(.unreachable, doing: "connecting", cause: "silent"))
+        let error = await #expect(throws: SlipwayError.self) { try await Self.sudo(logins, 1, as: "root") }
+        #expect(error?.cause == "silent")
+        while (try? await logins.root(on: Sample.host(1), claimedKey: nil, timeout: .seconds(1))) == nil {
+            try Task.checkCancellation()
+            await Task.yield()
+        }
+    }
+
     @Test func withoutATerminalTheFileIsNamed() async throws {
         let logins = Sudoers().logins(typing: nil)
         let error = await #expect(throws: SlipwayError.self) { try await Self.sudo(logins, 1, as: "ana") }

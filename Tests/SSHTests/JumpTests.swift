@@ -147,6 +147,39 @@ extension SSHTests {
             }
         }
 
+        @Test(arguments: [false, true])
+        func `A silent host of a person gets one attempt, not the whole budget`(isBehindJumpHost: Bool) async throws {
+            let silent = try RawSocket.listening()
+            try #require(listen(silent.descriptor, 0) == 0)
+            let filler = try RawSocket.connected(to: silent.port)
+            defer { withExtendedLifetime((silent, filler)) {} }
+            try await TestServer.with(options: .patient { $0.connectTimeout = .seconds(1) }) { server, hosts in
+                var lost = server.endpoint
+                lost.port = silent.port
+                lost.personal = PersonalLogin()
+                if isBehindJumpHost { lost.via = [server.endpoint] }
+                let error = try await #require(throws: SlipwayError.self) { try await hosts.run("true", on: lost) }
+                #expect(error.code == .unreachable && error.retry == .transient)
+                #expect(error.cause.contains("(one attempt in ") && error.cause.contains(NoAnswer.silence), "\(error.cause)")
+            }
+        }
+
+        /// Its port is closed, and is tried for the whole budget. The host behind it was never tried.
+        @Test func `The wait for a jump host does not count against the host behind it`() async throws {
+            try await TestServer.with { server, _ in
+                await server.stop()
+                var own = server.endpoint
+                own.personal = PersonalLogin()
+                own.via = [own]
+                let hosts = SSHHosts(options: SSHOptions(connectBudget: .seconds(300), connectTimeout: .milliseconds(50)))
+                let start = ContinuousClock.now
+                let error = try await #require(throws: SlipwayError.self) { try await hosts.run("true", on: own, timeout: .seconds(1)) }
+                #expect(error.code == .unreachable)
+                #expect(ContinuousClock.now - start >= .seconds(1))
+                await hosts.close()
+            }
+        }
+
         @Test func `A tunnel carries data both ways until it is closed`() async throws {
             try await withJumpHost { _, target, endpoint, hosts in
                 let direct = try await hosts.tunnel(to: target.port, on: target.endpoint)
