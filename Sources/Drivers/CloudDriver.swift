@@ -166,7 +166,7 @@ public struct CloudDriver: Driver {
 
     private func entry(_ design: MachineDesign, _ make: MachineMake?, cluster: ClusterIdentity, hostKey: String) -> MachineEntry {
         var entry = MachineEntry(
-            design, make: make, token: "\(cluster.uid)-\(design.name)", hostKeyFingerprint: design.host == nil ? hostKey : nil)
+            design, make: make, token: cluster.token(of: design.name), hostKeyFingerprint: design.host == nil ? hostKey : nil)
         if design.role.isOfNodes { entry.isNew = true }
         return entry
     }

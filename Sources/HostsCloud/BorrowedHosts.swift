@@ -37,7 +37,7 @@ struct BorrowedHosts: HostAccess {
         var endpoint = try await cloud.root(on: line(of: host), timeout: timeout)
         endpoint.machine = host.machine
         let mark =
-            cloud.inventory.cluster.map { "\"token\":\"\(HostReceipt.token(host.machine, of: $0))\"" } ?? "\"machine\":\"\(host.machine)\""
+            cloud.inventory.cluster.map { "\"token\":\"\($0.token(of: host.machine))\"" } ?? "\"machine\":\"\(host.machine)\""
         endpoint.precondition = """
             slipway_receipt=
             { read -r slipway_receipt <\(HostReceipt.path); } 2>/dev/null

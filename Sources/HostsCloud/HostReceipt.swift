@@ -19,8 +19,6 @@ struct HostReceipt: Codable, Sendable, Equatable {
     var since: String
     var tags: [String: String]
 
-    static func token(_ machine: String, of cluster: ClusterIdentity) -> String { "\(cluster.uid)-\(machine)" }
-
     /// Whose it is, for a person.
     var owner: String {
         "it is \(machine) of the cluster \(cluster.name) (\(cluster.uid)) since \(since)"

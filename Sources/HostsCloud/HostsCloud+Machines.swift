@@ -47,7 +47,7 @@ extension HostsCloud {
         var tags = request.tags
         tags[Tag.hostKey] = inspection.hostKeys.first(where: pins.contains) ?? pins.first
         return HostReceipt(
-            cluster: request.cluster, machine: request.name, token: HostReceipt.token(request.name, of: request.cluster),
+            cluster: request.cluster, machine: request.name, token: request.cluster.token(of: request.name),
             role: request.role,
             zone: request.zone, address: rules.clusterAddress ?? host.address, since: Date().formatted(.iso8601), tags: tags)
     }
@@ -96,7 +96,7 @@ extension HostsCloud {
         guard let member = members[name], try await answers(member.host, as: name, in: cluster, doing: "stopping it") else { return }
         let host = member.host
         try await run(
-            "lock_ours\nstop_node\nput \"$kept/stopped\" 644 yes", on: host, token: HostReceipt.token(name, of: cluster),
+            "lock_ours\nstop_node\nput \"$kept/stopped\" 644 yes", on: host, token: cluster.token(of: name),
             NodeFootprint(member.design.role).environment, doing: "stopping it",
             timeout: .seconds(280))
         amendSurvey(of: host) { $0.isStopped = true }

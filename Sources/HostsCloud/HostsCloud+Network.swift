@@ -82,7 +82,7 @@ extension HostsCloud {
     }
 
     private func send(_ table: PeerTable, to member: HostInventory.Member, in cluster: ClusterIdentity) async throws {
-        let token = HostReceipt.token(member.design.name, of: cluster)
+        let token = cluster.token(of: member.design.name)
         amendSurvey(of: member.host) { $0.peersDigest = nil }
         try await run(table.script(for: member), on: member.host, token: token, doing: "installing the table of peers")
         amendSurvey(of: member.host) { $0.peersDigest = table.digest(for: member) }

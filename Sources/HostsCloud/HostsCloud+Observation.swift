@@ -3,7 +3,10 @@ import Templates
 
 extension HostsCloud {
     public func observe(_ cluster: ClusterIdentity) async throws -> CloudObservation {
-        try await survey(Array(allHosts.values))
+        var asked: Set<IPv4Address> = []
+        if let preflighted, ContinuousClock.now < preflighted.until { asked = preflighted.hosts }
+        preflighted = nil
+        try await survey(allHosts.values.filter { !asked.contains($0.address) })
         // Without a state nobody knows whether a silent host is a machine. It would be taken for gone.
         if inventory.cluster == nil, !inventory.forgetsSilentHosts, let (address, error) = silentHosts.min(by: { $0.key < $1.key }) {
             throw SlipwayError(
@@ -90,7 +93,7 @@ extension HostsCloud {
     /// Nil unless the host has said that it is this machine.
     func receipt(on host: HostSpec, of machine: String, in cluster: ClusterIdentity) -> HostReceipt? {
         guard let receipt = try? surveys[host.address]?.get().receipt else { return nil }
-        return receipt.token == HostReceipt.token(machine, of: cluster) ? receipt : nil
+        return receipt.token == cluster.token(of: machine) ? receipt : nil
     }
 
     // MARK: What follows from the answers

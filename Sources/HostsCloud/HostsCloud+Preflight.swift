@@ -23,6 +23,7 @@ extension HostsCloud: HostChecking {
         }
         let claimed = members.values.filter { $0.address != nil }.sorted { $0.design.name < $1.design.name }
         try await survey(claimed.map(\.host))
+        preflighted = (hosts: Set(claimed.map(\.host.address)), until: ContinuousClock.now + Self.patience)
         let silent = silentHosts
         let errors = claimed.filter { inventory.listed[$0.host.address] != nil }.compactMap { silent[$0.host.address] }
         // Another host key or a wrong password is no silence, and does not pass by itself.

@@ -21,6 +21,8 @@ public actor HostsCloud: Cloud {
     /// The last word of each host, by the address of its login.
     var surveys: [IPv4Address: Result<HostSurvey, SlipwayError>] = [:]
     var isSurveyed = false
+    /// Those that the preflight has asked. The observation that follows it at once takes their answers.
+    var preflighted: (hosts: Set<IPv4Address>, until: ContinuousClock.Instant)?
     /// Those that have answered at some time.
     var heard: Set<IPv4Address> = []
     /// Members that are on their way out, and in no table any more.

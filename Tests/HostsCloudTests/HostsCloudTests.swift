@@ -95,6 +95,18 @@ private final class Site: Sendable {
         #expect(error.cause.contains("192.0.2.3 is silent"))
     }
 
+    @Test func onlyTheFirstObservationTakesTheAnswersOfThePreflight() async throws {
+        let site = try await Site.standing()
+        let cloud = try site.cloud()
+        let before = site.hosts.asked(.survey).count
+        try await cloud.preflight(Sample.cluster())
+        let seen = try await cloud.observe(Sample.identity)
+        #expect(seen.machines.map(\.name) == [controlPlane, worker])
+        #expect(site.hosts.asked(.survey).count == before + 2)
+        _ = try await cloud.observe(Sample.identity)
+        #expect(site.hosts.asked(.survey).count == before + 4)
+    }
+
     @Test func aWrongAddressShowsBeforeItsHostIsWiped() async throws {
         let site = try await Site.standing()
         var moved = Sample.cluster()

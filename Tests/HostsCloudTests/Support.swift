@@ -36,7 +36,7 @@ enum Sample {
 
     static func receipt(_ machine: String = "demo-nodes-a-2", of cluster: ClusterIdentity = Sample.identity) -> HostReceipt {
         HostReceipt(
-            cluster: cluster, machine: machine, token: HostReceipt.token(machine, of: cluster), role: .worker, zone: "a",
+            cluster: cluster, machine: machine, token: cluster.token(of: machine), role: .worker, zone: "a",
             address: address(2), since: "2026-01-01T00:00:00Z", tags: [:])
     }
 
