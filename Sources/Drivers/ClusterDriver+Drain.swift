@@ -1,3 +1,4 @@
+import Bootstrap
 import ClusterModel
 import Foundation
 import Planning
@@ -213,7 +214,7 @@ extension ClusterDriver {
             let found = try await problems(name)
             passes = found.isEmpty ? passes + 1 : 0
             if passes == 2 {
-                if state.machines[name]?.isUpgrading == true { try await context.record(.machineUpgraded(name: name)) }
+                if state.machines[name]?.isUpgrading == true { try await finishUpgrade(of: name, state: state, context: context) }
                 return .changed
             }
             if let first = found.first { lines.say(first) }
@@ -227,6 +228,16 @@ extension ClusterDriver {
             if !found.isEmpty { try? await update(name, cluster: cluster, context: context) { NodePatch.open($0) } }
             try await context.run.pause(.seconds(1))
         }
+    }
+
+    private func finishUpgrade(of name: String, state: ClusterState, context: StepContext) async throws {
+        do {
+            _ = try await machines.run(NodeBinaries.cleanupScript, on: name, state: state, doing: "removing the earlier binaries")
+        } catch let error as SlipwayError {
+            // They only take room.
+            context.progress("the earlier binaries stay until the next upgrade: \(error.cause)")
+        }
+        try await context.record(.machineUpgraded(name: name))
     }
 }
 

@@ -161,6 +161,17 @@ import Testing
         #expect(scene.nodes.worker?.taints == [])
     }
 
+    @Test(arguments: [Int32(0), 1]) func anUpgradeEndsWhetherOrNotTheEarlierBinariesGo(status: Int32) async throws {
+        let scene = Scene([ClusterDriverTests.registered()])
+        scene.hosts.on(NodeBinaries.cleanupScript, status: status)
+        try await scene.bench.context.record(.machineUpgrading(name: Sample.worker))
+        _ = try await scene.driver().perform(Sample.step(.node, Sample.worker, .cluster(.validateNode)), in: scene.bench.context)
+        let isTold = scene.bench.progress.contains { $0.hasPrefix("the earlier binaries stay") }
+        #expect(scene.hosts.unused.isEmpty)
+        #expect(isTold == (status != 0))
+        #expect(scene.bench.state.machines[Sample.worker]?.isUpgrading == nil)
+    }
+
     @Test func aNodeWithoutStorageIsWaitedForBrieflyAndThenContinues() async throws {
         let scene = Scene([ClusterDriverTests.registered()])
         scene.hosts.on("ping -c 1")
