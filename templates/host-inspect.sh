@@ -47,14 +47,34 @@ done
 # With br_netfilter the firewall also judges what crosses these.
 [ -e /proc/sys/net/bridge ] || find /sys/class/net/*/brif -maxdepth 0 ! -empty 2>/dev/null | awk -F / '{ print "bridge", $5 }'
 
-# What iptables accepts, a table of nftables still drops. Those of iptables itself have names in upper case.
-if systemctl is-active --quiet firewalld.service 2>/dev/null; then
-    [ "$(firewall-cmd --get-zone-of-interface=slipway0 2>/dev/null)" = trusted ] || echo 'firewall firewalld'
-elif rules=$(nft list ruleset 2>/dev/null); then
-    printf '%s\n' "$rules" | awk '
+# Pods get the name servers of this file, and a loopback address would be their own.
+resolver=/run/systemd/resolve/resolv.conf
+[ -e $resolver ] || resolver=/etc/resolv.conf
+awk '$1 == "nameserver" { all++; if ($2 ~ /^127\./ || $2 == "::1") own++ } END { if (all && own == all) print "resolver", FILENAME }' \
+    $resolver 2>/dev/null
+
+# What iptables accepts, a table of nftables still drops: by a chain's policy, or by a rule for all packets. Reads `nft list ruleset`.
+dropping_tables() {
+    awk '
         $1 == "table" { table = $2 " " $3 }
-        $1 == "chain" { chain = $2 }
-        /hook (forward|input) .*policy drop/ && chain !~ /^[A-Z]+$/ && table !~ /^ip6 / { drops[table] }
-        /slipway0/ { knows[table] }
-        END { for (table in drops) if (!(table in knows)) print "firewall nftables", table }'
+        $1 == "chain" { hooked = 0; ofIptables = table ~ /^ip (filter|mangle|security)$/ && $2 ~ /^[A-Z]+$/ }
+        /hook (forward|input) / { hooked = !ofIptables && table ~ /^(ip|inet) / && table != "inet firewalld" }
+        hooked && /policy drop/ { drops[table] }
+        hooked {
+            rule = $0
+            gsub(/counter packets [0-9]+ bytes [0-9]+|log( prefix "[^"]*")?( level [a-z]+)?( flags [a-z]+)?/, "", rule)
+            if (rule ~ /^[ \t]*(drop|reject)/) drops[table]
+        }
+        /"slipway0"/ { tunnel[table] }
+        /"cni(0|\*)"/ { bridge[table] }
+        END { for (table in drops) if (!(table in tunnel) || !(table in bridge)) print "firewall nftables", table }'
+}
+nft list ruleset 2>/dev/null | dropping_tables
+if systemctl is-active --quiet firewalld.service 2>/dev/null; then
+    for link in cni0 slipway0; do
+        [ "$(firewall-cmd --get-zone-of-interface=$link 2>/dev/null)" = trusted ] || echo 'firewall firewalld'
+    done | uniq
 fi
+# iptables cannot list a table of its own name that has rules of nft, so nobody could take a node's rules out again.
+iptables-save 2>&1 | sed -n "s/^# Table .\(.*\)' is incompatible.*/unreadable-table \1/p"
+if systemctl is-active --quiet nftables.service 2>/dev/null && grep -qsE '^\s*flush ruleset' /etc/nftables.conf; then echo flushes; fi

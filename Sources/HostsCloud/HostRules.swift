@@ -22,7 +22,9 @@ struct HostRules {
     /// Of the cluster's other hosts; nil for the first one.
     let architecture: Architecture?
 
-    var findings: [Finding] { [system, owner, address, ports, ranges, clock, firewall, modules, packages, size, disk].flatMap(\.self) }
+    var findings: [Finding] {
+        [system, owner, address, ports, ranges, clock, resolver, sharedRules, firewall, modules, packages, size, disk].flatMap(\.self)
+    }
 
     /// What a host that is still another machine of the cluster can be asked already.
     var findingsBeforeMove: [Finding] { address + size }
@@ -121,6 +123,30 @@ struct HostRules {
         return [Finding(.error, "clock", "its clock is \(distance) this machine's", remedy: "where it is wrong: timedatectl set-ntp true")]
     }
 
+    private var resolver: [Finding] {
+        facts.lines.all("resolver").map { path in
+            Finding(
+                .warning, "system", "\(path) has only name servers on loopback addresses, which pods cannot reach",
+                remedy: "add a name server at another address")
+        }
+    }
+
+    /// iptables keeps a node's rules in nftables, beside those of the host's owner.
+    private var sharedRules: [Finding] {
+        let unreadable: [Finding] = facts.lines.all("unreadable-table").map { table in
+            Finding(
+                .error, "firewall",
+                "the table ip \(table) of nftables has rules that iptables cannot read, and Kubernetes needs that table",
+                remedy: "give yours another name in /etc/nftables.conf, then: systemctl restart nftables")
+        }
+        guard facts.lines.first("flushes") != nil else { return unreadable }
+        let flush = Finding(
+            .warning, "firewall", "each reload of nftables will remove the rules of pods and Services for up to a minute",
+            remedy: "in /etc/nftables.conf, replace `flush ruleset` with two lines for each of your tables: "
+                + "`table inet filter` and `delete table inet filter`")
+        return unreadable + [flush]
+    }
+
     private var firewall: [Finding] {
         let bridges = facts.lines.all("bridge").map { bridge in
             Finding(
@@ -140,7 +166,7 @@ struct HostRules {
                 }
                 return Finding(
                     .error, "firewall", "the table \(row.dropFirst().joined(separator: " ")) of nftables would drop the packets of pods",
-                    remedy: "add to its input and forward chains: iifname { \"cni0\", \"slipway0\" } accept; "
+                    remedy: "add at the top of its input and forward chains: iifname { \"cni0\", \"slipway0\" } accept; "
                         + "and to forward: ct state established,related accept; ct status dnat accept")
             }
     }

@@ -1,0 +1,38 @@
+import ClusterModel
+import Foundation
+import Templates
+import Testing
+
+/// Single functions of the scripts that run on hosts, by a real shell.
+@Suite struct HostScriptTests {
+    private func function(_ name: String, of script: String) -> String {
+        let lines: [String] = script.components(separatedBy: "\n")
+        let body = lines.drop(while: { $0 != "\(name)() {" }).prefix(while: { $0 != "}" })
+        return body.joined(separator: "\n") + "\n}\n"
+    }
+
+    /// A table, its chain, the chain's policy and rules, and whether that drops the packets of pods.
+    private static let chains: [(String, String, String, Bool)] = [
+        ("inet filter", "input", "accept;", false),
+        ("inet filter", "input", "drop;", true),
+        ("inet filter", "INPUT", "drop;", true),
+        ("ip filter", "INPUT", "drop;", false),
+        ("ip6 filter", "input", "drop;", false),
+        ("inet firewalld", "filter_INPUT", "accept;\nreject with icmpx admin-prohibited", false),
+        ("inet filter", "input", "accept;\ncounter packets 1 bytes 60 log prefix \"in: \" drop", true),
+        ("inet filter", "input", "accept;\nreject with icmpx admin-prohibited", true),
+        ("inet filter", "input", "accept;\nip saddr 192.0.2.9 drop", false),
+        ("inet filter", "input", "drop;\niifname \"slipway0\" accept", true),
+        ("inet filter", "input", "drop;\niifname { \"cni0\", \"slipway0\" } accept", false),
+    ]
+
+    @Test func tablesThatDropThePacketsOfPodsAreFound() async throws {
+        let check = function("dropping_tables", of: HostTemplates.inspectScript)
+        for (table, chain, rules, drops) in Self.chains {
+            let listing = "table \(table) {\nchain \(chain) {\ntype filter hook input priority filter; policy \(rules)\n}\n}"
+            let output = try await shell("\(check)printf '%s\\n' \(listing.shellQuoted) | dropping_tables")
+            let expected: String = drops ? "firewall nftables \(table)\n" : ""
+            #expect(output == expected, "\(listing)")
+        }
+    }
+}
