@@ -31,6 +31,27 @@ fi
 put "$kept/tags.json" 600 "$TAGS"
 rm -f "$kept/stopped"
 
+# unattended-upgrades, which Ubuntu has, limits the delay of a shutdown in a file that counts after kubelet's. Kubelet would then give up
+# ending pods in order. The link leads nowhere until kubelet has written its file.
+if [ -e /usr/lib/systemd/logind.conf.d/unattended-upgrades-logind-maxdelay.conf ]; then
+    mkdir -p /etc/systemd/logind.conf.d
+    ln -sfT 99-kubelet.conf /etc/systemd/logind.conf.d/zz-slipway.conf
+fi
+
+# Waits while somebody else, as the daily upgrade, has one of apt's locks: apt's own timeout is only for that of dpkg. Nothing that apt
+# starts is to inherit our lock.
+patient_apt() {
+    until said=$(apt-get "$@" 9<&- </dev/null 2>&1); do
+        if [ "$pauses" = 0 ] || ! echo "$said" | grep -q 'Could not get lock'; then
+            echo "$said" >&2
+            return 1
+        fi
+        pauses=$((pauses - 1))
+        sleep 3
+    done
+}
+pauses=150
+
 export DEBIAN_FRONTEND=noninteractive NEEDRESTART_MODE=l
 # An earlier claim may have lost its power in the middle. Where somebody else has dpkg's lock, apt waits for it below.
 if [ -e "$before/packages" ]; then dpkg --configure -a 9<&- </dev/null >&2 || :; fi
@@ -38,7 +59,7 @@ packages=$(sh -c "$MISSING" | cut -d ' ' -f 2 | sort -u)
 [ -n "$packages" ] || exit 0
 echo "$packages" >>"$before/packages"
 sync "$before/packages"
-# One stale archive fails the update, and the others may have all that is needed. Nothing that apt starts is to inherit the lock.
-apt-get update -qq 9<&- </dev/null >&2 || :
+# One stale archive fails the update, and the others may have all that is needed.
+patient_apt update -qq || :
 # shellcheck disable=SC2086 # a list
-apt-get install -qq --yes --no-install-recommends --no-remove -o DPkg::Lock::Timeout=180 $packages 9<&- </dev/null >&2
+patient_apt install -qq --yes --no-install-recommends --no-remove $packages

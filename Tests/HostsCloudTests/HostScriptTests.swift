@@ -35,4 +35,13 @@ import Testing
             #expect(output == expected, "\(listing)")
         }
     }
+
+    /// The stand-in fails twice, as the pauses count down.
+    @Test(arguments: [("E: Could not get lock /var/lib/apt/lists/lock", "pause\npause\n0\n"), ("E: Unable to locate package", "1\n")])
+    func aptIsOnlyTriedAgainForALock(error: String, expected: String) async throws {
+        let waiting = function("patient_apt", of: HostTemplates.claimScript).replacing("apt-get", with: "apt")
+        let standIns = "apt() { [ $pauses = 3 ] || { echo '\(error)' >&2; return 100; }; }\nsleep() { echo pause; }\npauses=5\n"
+        let output = try await shell(standIns + waiting + "patient_apt update; echo $?")
+        #expect(output == expected)
+    }
 }
