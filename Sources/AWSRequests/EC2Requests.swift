@@ -2674,4 +2674,199 @@ extension EC2 {
             fields.put("VolumeId", volumeId)
         }
     }
+
+    /// Asks for GetEbsDefaultKmsKeyId.
+    public struct GetEbsDefaultKmsKeyIdRequest: AWSOperation, Equatable {
+        public var dryRun: Bool?
+
+        public init(
+            dryRun: Bool? = nil
+        ) {
+            self.dryRun = dryRun
+        }
+
+        public typealias Output = GetEbsDefaultKmsKeyIdResponse
+        public static var service: AWSService { EC2.service }
+        public static let name = "GetEbsDefaultKmsKeyId"
+        public static let isReadOnly = true
+
+        public func encode(into fields: inout AWSFields) {
+            fields.put("DryRun", dryRun)
+        }
+    }
+
+    /// The answer to GetEbsDefaultKmsKeyId.
+    public struct GetEbsDefaultKmsKeyIdResponse: Equatable, AWSDecodableShape {
+        public var kmsKeyId: String?
+
+        public init(
+            kmsKeyId: String? = nil
+        ) {
+            self.kmsKeyId = kmsKeyId
+        }
+
+        public init(_ node: AWSNode) {
+            kmsKeyId = node.read("kmsKeyId")
+        }
+    }
+
+    /// Asks for CreateVpcEndpoint. 6 of its 17 members.
+    public struct CreateVpcEndpointRequest: AWSOperation, Equatable {
+        public var securityGroupIds: [String]
+        public var serviceName: String?
+        public var subnetIds: [String]
+        public var tagSpecifications: [TagSpecification]
+        public var vpcEndpointType: String?
+        public var vpcId: String?
+
+        public init(
+            securityGroupIds: [String] = [],
+            serviceName: String? = nil,
+            subnetIds: [String] = [],
+            tagSpecifications: [TagSpecification] = [],
+            vpcEndpointType: String? = nil,
+            vpcId: String? = nil
+        ) {
+            self.securityGroupIds = securityGroupIds
+            self.serviceName = serviceName
+            self.subnetIds = subnetIds
+            self.tagSpecifications = tagSpecifications
+            self.vpcEndpointType = vpcEndpointType
+            self.vpcId = vpcId
+        }
+
+        public typealias Output = CreateVpcEndpointResponse
+        public static var service: AWSService { EC2.service }
+        public static let name = "CreateVpcEndpoint"
+        public static let isReadOnly = false
+
+        public func encode(into fields: inout AWSFields) {
+            fields.put("SecurityGroupId", securityGroupIds, item: nil)
+            fields.put("ServiceName", serviceName)
+            fields.put("SubnetId", subnetIds, item: nil)
+            fields.put("TagSpecification", tagSpecifications, item: nil)
+            fields.put("VpcEndpointType", vpcEndpointType)
+            fields.put("VpcId", vpcId)
+        }
+    }
+
+    /// The answer to CreateVpcEndpoint.
+    public struct CreateVpcEndpointResponse: Equatable, AWSDecodableShape {
+        public var clientToken: String?
+        public var vpcEndpoint: VpcEndpoint?
+
+        public init(
+            clientToken: String? = nil,
+            vpcEndpoint: VpcEndpoint? = nil
+        ) {
+            self.clientToken = clientToken
+            self.vpcEndpoint = vpcEndpoint
+        }
+
+        public init(_ node: AWSNode) {
+            clientToken = node.read("clientToken")
+            vpcEndpoint = node.read("vpcEndpoint")
+        }
+    }
+
+    /// Asks for DescribeVpcEndpoints.
+    public struct DescribeVpcEndpointsRequest: AWSPagedOperation, Equatable {
+        public var dryRun: Bool?
+        public var filters: [Filter]
+        public var maxResults: Int?
+        public var nextToken: String?
+        public var vpcEndpointIds: [String]
+
+        public init(
+            dryRun: Bool? = nil,
+            filters: [Filter] = [],
+            maxResults: Int? = nil,
+            nextToken: String? = nil,
+            vpcEndpointIds: [String] = []
+        ) {
+            self.dryRun = dryRun
+            self.filters = filters
+            self.maxResults = maxResults
+            self.nextToken = nextToken
+            self.vpcEndpointIds = vpcEndpointIds
+        }
+
+        public typealias Output = DescribeVpcEndpointsResponse
+        public static var service: AWSService { EC2.service }
+        public static let name = "DescribeVpcEndpoints"
+        public static let isReadOnly = true
+
+        public func encode(into fields: inout AWSFields) {
+            fields.put("DryRun", dryRun)
+            fields.put("Filter", filters, item: nil)
+            fields.put("MaxResults", maxResults)
+            fields.put("NextToken", nextToken)
+            fields.put("VpcEndpointId", vpcEndpointIds, item: nil)
+        }
+
+        public func next(after output: DescribeVpcEndpointsResponse) -> Self? {
+            guard let token = output.nextToken, !token.isEmpty else { return nil }
+            var next = self
+            next.nextToken = token
+            return next
+        }
+    }
+
+    /// The answer to DescribeVpcEndpoints.
+    public struct DescribeVpcEndpointsResponse: Equatable, AWSDecodableShape {
+        public var nextToken: String?
+        public var vpcEndpoints: [VpcEndpoint]
+
+        public init(
+            nextToken: String? = nil,
+            vpcEndpoints: [VpcEndpoint] = []
+        ) {
+            self.nextToken = nextToken
+            self.vpcEndpoints = vpcEndpoints
+        }
+
+        public init(_ node: AWSNode) {
+            nextToken = node.read("nextToken")
+            vpcEndpoints = node.list("vpcEndpointSet", item: "item")
+        }
+    }
+
+    /// Asks for DeleteVpcEndpoints.
+    public struct DeleteVpcEndpointsRequest: AWSOperation, Equatable {
+        public var dryRun: Bool?
+        public var vpcEndpointIds: [String]
+
+        public init(
+            dryRun: Bool? = nil,
+            vpcEndpointIds: [String] = []
+        ) {
+            self.dryRun = dryRun
+            self.vpcEndpointIds = vpcEndpointIds
+        }
+
+        public typealias Output = DeleteVpcEndpointsResponse
+        public static var service: AWSService { EC2.service }
+        public static let name = "DeleteVpcEndpoints"
+        public static let isReadOnly = false
+
+        public func encode(into fields: inout AWSFields) {
+            fields.put("DryRun", dryRun)
+            fields.put("VpcEndpointId", vpcEndpointIds, item: nil)
+        }
+    }
+
+    /// The answer to DeleteVpcEndpoints.
+    public struct DeleteVpcEndpointsResponse: Equatable, AWSDecodableShape {
+        public var unsuccessful: [UnsuccessfulItem]
+
+        public init(
+            unsuccessful: [UnsuccessfulItem] = []
+        ) {
+            self.unsuccessful = unsuccessful
+        }
+
+        public init(_ node: AWSNode) {
+            unsuccessful = node.list("unsuccessful", item: "item")
+        }
+    }
 }

@@ -2034,6 +2034,44 @@ extension EC2 {
         }
     }
 
+    /// A part of answers.
+    public struct UnsuccessfulItem: Equatable, AWSDecodableShape {
+        public var error: UnsuccessfulItemError?
+        public var resourceId: String?
+
+        public init(
+            error: UnsuccessfulItemError? = nil,
+            resourceId: String? = nil
+        ) {
+            self.error = error
+            self.resourceId = resourceId
+        }
+
+        public init(_ node: AWSNode) {
+            error = node.read("error")
+            resourceId = node.read("resourceId")
+        }
+    }
+
+    /// A part of answers.
+    public struct UnsuccessfulItemError: Equatable, AWSDecodableShape {
+        public var code: String?
+        public var message: String?
+
+        public init(
+            code: String? = nil,
+            message: String? = nil
+        ) {
+            self.code = code
+            self.message = message
+        }
+
+        public init(_ node: AWSNode) {
+            code = node.read("code")
+            message = node.read("message")
+        }
+    }
+
     /// A part of requests and answers. 5 of its 7 members.
     public struct UserIdGroupPair: Equatable, AWSEncodableShape, AWSDecodableShape {
         public var description: String?
@@ -2288,6 +2326,37 @@ extension EC2 {
         public init(_ node: AWSNode) {
             state = node.read("state")
             statusMessage = node.read("statusMessage")
+        }
+    }
+
+    /// A part of answers. 5 of its 26 members.
+    public struct VpcEndpoint: Equatable, AWSDecodableShape {
+        public var serviceName: String?
+        public var state: String?
+        public var tags: [Tag]
+        public var vpcEndpointId: String?
+        public var vpcId: String?
+
+        public init(
+            serviceName: String? = nil,
+            state: String? = nil,
+            tags: [Tag] = [],
+            vpcEndpointId: String? = nil,
+            vpcId: String? = nil
+        ) {
+            self.serviceName = serviceName
+            self.state = state
+            self.tags = tags
+            self.vpcEndpointId = vpcEndpointId
+            self.vpcId = vpcId
+        }
+
+        public init(_ node: AWSNode) {
+            serviceName = node.read("serviceName")
+            state = node.read("state")
+            tags = node.list("tagSet", item: "item")
+            vpcEndpointId = node.read("vpcEndpointId")
+            vpcId = node.read("vpcId")
         }
     }
 }
