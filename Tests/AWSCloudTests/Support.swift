@@ -1,3 +1,4 @@
+import AWSRequests
 import Bootstrap
 import ClusterModel
 import Foundation
@@ -32,6 +33,13 @@ struct Account: Sendable {
             settings: settings, region: "us-east-1", transport: FaultyTransport(server: server, base: HTTPTransport(), faults: faults),
             context: .hurried,
             say: said)
+    }
+
+    /// Sets one of the double's switches (scripts/moto_limits/switches.py). An empty value turns it off.
+    func turn(_ name: String, to value: String = "on") async throws {
+        let aws = try owner()
+        let home = try await aws.send(EC2.DescribeVpcsRequest()).vpcs.filter { $0.isDefault == true }.compactMap(\.vpcId)
+        _ = try await aws.send(EC2.CreateTagsRequest(resources: home, tags: [EC2.Tag(key: "double/\(name)", value: value)]))
     }
 
     /// All that the account holds, by a reader that knows nothing of Slipway.

@@ -9,11 +9,14 @@ before moto, for every request of every service but S3:
 | `table.py` | what stands only in AWS' documents, and in reports of those who met it: each row with its source |
 | `quotas.py` | what an account may have of a thing before it asks for more |
 | `launches.py` | client tokens of RunInstances |
+| `switches.py` | how a test chooses what kind of account it has |
+| `accounts.py` | what only some accounts meet: switches of launches, images and zones |
+| `networks.py` | what holds a network, who owns it, and gateways that are not there yet |
 """
 
 from moto.core.responses import BaseResponse
 
-from . import launches, models, policy, quotas, table
+from . import accounts, launches, models, networks, policy, quotas, switches, table  # noqa: F401 (some only add hooks)
 from .call import Call, Refusal
 
 OPERATOR = policy.OPERATOR
@@ -32,12 +35,17 @@ def enforce():
         try:
             for check in (policy.check, models.check, table.check, quotas.check, launches.check):
                 check(call)
+            result = switches.run("before", call)
         except Refusal as refusal:
             return call.answer(refusal)
+        if result is not None:
+            return call.result(result)
         undo = table.undo(call)
         status, headers, body = told(self)
         if int(status) >= 400:
             undo()
+        else:
+            switches.run("after", call)
         return status, headers, body
 
     BaseResponse.call_action = call_action

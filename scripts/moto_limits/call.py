@@ -52,6 +52,11 @@ class Call:
         return self.shape is not None
 
     @property
+    def name(self):
+        """The operation, with its service unless that is EC2."""
+        return self.operation if self.service == "ec2" else f"{self.service}:{self.operation}"
+
+    @property
     def account(self):
         return self.response.current_account
 
@@ -74,6 +79,10 @@ class Call:
         if self.service == "ec2":
             return Refusal("MissingParameter", f"The request must contain the parameter {member}")
         return self.invalid(f"Value null at '{member}' failed to satisfy constraint: Member must not be null")
+
+    def result(self, members):
+        _, headers, body = self.response.serialized(ActionResult(members))
+        return 200, headers, body
 
     def answer(self, refusal):
         """As the service words it."""

@@ -45,7 +45,7 @@ def answer():
 
 
 def check(call):
-    there, most, code = QUOTAS.get(call.operation if call.service == "ec2" else f"{call.service}:{call.operation}", (None, 0, ""))
+    there, most, code = QUOTAS.get(call.name, (None, 0, ""))
     if there and len(there(call)) >= most:
         raise Refusal(code, f"The maximum number has been reached ({most}).")
 

@@ -17,9 +17,8 @@ def row(operations, source):
 
 
 def check(call):
-    name = call.operation if call.service == "ec2" else f"{call.service}:{call.operation}"
     for operations, _, rule in ROWS:
-        if name in operations or "*" in operations:
+        if call.name in operations or "*" in operations:
             rule(call)
 
 

@@ -1,0 +1,6 @@
+extension Array {
+    /// In order, at most `size` in each: AWS takes only so many names in one request.
+    func batches(of size: Int) -> [[Element]] {
+        stride(from: 0, to: count, by: size).map { Array(self[$0..<Swift.min($0 + size, count)]) }
+    }
+}
