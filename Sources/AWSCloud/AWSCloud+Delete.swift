@@ -3,6 +3,15 @@ import AWSRequests
 public import ClusterModel
 
 extension AWSCloud {
+    /// What goes with the network without being a part of it, and what stays.
+    public func remarks(onDeleting cluster: ClusterIdentity) async throws -> [String] {
+        try await at(Address(.network, cluster.name), doing: "looking for what was created for the cluster") {
+            let left = try await Leftovers.read(cluster, try await inventory(cluster), aws)
+            guard !left.words.isEmpty else { return left.doubts }
+            return ["these were created for the cluster, and go with its network: \(left.words.joined(separator: ", "))"] + left.doubts
+        }
+    }
+
     public func deleteNetwork(_ cluster: ClusterIdentity) async throws {
         try await at(Address(.network, cluster.name), doing: "removing the network") {
             let inventory = try await inventory(cluster)

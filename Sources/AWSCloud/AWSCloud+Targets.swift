@@ -40,10 +40,10 @@ extension AWSCloud {
             return last.groups
         }
         let vpc = try await ids(cluster).vpc
-        let loadBalancers = try await aws.pages(ELBv2.DescribeLoadBalancersRequest()).flatMap(\.loadBalancers).filter { $0.vpcId == vpc }
-        let found = try await AWSInventory.missing("LoadBalancerNotFound") {
+        let found = try await AWSInventory.missing("LoadBalancerNotFound") { () async throws -> [String]? in
+            let made = try await FoundBalancer.current(in: vpc, aws).filter { AWSTags.claim($0.tags, for: cluster.name) }
             var groups: [String] = []
-            for arn in try await madeByControllers(loadBalancers.compactMap(\.loadBalancerArn), of: cluster).sorted() {
+            for arn in made.compactMap(\.arn).sorted() {
                 groups += try await aws.pages(ELBv2.DescribeTargetGroupsRequest(loadBalancerArn: arn)).flatMap(\.targetGroups)
                     .compactMap(\.targetGroupArn)
             }
@@ -54,23 +54,6 @@ extension AWSCloud {
         }
         known.withLock { $0.serviceGroups[cluster.uid] = (now, groups) }
         return groups
-    }
-
-    /// Of these load balancers those whose tags say that controllers in the cluster have made them.
-    func madeByControllers(_ arns: [String], of cluster: ClusterIdentity) async throws -> Set<String> {
-        var made: Set<String> = []
-        // AWS tells of 20 at a time.
-        for start in stride(from: 0, to: arns.count, by: 20) {
-            let some = Array(arns[start..<min(start + 20, arns.count)])
-            for description in try await aws.send(ELBv2.DescribeTagsRequest(resourceArns: some)).tagDescriptions {
-                let isCreated = description.tags.contains { tag in
-                    (tag.key == AWSTags.ofKubernetes(cluster.name) && tag.value == "owned")
-                        || (tag.key == "elbv2.k8s.aws/cluster" && tag.value == cluster.name)
-                }
-                if isCreated, let arn = description.resourceArn { made.insert(arn) }
-            }
-        }
-        return made
     }
 }
 

@@ -23,6 +23,11 @@ enum AWSTags {
     /// On what belongs to a cluster of that name, as Kubernetes' own parts write and look for it.
     static func ofKubernetes(_ cluster: String) -> String { "kubernetes.io/cluster/\(cluster)" }
 
+    /// Whether tags say that a thing was made for a cluster of this name, as the cloud controller or the Load Balancer Controller say it.
+    static func claim(_ tags: [String: String], for cluster: String) -> Bool {
+        tags[ofKubernetes(cluster)] == "owned" || tags["elbv2.k8s.aws/cluster"] == cluster
+    }
+
     /// Tags of Slipway's and those that Kubernetes' own parts look for.
     static func owned(_ tags: [String: String], cluster: ClusterIdentity, name: String) -> [String: String] {
         tags.merging([

@@ -16,11 +16,17 @@ struct NetworkRemoval: Sendable {
         async let keyPair: Void = keyPair()
         if let dns = found.dns { try await cloud.remove(dns, of: cluster) }
         try await loadBalancers()
-        try await controllersLoadBalancers()
+        let left = try await Leftovers.read(cluster, found, aws)
+        for remark in left.doubts { cloud.say(remark) }
+        try await mark(left.groups)
+        try await remove(loadBalancers: left.loadBalancers)
+        try await remove(endpoints: left.endpoints)
         // Before the group whose tags tell of them.
         try await podRoutes()
-        try await groups()
-        try await controllersGroups()
+        try await rulesThatNameGroups()
+        // Before the cluster's own, by which a shared VPC is found.
+        try await remove(leftGroups: left.groups)
+        for group in found.groups.values { try await remove(group: group) }
         try await natGateways()
         try await subnets()
         try await gateway()
@@ -48,7 +54,7 @@ struct NetworkRemoval: Sendable {
     }
 
     /// Groups that name each other in rules cannot go: the rules go first.
-    private func groups() async throws {
+    private func rulesThatNameGroups() async throws {
         for group in found.groups.values {
             let naming = group.ipPermissions.filter { !$0.userIdGroupPairs.isEmpty }
             guard !naming.isEmpty else { continue }
@@ -66,11 +72,12 @@ struct NetworkRemoval: Sendable {
                 _ = try await aws.send(EC2.RevokeSecurityGroupIngressRequest(groupId: group.groupId, ipPermissions: $0))
             }
         }
-        for group in found.groups.values {
-            try await insist("DependencyViolation", on: "security group \(group.groupName ?? "")") {
-                try await cloud.unlessDone("InvalidGroup.NotFound") {
-                    _ = try await aws.send(EC2.DeleteSecurityGroupRequest(groupId: group.groupId))
-                }
+    }
+
+    func remove(group: EC2.SecurityGroup) async throws {
+        try await insist("DependencyViolation", on: group.words) {
+            try await cloud.unlessDone("InvalidGroup.NotFound") {
+                _ = try await aws.send(EC2.DeleteSecurityGroupRequest(groupId: group.groupId))
             }
         }
     }
@@ -182,7 +189,9 @@ struct NetworkRemoval: Sendable {
         do {
             try await work()
         } catch let error as AWSError where error.code == code {
-            let blockers = await blockers()
+            let interfaces = await interfaces()
+            let groups = await foreignGroups()
+            let blockers = interfaces + groups
             throw SlipwayError(
                 .failed, doing: "removing the \(what)",
                 cause: "\(error)" + (blockers.isEmpty ? "" : "; in its VPC there are still: \(blockers.joined(separator: ", "))"),
@@ -190,8 +199,17 @@ struct NetworkRemoval: Sendable {
         }
     }
 
+    /// Groups of others in a VPC that is to go.
+    private func foreignGroups() async -> [String] {
+        guard let id = found.vpc?.vpcId, !found.sharesVPC else { return [] }
+        let seen = try? await aws.pages(EC2.DescribeSecurityGroupsRequest(filters: [AWSInventory.filter("vpc-id", id)]))
+        let groups: [EC2.SecurityGroup] = (seen ?? []).flatMap(\.securityGroups)
+        let foreign = groups.filter { $0.groupName != "default" && AWSTags.read($0.tags)[Tag.clusterUID] != cluster.uid }
+        return foreign.map { "\($0.words) (\($0.groupId ?? ""))" }.sorted()
+    }
+
     /// What still has a network interface where the cluster's network is.
-    private func blockers() async -> [String] {
+    private func interfaces() async -> [String] {
         guard let id = found.vpc?.vpcId else { return [] }
         // Of a shared VPC what is in the cluster's own subnets.
         let place =

@@ -11,7 +11,7 @@ import Testing
     .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
 struct SharedSubnetsTests {
     /// Somebody else's network: a private and a public subnet in each of two zones, the private ones behind a NAT gateway.
-    private struct Foreign {
+    struct Foreign {
         var vpc: String
         var machines: [String: String] = [:]
         var edge: [String: String] = [:]

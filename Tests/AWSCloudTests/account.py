@@ -36,6 +36,8 @@ def main():
         "nats": [n["NatGatewayId"] for n in ec2.describe_nat_gateways()["NatGateways"] if n["State"] != "deleted"],
         "keys": [k["KeyName"] for k in ec2.describe_key_pairs()["KeyPairs"]],
         "balancers": [b["LoadBalancerName"] for b in elb.describe_load_balancers()["LoadBalancers"]],
+        "classic": [b["LoadBalancerName"] for b in client("elb").describe_load_balancers()["LoadBalancerDescriptions"]],
+        "endpoints": [e["VpcEndpointId"] for e in ec2.describe_vpc_endpoints()["VpcEndpoints"] if e["State"] != "deleted"],
         "targets": [t["TargetGroupName"] for t in elb.describe_target_groups()["TargetGroups"]],
         "roles": [r["RoleName"] for r in iam.list_roles()["Roles"]],
         "profiles": [p["InstanceProfileName"] for p in iam.list_instance_profiles()["InstanceProfiles"]],

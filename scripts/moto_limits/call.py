@@ -30,7 +30,7 @@ class Call:
     def __init__(self, response):
         self.response = response
         name = response.boto3_service_name
-        self.service = {"elbv2": "elasticloadbalancing", "service-quotas": "servicequotas"}.get(name, name)
+        self.service = {"elb": "elasticloadbalancing", "elbv2": "elasticloadbalancing", "service-quotas": "servicequotas"}.get(name, name)
         self.operation = response._get_action()
         self.shape, self.params = None, {}
         if name == "s3" or not self.operation:

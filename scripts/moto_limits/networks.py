@@ -1,4 +1,44 @@
 """Networks as AWS has them: what holds them, who owns them, and gateways that are not there yet."""
 
+from moto.elb.models import elb_backends
+
 from .call import Refusal
 from .switches import after, before, counts_down
+
+
+def classic_balancers(call):
+    return elb_backends[call.account][call.response.region].load_balancers.values()
+
+
+def endpoints(call):
+    return [endpoint for endpoint in call.ec2.vpc_end_points.values() if endpoint.state != "deleted"]
+
+
+def refuse_while(users, what):
+    """https://docs.aws.amazon.com/vpc/latest/userguide/delete-vpc.html"""
+    if users:
+        raise Refusal("DependencyViolation", f"resource {what} has a dependent object")
+
+
+@before("DeleteSecurityGroup")
+def group_in_use(call):
+    group = call.params.get("GroupId")
+    users = [b for b in classic_balancers(call) if group in b.security_groups]
+    users += [e for e in endpoints(call) if group in (e.security_group_ids or [])]
+    users += [other for groups in call.ec2.groups.values() for other in groups.values()
+              if other.id != group and any(rule.source_group.get("GroupId") == group for rule in other.ingress_rules)]
+    refuse_while(users, group)
+
+
+@before("DeleteSubnet")
+def subnet_in_use(call):
+    subnet = call.params["SubnetId"]
+    users = [b for b in classic_balancers(call) if subnet in b.subnets]
+    refuse_while(users + [e for e in endpoints(call) if subnet in (e.subnet_ids or [])], subnet)
+
+
+@before("DeleteVpc")
+def network_in_use(call):
+    vpc = call.params["VpcId"]
+    users = [group for group in call.ec2.groups.get(vpc, {}).values() if group.name != "default"]
+    refuse_while(users + [e for e in endpoints(call) if e.vpc_id == vpc], vpc)

@@ -149,7 +149,7 @@ def spot_instances_that_stop(call):
 @row("elasticloadbalancing:CreateLoadBalancer elasticloadbalancing:CreateTargetGroup",
      "https://docs.aws.amazon.com/elasticloadbalancing/latest/APIReference/API_CreateLoadBalancer.html")
 def balancer_name(call):
-    name = call.params["Name"]
+    name = call.params.get("Name") or call.params["LoadBalancerName"]
     if not re.fullmatch(r"(?!internal-)[a-zA-Z0-9](-?[a-zA-Z0-9]){0,31}", name) or len(name) > 32:
         raise call.invalid(f"'{name}' has other characters than letters, digits and hyphens, more than 32, or begins with 'internal-'")
 
@@ -157,5 +157,5 @@ def balancer_name(call):
 @row("elasticloadbalancing:DescribeTags",
      "https://docs.aws.amazon.com/elasticloadbalancing/latest/APIReference/API_DescribeTags.html (20 at a time)")
 def tags_of_many(call):
-    if len(call.params["ResourceArns"]) > 20:
+    if len(call.params.get("ResourceArns", [])) > 20:
         raise call.invalid("Only 20 resources at a time")

@@ -1,0 +1,108 @@
+import AWSRequests
+import ClusterModel
+import TestSupport
+import Testing
+
+@testable import AWSAPI
+@testable import AWSCloud
+
+@Suite(
+    "What others have made for a cluster",
+    .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
+struct LeftoverTests {
+    private static let named = ["kubernetes.io/cluster/demo": "owned"]
+
+    /// Makes things in a VPC as controllers do.
+    private struct Maker {
+        let aws: AWSAccount
+        let vpc: String
+        let subnet: String
+
+        func group(_ name: String, _ tags: [String: String]) async throws -> String {
+            let request = EC2.CreateSecurityGroupRequest(
+                description: "d", groupName: name, tagSpecifications: [AWSTags.spec("security-group", tags)], vpcId: vpc)
+            return try await aws.send(request).groupId ?? ""
+        }
+
+        /// With a group of its own, which the machines' group lets in.
+        func classic(_ name: String, before nodes: String) async throws {
+            let own = try await group("k8s-elb-\(name)", LeftoverTests.named)
+            _ = try await aws.send(
+                ELB.CreateLoadBalancerRequest(
+                    listeners: [ELB.Listener(instancePort: 30080, loadBalancerPort: 80, protocol: "TCP")], loadBalancerName: name,
+                    securityGroups: [own], subnets: [subnet], tags: [ELB.Tag(key: "kubernetes.io/cluster/demo", value: "owned")]))
+            let rule = EC2.IpPermission(ipProtocol: "-1", userIdGroupPairs: [EC2.UserIdGroupPair(groupId: own)])
+            _ = try await aws.send(EC2.AuthorizeSecurityGroupIngressRequest(groupId: nodes, ipPermissions: [rule]))
+        }
+
+        func network(_ name: String, before nodes: String) async throws {
+            _ = try await aws.send(
+                ELBv2.CreateLoadBalancerRequest(name: name, subnets: [subnet], tags: AWSTags.elb(LeftoverTests.named), type: "network"))
+            let range = EC2.IpRange(cidrIp: "0.0.0.0/0", description: "kubernetes.io/rule/nlb/client=\(name)")
+            let rule = EC2.IpPermission(fromPort: 30081, ipProtocol: "tcp", ipRanges: [range], toPort: 30081)
+            _ = try await aws.send(EC2.AuthorizeSecurityGroupIngressRequest(groupId: nodes, ipPermissions: [rule]))
+        }
+    }
+
+    @Test func `In its own VPC all of it is named and goes, and a stranger's group is named as the obstacle`() async throws {
+        let account = try await Account()
+        let before = try await account.listing()
+        let cloud = try account.cloud()
+        let record = try await cloud.ensureNetwork(Sample.network())
+        let ids = record.ids ?? [:]
+        let maker = Maker(aws: try account.owner(), vpc: record.id, subnet: ids["subnet us-east-1a"] ?? "")
+        try await maker.classic("web", before: ids["security group nodes"] ?? "")
+        _ = try await maker.group("k8s-traffic", ["elbv2.k8s.aws/cluster": "demo"])
+        let watched = ["GuardDutyManaged": "true"]
+        let guarding = try await maker.group("GuardDutyManagedSecurityGroup-\(record.id)", watched)
+        let endpoint = try await maker.aws.send(
+            EC2.CreateVpcEndpointRequest(
+                securityGroupIds: [guarding], serviceName: "com.amazonaws.us-east-1.guardduty-data", subnetIds: [maker.subnet],
+                tagSpecifications: [AWSTags.spec("vpc-endpoint", watched)], vpcEndpointType: "Interface", vpcId: record.id)
+        ).vpcEndpoint?.vpcEndpointId
+        let stranger = try await maker.group("database", ["team": "data"])
+
+        let preview = try await cloud.remarks(onDeleting: Sample.identity).joined()
+        for part in ["load balancer web", "k8s-elb-web", "k8s-traffic", "VPC endpoint \(endpoint ?? "?")", "GuardDutyManagedSecurityGroup"]
+        {
+            #expect(preview.contains(part), "\(preview)")
+        }
+        #expect(!preview.contains("database") && !preview.contains("slipway-"))
+        let held = await #expect(throws: SlipwayError.self) { try await cloud.deleteNetwork(Sample.identity) }
+        let cause = try #require(held?.cause)
+        #expect(cause.hasSuffix("there are still: security group database (\(stranger))"))
+        _ = try await maker.aws.send(EC2.DeleteSecurityGroupRequest(groupId: stranger))
+        try await cloud.deleteNetwork(Sample.identity)
+        #expect(try await account.listing() == before)
+    }
+
+    @Test func `In subnets that a namesake shares, only what its own groups let in goes, also after an interruption`() async throws {
+        let account = try await Account()
+        let foreign = try await SharedSubnetsTests.Foreign(account)
+        let maker = Maker(aws: try account.owner(), vpc: foreign.vpc, subnet: foreign.edge["us-east-1a"] ?? "")
+        let theirs = try await maker.group("nodes.demo", Self.named)
+        try await maker.classic("their-classic", before: theirs)
+        try await maker.network("their-network", before: theirs)
+        let before = try await account.listing()
+
+        let cloud = try account.cloud()
+        let record = try await cloud.ensureNetwork(Sample.network(try foreign.spec()))
+        let ours = record.ids?["security group nodes"] ?? ""
+        try await maker.classic("our-classic", before: ours)
+        try await maker.network("our-network", before: ours)
+        let preview = try await cloud.remarks(onDeleting: Sample.identity)
+        try #require(preview.count == 2)
+        #expect(preview[0].hasSuffix(": load balancer our-network, load balancer our-classic, security group k8s-elb-our-classic"))
+        #expect(preview[1].contains("load balancer their-network, load balancer their-classic") && !preview[1].contains("our-"))
+
+        // It stops the delete when the balancer and the rule are gone that proved whose the group is.
+        let left = try await Leftovers.read(Sample.identity, try await cloud.inventory(Sample.identity), maker.aws)
+        let holder = try await maker.group("holder", ["team": "data"])
+        let rule = EC2.IpPermission(ipProtocol: "-1", userIdGroupPairs: [EC2.UserIdGroupPair(groupId: left.groups.first?.groupId)])
+        _ = try await maker.aws.send(EC2.AuthorizeSecurityGroupIngressRequest(groupId: holder, ipPermissions: [rule]))
+        await #expect(throws: SlipwayError.self) { try await cloud.deleteNetwork(Sample.identity) }
+        _ = try await maker.aws.send(EC2.DeleteSecurityGroupRequest(groupId: holder))
+        try await account.cloud().deleteNetwork(Sample.identity)
+        #expect(try await account.listing() == before)
+    }
+}
