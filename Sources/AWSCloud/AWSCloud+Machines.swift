@@ -153,7 +153,7 @@ extension AWSCloud {
                 throw SlipwayError(
                     .failed, doing: "waiting until it is \(state)",
                     cause: "EC2 ended it: \(seen.stateReason?.message ?? seen.stateTransitionReason ?? "no reason given")",
-                    hint: "fix that and run the same command again")
+                    hint: seen.remedy)
             }
             return seen.flatMap { isThere($0) ? $0 : nil }
         }

@@ -89,6 +89,7 @@ extension AWSCloud {
                 + ", \(gateways) and \(gibibytes) GiB of volumes"
         ]
         remarks += Self.bill(spec.spec, design, gibibytes: gibibytes) + spotRemarks(spec.spec)
+        remarks += await volumeKeyRemarks()
         // A route for each machine's pods, and two of the table's own.
         if nodes + 2 > Self.routeQuota {
             remarks.append(

@@ -38,6 +38,8 @@ enum ControlPlanePermissions {
                 allow(["ec2:CreateVolume"], where: made),
                 allow(["ec2:CreateTags"], where: ["StringEquals": ["ec2:CreateAction": "CreateVolume"]]),
                 allow(["ec2:AttachVolume", "ec2:DeleteVolume", "ec2:DetachVolume", "ec2:ModifyVolume"], where: own),
+                // For an account whose default key for volumes is its own.
+                allow(AWSCloud.keyActions, where: ["StringLike": ["kms:ViaService": "ec2.*.amazonaws.com"]]),
             ]
         case "snapshots":
             // AWS asks for the volume and the snapshot apart.

@@ -1,4 +1,42 @@
 """What only some accounts meet, or all on a bad day. See `switches.py`."""
 
+from moto.ec2.models.instances import StateReason
+
+from . import policy
 from .call import Refusal
 from .switches import after, before, value
+
+
+@before("GetEbsDefaultKmsKeyId")
+def key_of_volumes(call):
+    """`ebs-key`: the ARN of the account's own default key."""
+    return {"KmsKeyId": value(call, "ebs-key") or "alias/aws/ebs"}
+
+
+@before("kms:DescribeKey")
+def state_of_the_key(call):
+    """`ebs-key-state`: what it is instead of enabled."""
+    key = value(call, "ebs-key")
+    if key != call.params["KeyId"]:
+        return None
+    return {"KeyMetadata": {"KeyId": key, "KeyManager": "CUSTOMER", "KeyState": value(call, "ebs-key-state") or "Enabled"}}
+
+
+@after("RunInstances")
+def launch_without_the_key(call):
+    """EC2 accepts it, and ends the instance a moment later. `ebs-key-closed`: the key's own policy lets nobody in.
+    https://docs.aws.amazon.com/AWSEC2/latest/UserGuide/troubleshooting-launch.html#troubleshooting-launch-internal"""
+    key = value(call, "ebs-key")
+    if not key or (may_use(call, key) and not value(call, "ebs-key-closed")):
+        return
+    for instance in call.ec2.all_instances():
+        if instance.client_token == call.params.get("ClientToken") and instance.state != "terminated":
+            instance.terminate()
+            instance.state_reason = StateReason("Client.InternalError: Client error on launch", "Client.InternalError")
+
+
+def may_use(call, key):
+    context = {"kms:ViaService": f"ec2.{call.response.region}.amazonaws.com"}
+    return call.response.access_key != policy.OPERATOR or all(
+        any(policy.permits(statement, f"kms:{action}", key, context) for statement in policy.statements())
+        for action in ("CreateGrant", "Decrypt", "DescribeKey", "GenerateDataKeyWithoutPlaintext", "ReEncryptFrom", "ReEncryptTo"))

@@ -55,6 +55,8 @@ def listed(value):
 def holds(kind, key, values, context):
     if kind == "Null":
         return (key not in context) == (str(values[0]).lower() == "true")
+    if kind == "StringLike":
+        return any(fnmatch.fnmatchcase(context.get(key, ""), pattern) for pattern in values)
     assert kind == "StringEquals", f"{kind} is not known here"
     return context.get(key) in values
 
