@@ -51,10 +51,21 @@ extension AWSCloud {
         let (found, gateway) = try await its
         guard let vpc = found else { return ["\(aws.region) has no VPC \(id)"] }
         let ranges = Set([vpc.cidrBlock].compactMap { $0 } + vpc.cidrBlockAssociationSet.compactMap(\.cidrBlock))
-        return (try await unfit ?? [])
+        let foreign = try await ownerProblems(vpc)
+        let ofSubnets = try await unfit ?? []
+        return foreign + ofSubnets
             + SharedVPC.problems(
                 design, id: id, ranges: ranges.sorted().compactMap { IPv4CIDR($0) }, subnets: try await others,
                 hasGateway: gateway != nil, podCIDR: cluster.spec.network.podCIDR)
+    }
+
+    /// An account that a VPC is shared with can start machines in it, but cannot give their pods routes.
+    private func ownerProblems(_ vpc: EC2.Vpc) async throws -> [String] {
+        guard let owner = vpc.ownerId, let own = try await aws.send(STS.GetCallerIdentityRequest()).account, owner != own else { return [] }
+        return [
+            "\(vpc.vpcId ?? "the VPC") belongs to the account \(owner), not to \(own), and only its owner can add the routes to pods: "
+                + "use credentials of that account, or a VPC of this one"
+        ]
     }
 
     /// Those of a VPC's subnets, by id, but for the cluster's own.

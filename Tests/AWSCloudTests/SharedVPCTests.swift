@@ -78,6 +78,10 @@ struct SharedVPCTests {
         let elsewhere = try await causes(try spec(in: vpc, cidr: "10.10.0.0/16"))
         #expect(elsewhere.contains("vpcCIDR 10.10.0.0/16 is not within \(vpc), which has 10.9.0.0/16"))
         #expect(try await causes(try spec(in: "vpc-00000000")).contains("us-east-1 has no VPC vpc-00000000"))
+        #expect(!elsewhere.contains("belongs to"))
+        let owner = [EC2.Tag(key: "double/owner", value: "999999999999")]
+        _ = try await account.owner().send(EC2.CreateTagsRequest(resources: [vpc], tags: owner))
+        #expect(try await causes(try spec(in: vpc)).contains("\(vpc) belongs to the account 999999999999, not to 123456789012"))
         #expect(try await account.listing() == before)
     }
 

@@ -27,6 +27,7 @@ def enforce():
     told = BaseResponse.call_action
     launches.remember()
     quotas.answer()
+    networks.share()
 
     def call_action(self):
         call = Call(self)

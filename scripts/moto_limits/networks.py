@@ -1,5 +1,6 @@
 """Networks as AWS has them: what holds them, who owns them, and gateways that are not there yet."""
 
+from moto.ec2.models.vpcs import VPC
 from moto.elb.models import elb_backends
 
 from .call import Refusal
@@ -42,3 +43,26 @@ def network_in_use(call):
     vpc = call.params["VpcId"]
     users = [group for group in call.ec2.groups.get(vpc, {}).values() if group.name != "default"]
     refuse_while(users + [e for e in endpoints(call) if e.vpc_id == vpc], vpc)
+
+
+def owner(vpc):
+    """A VPC with the tag `double/owner` is that account's, which shares it with this one."""
+    return vpc.ec2_backend.tags.get(vpc.id, {}).get("double/owner") or vpc.ec2_backend.account_id
+
+
+def share():
+    """Has moto tell who owns a VPC. Once."""
+    VPC.owner_id = property(owner)
+
+
+@before("CreateSubnet")
+@before("CreateRouteTable")
+@before("CreateRoute")
+@before("ReplaceRoute")
+@before("DeleteRoute")
+def only_the_owner(call):
+    """https://docs.aws.amazon.com/vpc/latest/userguide/vpc-share-limitations.html"""
+    table = call.ec2.route_tables.get(call.params.get("RouteTableId"))
+    vpc = call.ec2.vpcs.get(table.vpc_id if table else call.params.get("VpcId"))
+    if vpc and owner(vpc) != call.account:
+        raise Refusal("UnauthorizedOperation", "You are not authorized to perform this operation.", 403)
