@@ -37,6 +37,8 @@ def statements():
     for block in re.findall(r"```json\n(.*?)```", DOCUMENT.read_text(), re.DOTALL):
         policy = json.loads(block)
         found += policy if isinstance(policy, list) else policy.get("Statement", [policy])
+    # https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_iam-quotas.html
+    assert len(json.dumps({"Version": "2012-10-17", "Statement": found}, separators=(",", ":"))) <= 6144, "too long for a managed policy"
     return found
 
 
