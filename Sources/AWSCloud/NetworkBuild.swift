@@ -25,9 +25,11 @@ struct NetworkBuild: Sendable {
         async let targets = targetGroups(vpc)
         let ids = try await subnets
         let targetIDs = try await targets
+        // Without it AWS accepts a NAT gateway and then gives it up, and refuses a load balancer that faces the internet.
+        let attached = try await gateway
         async let loadBalancers: Void = loadBalancers(subnets: ids, targets: targetIDs)
         let doors = try await natGateways(subnets: ids[.edge] ?? [:])
-        try await routeTables(vpc, subnets: ids, gateway: try await gateway, natGateways: doors)
+        try await routeTables(vpc, subnets: ids, gateway: attached, natGateways: doors)
         try await loadBalancers
         try await groups
         try await profiles

@@ -66,3 +66,19 @@ def only_the_owner(call):
     vpc = call.ec2.vpcs.get(table.vpc_id if table else call.params.get("VpcId"))
     if vpc and owner(vpc) != call.account:
         raise Refusal("UnauthorizedOperation", "You are not authorized to perform this operation.", 403)
+
+
+@before("AttachInternetGateway")
+def new_gateway(call):
+    """`new-gateway`: so many times it is not known yet."""
+    if counts_down(call, "new-gateway"):
+        raise Refusal("InvalidInternetGatewayID.NotFound", f"The internetGateway ID '{call.params['InternetGatewayId']}' does not exist")
+
+
+@after("CreateNatGateway")
+def nat_without_gateway(call):
+    """https://docs.aws.amazon.com/vpc/latest/userguide/nat-gateway-troubleshooting.html"""
+    nat = list(call.ec2.nat_gateways.values())[-1]
+    if not any(gateway.vpc and gateway.vpc.id == nat.vpc_id for gateway in call.ec2.internet_gateways.values()):
+        nat.state, nat.failure_code = "failed", "Gateway.NotAttached"
+        nat.failure_message = f"Network {nat.vpc_id} has no Internet gateway attached"
