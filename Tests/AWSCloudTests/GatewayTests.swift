@@ -12,6 +12,7 @@ struct GatewayTests {
     @Test func `NAT gateways and routes wait for it`() async throws {
         let account = try await Account()
         try await account.turn("new-gateway", to: "6")
+        try await account.turn("new-attachment", to: "1")
         let cloud = try account.cloud()
         let spec = PrivateNetworkTests.spec(.one)
         _ = try await cloud.ensureNetwork(Sample.network(spec))

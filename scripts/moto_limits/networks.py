@@ -82,3 +82,11 @@ def nat_without_gateway(call):
     if not any(gateway.vpc and gateway.vpc.id == nat.vpc_id for gateway in call.ec2.internet_gateways.values()):
         nat.state, nat.failure_code = "failed", "Gateway.NotAttached"
         nat.failure_message = f"Network {nat.vpc_id} has no Internet gateway attached"
+
+
+@before("CreateRoute")
+def new_attachment(call):
+    """`new-attachment`: so many times route tables do not know of it yet."""
+    if call.params.get("GatewayId") and counts_down(call, "new-attachment"):
+        raise call.invalid(f"route table {call.params['RouteTableId']} and network gateway {call.params['GatewayId']} belong to "
+                           "different networks")

@@ -57,6 +57,9 @@ struct TransientRefusal: Sendable, Equatable {
             ["InvalidInternetGatewayID.NotFound", "InvalidGatewayID.NotFound"], for: .seconds(30),
             "a new internet gateway is not known everywhere at once"),
         TransientRefusal(
+            "EC2", ["CreateRoute", "ReplaceRoute"], ["InvalidParameterValue"], mentioning: "belong to different networks",
+            for: .seconds(30), "the attachment of an internet gateway is not known everywhere at once"),
+        TransientRefusal(
             "EC2", ["AssociateRouteTable", "CreateRoute", "ReplaceRoute", "CreateTags"],
             ["InvalidRouteTableID.NotFound", "InvalidRouteTableId.NotFound"], for: .seconds(30),
             "a new route table is not known everywhere at once"),
