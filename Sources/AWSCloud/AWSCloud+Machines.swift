@@ -13,7 +13,10 @@ extension AWSCloud {
                 try await wake(instance, request.cluster)
                 return try await settle(instance, request.cluster)
             }
-            return try await settle(try await spot(request) { try await self.launch(request) }, request.cluster)
+            let launched = try await explainingNewAccount(request.instanceType) {
+                try await self.spot(request) { try await self.launch(request) }
+            }
+            return try await settle(launched, request.cluster)
         }
     }
 
@@ -43,9 +46,9 @@ extension AWSCloud {
             guard instance.status == .stopped else {
                 throw SlipwayError(.refused, doing: doing, cause: "the machine is running", hint: "stop it first")
             }
-            _ = try await aws.send(
-                EC2.ModifyInstanceAttributeRequest(
-                    instanceId: instance.instanceId, instanceType: EC2.AttributeValue(value: instanceType)))
+            let change = EC2.ModifyInstanceAttributeRequest(
+                instanceId: instance.instanceId, instanceType: EC2.AttributeValue(value: instanceType))
+            _ = try await explainingNewAccount(instanceType) { try await self.aws.send(change) }
         }
     }
 

@@ -66,6 +66,19 @@ struct LaunchTests {
         #expect(try await living(account).count == 1)
     }
 
+    @Test func `A new account is told what keeps it from launching`() async throws {
+        let account = try await Account()
+        let cloud = try account.cloud()
+        _ = try await cloud.ensureNetwork(Sample.network())
+        for (name, advice) in [("unverified", "wait for AWS's email"), ("free-plan", "free-tier-eligible")] {
+            try await account.turn(name)
+            let refused = await #expect(throws: SlipwayError.self) { try await cloud.createMachine(request) }
+            #expect(refused?.hint?.contains(advice) == true)
+            try await account.turn(name, to: "")
+        }
+        #expect(try await cloud.createMachine(request).status == .running)
+    }
+
     @Test func `Client tokens fit, and each is another`() {
         let token = "0011aabb-\(String(repeating: "n", count: 63))"
         let tokens = (1...AWSCloud.mostLaunches).map { AWSCloud.clientToken(token, launch: $0) }

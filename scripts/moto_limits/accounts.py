@@ -1,5 +1,6 @@
 """What only some accounts meet, or all on a bad day. See `switches.py`."""
 
+from moto.ec2.models.instance_types import INSTANCE_TYPES
 from moto.ec2.models.instances import StateReason
 
 from . import policy
@@ -40,3 +41,12 @@ def may_use(call, key):
     return call.response.access_key != policy.OPERATOR or all(
         any(policy.permits(statement, f"kms:{action}", key, context) for statement in policy.statements())
         for action in ("CreateGrant", "Decrypt", "DescribeKey", "GenerateDataKeyWithoutPlaintext", "ReEncryptFrom", "ReEncryptTo"))
+
+
+@before("RunInstances")
+def new_account(call):
+    """`unverified`, `free-plan`: https://docs.aws.amazon.com/AWSEC2/latest/APIReference/errors-overview.html, eks-workshop-v2 1644"""
+    if value(call, "unverified"):
+        raise Refusal("PendingVerification", "Your request for accessing resources in this region is being validated.")
+    if value(call, "free-plan") and not INSTANCE_TYPES.get(call.params.get("InstanceType"), {}).get("FreeTierEligible"):
+        raise Refusal("InvalidParameterCombination", "The specified instance type is not eligible for Free Tier.")

@@ -1,0 +1,21 @@
+import AWSAPI
+import ClusterModel
+
+extension AWSCloud {
+    /// Says of a refusal that only new accounts meet what can be done. Nothing tells of it before the first launch.
+    func explainingNewAccount<Value>(_ instanceType: String, _ work: () async throws -> Value) async throws -> Value {
+        let doing = "asking for a \(instanceType)"
+        do {
+            return try await work()
+        } catch let error as AWSError where error.code == "PendingVerification" {
+            throw SlipwayError(
+                .failed, doing: doing, cause: "AWS is still verifying the account for \(aws.region): \(error)",
+                hint: "wait for AWS's email, which can take some hours, and run the same command again")
+        } catch let error as AWSError where error.code.hasPrefix("FreeTier") || error.message.contains("Free Tier") {
+            throw SlipwayError(
+                .failed, doing: doing, cause: "the account is on AWS's free plan, which does not include \(instanceType): \(error)",
+                hint: "upgrade the account to a paid plan, or choose one of these types: aws ec2 describe-instance-types "
+                    + "--filters Name=free-tier-eligible,Values=true --query 'InstanceTypes[].InstanceType'")
+        }
+    }
+}
