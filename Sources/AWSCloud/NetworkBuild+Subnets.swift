@@ -13,16 +13,20 @@ extension NetworkBuild {
 
     private func subnet(_ wanted: AWSNetworkDesign.Subnet, _ vpc: String) async throws -> String {
         guard case .own(let cidr) = wanted.place else { return wanted.sharedID ?? "" }
-        if let id = found.subnets(for: wanted.use).first(where: { $0.availabilityZone == wanted.zone })?.subnetId { return id }
+        let roles = balancerRoles(wanted.use)
+        if let known = found.subnets(for: wanted.use).first(where: { $0.availabilityZone == wanted.zone }), let id = known.subnetId {
+            // Older releases gave public subnets none.
+            let present = AWSTags.read(known.tags)
+            if roles.keys.allSatisfy({ present[$0] == nil }) {
+                _ = try await aws.send(EC2.CreateTagsRequest(resources: [id], tags: AWSTags.ec2(roles)))
+            }
+            return id
+        }
         let there = [AWSInventory.filter("vpc-id", vpc), AWSInventory.filter("cidr-block", "\(cidr)")]
         let suffix = wanted.use == .edge ? "-public" : ""
         var tags = tags("slipway-\(request.cluster.name)-\(wanted.zone)\(suffix)")
-        if design.isPrivate {
-            tags[AWSTags.subnet] = wanted.use.rawValue
-            // By these a controller of load balancers finds where its own may be.
-            tags[wanted.use == .edge ? "kubernetes.io/role/elb" : "kubernetes.io/role/internal-elb"] = "1"
-        }
-        let all = tags
+        if design.isPrivate { tags[AWSTags.subnet] = wanted.use.rawValue }
+        let all = tags.merging(roles) { _, role in role }
         return try await cloud.once(
             find: { try await aws.pages(EC2.DescribeSubnetsRequest(filters: there)).flatMap(\.subnets).first?.subnetId },
             make: {
@@ -32,6 +36,13 @@ extension NetworkBuild {
                         vpcId: vpc)
                 ).subnet?.subnetId
             })
+    }
+
+    /// By these tags a controller finds where its load balancers may be. Without them it prefers others' subnets that have them.
+    private func balancerRoles(_ use: AWSSubnetUse) -> [String: String] {
+        let (outside, inside) = ("kubernetes.io/role/elb", "kubernetes.io/role/internal-elb")
+        guard design.isPrivate else { return [outside: "1", inside: "1"] }
+        return use == .edge ? [outside: "1"] : [inside: "1"]
     }
 
     /// A group that is made has the note from the start; a zone that comes later adds to it.

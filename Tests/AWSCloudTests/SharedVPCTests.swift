@@ -42,7 +42,17 @@ struct SharedVPCTests {
         let wanted = try #require(try spec.networkParts())
         #expect(seen.parts == wanted && wanted["vpc"] == "\(vpc), shared")
         #expect(wanted["subnet us-east-1b"] == "10.9.136.0/21")
+        // As an older release has left it.
+        let roles = ["kubernetes.io/role/elb", "kubernetes.io/role/internal-elb"]
+        let older = [record.ids?["subnet us-east-1a"] ?? ""]
+        func untagged() async throws -> [String] {
+            let subnets = try await cloud.inventory(Sample.identity).subnets
+            return subnets.filter { subnet in roles.contains { AWSTags.read(subnet.tags)[$0] != "1" } }.compactMap(\.subnetId)
+        }
+        _ = try await account.owner().send(EC2.DeleteTagsRequest(resources: older, tags: roles.map { EC2.Tag(key: $0) }))
+        #expect(try await untagged() == older)
         #expect(try await cloud.ensureNetwork(Sample.network(spec)) == record)
+        #expect(try await untagged() == [])
 
         // What is known of the cluster as a whole is on something of its own.
         try await cloud.tagNetwork(Sample.identity, tags: [Tag.etcdMark: "initialised t"])
