@@ -90,6 +90,7 @@ extension AWSCloud {
         ]
         remarks += Self.bill(spec.spec, design, gibibytes: gibibytes) + spotRemarks(spec.spec)
         remarks += await volumeKeyRemarks()
+        remarks += await quotaRemarks(spec.spec)
         // A route for each machine's pods, and two of the table's own.
         if nodes + 2 > Self.routeQuota {
             remarks.append(

@@ -80,11 +80,39 @@ extension AWSCloud {
 
     /// Whoever may not ask is told by the first thing that is too much.
     private func most(_ quota: Quota) async -> Int? {
-        // AWS knows an account's own value only where it was ever changed.
-        let own = try? await aws.send(ServiceQuotas.GetServiceQuotaRequest(quotaCode: quota.code, serviceCode: quota.service)).quota?.value
-        if let own { return Int(own) }
-        return try? await aws.send(ServiceQuotas.GetAWSDefaultServiceQuotaRequest(quotaCode: quota.code, serviceCode: quota.service))
-            .quota?.value.map { Int($0) }
+        if let own = await applied(quota) { return own }
+        // EC2 raises those of vCPUs by itself as an account is used, so their default says little.
+        guard ![Quota.processors, .spotProcessors].contains(quota) else { return nil }
+        return await standard(quota)
+    }
+
+    /// The account's own value, which AWS does not have for every account.
+    private func applied(_ quota: Quota) async -> Int? {
+        let answer = try? await aws.send(ServiceQuotas.GetServiceQuotaRequest(quotaCode: quota.code, serviceCode: quota.service))
+        return answer?.quota?.value.map { Int($0) }
+    }
+
+    private func standard(_ quota: Quota) async -> Int? {
+        let answer = try? await aws.send(ServiceQuotas.GetAWSDefaultServiceQuotaRequest(quotaCode: quota.code, serviceCode: quota.service))
+        return answer?.quota?.value.map { Int($0) }
+    }
+
+    /// Where the cluster needs more vCPUs than the default, and AWS does not say how many this account may have.
+    func quotaRemarks(_ spec: ClusterSpec) async -> [String] {
+        var remarks: [String] = []
+        for quota in [Quota.processors, .spotProcessors] {
+            let machines = Self.machines(of: spec).filter { $0.key.quota == quota }
+            guard !machines.isEmpty, await applied(quota) == nil, let most = await standard(quota),
+                let sizes = try? await processors(of: Set(machines.keys.map(\.type)))
+            else { continue }
+            var count = 0
+            for (kind, number) in machines { count += number * (sizes[kind.type] ?? 0) }
+            guard count > most else { continue }
+            remarks.append(
+                "the cluster needs \(count) \(quota.title); AWS does not say how many the account may have, "
+                    + "and the default is \(most) (quota \(quota.code))")
+        }
+        return remarks
     }
 
     /// How many a cluster has of each kind.
@@ -98,14 +126,15 @@ extension AWSCloud {
     }
 
     /// Of the types that the two quotas count; accelerated ones and others have their own.
-    private func processors(of types: Set<String>) async throws -> [String: Int] {
+    func processors(of types: Set<String>) async throws -> [String: Int] {
         let counted = types.filter { ["a", "c", "d", "h", "i", "im", "is", "m", "r", "t", "z"].contains($0.prefix(while: \.isLetter)) }
-        guard !counted.isEmpty else { return [:] }
-        let found = try await AWSInventory.missing("InvalidInstanceType") {
-            try await aws.pages(EC2.DescribeInstanceTypesRequest(instanceTypes: counted.sorted())).flatMap(\.instanceTypes)
+        var processors: [String: Int] = [:]
+        for some in counted.sorted().batches(of: 100) {
+            let found = try await AWSInventory.missing("InvalidInstanceType") {
+                try await aws.pages(EC2.DescribeInstanceTypesRequest(instanceTypes: some)).flatMap(\.instanceTypes)
+            }
+            for info in found ?? [] { processors[info.instanceType ?? ""] = info.vCpuInfo?.defaultVCpus }
         }
-        return Dictionary(
-            (found ?? []).compactMap { info in info.instanceType.map { ($0, info.vCpuInfo?.defaultVCpus ?? 0) } },
-            uniquingKeysWith: { first, _ in first })
+        return processors
     }
 }

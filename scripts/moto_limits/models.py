@@ -7,13 +7,14 @@ from .call import Refusal
 
 # What a value that there is not is called, where it has a name of its own.
 NAMED = {"DescribeInstanceTypes": "InvalidInstanceType"}
+UNKNOWN = "is none of those that there are"
 
 
 def check(call):
     problem = find(call.shape, call.params, "")
     if problem:
         missing, text = problem
-        if call.operation in NAMED:
+        if call.operation in NAMED and text.endswith(UNKNOWN):
             raise Refusal(NAMED[call.operation], text)
         raise call.missing(text) if missing else call.invalid(text)
 
@@ -41,7 +42,7 @@ def find(shape, value, path):
         return next(filter(None, problems), None)
     if shape.type_name == "string":
         if getattr(shape, "enum", None) and value not in shape.enum:
-            return False, f"Value '{value}' at '{path}' is none of those that there are"
+            return False, f"Value '{value}' at '{path}' {UNKNOWN}"
         if "pattern" in limits and not pattern(limits["pattern"]).fullmatch(value):
             return False, f"Value '{value}' at '{path}' does not fit {limits['pattern']}"
     return None

@@ -7,6 +7,7 @@ https://docs.aws.amazon.com/elasticloadbalancing/latest/network/load-balancer-li
 from moto.ec2.models.instance_types import INSTANCE_TYPES
 from moto.servicequotas.models import ServiceQuotasBackend
 
+from . import switches
 from .call import Refusal
 
 VCPUS = 32
@@ -42,6 +43,21 @@ def answer():
         return told(self, service_code, quota_code) if value is None else {"QuotaCode": quota_code, "Value": float(value)}
 
     ServiceQuotasBackend.get_service_quota = get_service_quota
+
+
+@switches.before("servicequotas:GetServiceQuota")
+def no_applied_value(call):
+    """`no-applied-quotas`: Service Quotas has no value of the account's own, and EC2 goes by its own all the same."""
+    if switches.value(call, "no-applied-quotas"):
+        raise Refusal("NoSuchResourceException", "The request failed because the specified quota does not exist.")
+
+
+@switches.before("servicequotas:GetAWSDefaultServiceQuota")
+def default_value(call):
+    code = call.params["QuotaCode"]
+    # Five is the default of vCPUs, addresses and VPCs.
+    most = 5 if call.params["ServiceCode"] == "ec2" else ANSWERED.get((call.params["ServiceCode"], code), 5)
+    return {"Quota": {"QuotaCode": code, "Value": float(most)}}
 
 
 def check(call):

@@ -1,0 +1,27 @@
+import AWSRequests
+import ClusterModel
+import TestSupport
+import Testing
+
+@testable import AWSAPI
+@testable import AWSCloud
+
+@Suite("Quotas of an account", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
+struct QuotaTests {
+    @Test func `The default of vCPUs is a remark and no refusal, and any number of types is counted`() async throws {
+        let account = try await Account()
+        let cloud = try account.cloud()
+        let cluster = Cluster(name: "demo", spec: Sample.spec())
+        #expect(await cloud.quotaRemarks(cluster.spec).isEmpty)
+        try await account.turn("no-applied-quotas")
+        try await cloud.preflight(cluster)
+        let remarks = try await cloud.remarks(on: cluster)
+        #expect(remarks.contains { $0.hasPrefix("the cluster needs 6 vCPUs") && $0.hasSuffix("the default is 5 (quota L-1216C47A)") })
+
+        let families = ["m5", "m5a", "m5d", "m5n", "m6a", "m6g", "m6i", "m7g", "r5", "r5a", "r5d", "r5n", "r6a", "r6g", "r6i"]
+        let sizes = ["large", "xlarge", "2xlarge", "4xlarge", "8xlarge", "12xlarge", "16xlarge"]
+        let types: [String] = families.flatMap { family in sizes.map { "\(family).\($0)" } }
+        let processors = try await cloud.processors(of: Set(types))
+        #expect(processors.count == 105 && processors["r6i.xlarge"] == 4)
+    }
+}
