@@ -23,6 +23,10 @@ extension AWSCloud {
                         + "and AWS lets that have \(AWSTags.mostTags)"
                         + " (at most \(Self.mostPools) pools)")
             }
+            if Self.routes(of: spec.spec) > Self.mostRoutes {
+                problems.append(
+                    "each node needs a route, and AWS lets a route table have \(Self.mostRoutes) (at most \(Self.mostRoutes - 2) nodes)")
+            }
             try await noteArchitectures(of: types)
             for type in types {
                 do {
@@ -91,12 +95,6 @@ extension AWSCloud {
         remarks += Self.bill(spec.spec, design, gibibytes: gibibytes) + spotRemarks(spec.spec)
         remarks += await volumeKeyRemarks()
         remarks += await quotaRemarks(spec.spec)
-        // A route for each machine's pods, and two of the table's own.
-        if nodes + 2 > Self.routeQuota {
-            remarks.append(
-                "its route table needs \(nodes + 2) routes: an account's quota is \(Self.routeQuota) unless it was raised, and never more than 1,000"
-            )
-        }
         return remarks
     }
 
@@ -125,9 +123,6 @@ extension AWSCloud {
         }
         return remarks
     }
-
-    /// https://docs.aws.amazon.com/vpc/latest/userguide/amazon-vpc-limits.html
-    private static let routeQuota = 500
 
     public func instanceTypes() async throws -> [InstanceOffer] {
         try await at(nil, doing: "listing the instance types of \(aws.region)") {

@@ -10,6 +10,7 @@ extension AWSCloud {
         case addresses = "ec2 L-0263D0A3"
         case networks = "vpc L-F678F1CE"
         case loadBalancers = "elasticloadbalancing L-69A177A2"
+        case routes = "vpc L-93826ACB"
 
         var service: String { String(rawValue.prefix { $0 != " " }) }
         var code: String { String(rawValue.dropFirst(service.count + 1)) }
@@ -21,6 +22,7 @@ extension AWSCloud {
             case .addresses: "elastic addresses"
             case .networks: "VPCs"
             case .loadBalancers: "network load balancers"
+            case .routes: "routes in a route table"
             }
         }
     }
@@ -58,6 +60,7 @@ extension AWSCloud {
         let ownVPCs = Set(try await vpcs.filter { isOwn($0.tags) }.compactMap(\.vpcId))
         let needs = counted(wanted).merging([
             .addresses: design.natZones.count, .networks: design.sharedVPC == nil ? 1 : 0, .loadBalancers: design.loadBalancers.count,
+            .routes: Self.routes(of: cluster.spec),
         ]) { $1 }
         let uses = counted(others).merging([
             .addresses: try await addresses.filter { !isOwn($0.tags) }.count, .networks: try await vpcs.count - ownVPCs.count,
@@ -114,6 +117,12 @@ extension AWSCloud {
         }
         return remarks
     }
+
+    /// No quota is raised above it.
+    static let mostRoutes = 1000
+
+    /// One for each node's pods, and two of the table's own.
+    static func routes(of spec: ClusterSpec) -> Int { spec.controlPlane.count + spec.pools.map(\.count).reduce(0, +) + 2 }
 
     /// How many a cluster has of each kind.
     static func machines(of spec: ClusterSpec) -> [InstanceKind: Int] {

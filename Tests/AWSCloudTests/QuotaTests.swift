@@ -24,4 +24,19 @@ struct QuotaTests {
         let processors = try await cloud.processors(of: Set(types))
         #expect(processors.count == 105 && processors["r6i.xlarge"] == 4)
     }
+
+    @Test func `More nodes than a route table has routes for are refused`() async throws {
+        let cloud = try await Account().cloud()
+        func cause(workers: Int) async -> String {
+            var spec = Sample.spec()
+            spec.pools[0].count = workers
+            let cluster = Cluster(name: "demo", spec: spec)
+            let refused = await #expect(throws: SlipwayError.self) { try await cloud.preflight(cluster) }
+            return refused?.cause ?? ""
+        }
+        let (fitting, above, never) = (await cause(workers: 497), await cause(workers: 498), await cause(workers: 998))
+        #expect(!fitting.contains("route"))
+        #expect(above.contains("needs 501 routes in a route table, and of 500") && above.contains("L-93826ACB"))
+        #expect(never.hasSuffix("(at most 998 nodes)"))
+    }
 }

@@ -12,7 +12,8 @@ from .call import Refusal
 
 VCPUS = 32
 # By service and code, as Service Quotas answers them.
-ANSWERED = {("ec2", "L-1216C47A"): VCPUS, ("ec2", "L-34B43A08"): VCPUS, ("ec2", "L-0263D0A3"): 5, ("elasticloadbalancing", "L-69A177A2"): 50}
+ANSWERED = {("ec2", "L-1216C47A"): VCPUS, ("ec2", "L-34B43A08"): VCPUS, ("ec2", "L-0263D0A3"): 5,
+            ("elasticloadbalancing", "L-69A177A2"): 50, ("vpc", "L-93826ACB"): 500}
 
 
 def subnets(call):
