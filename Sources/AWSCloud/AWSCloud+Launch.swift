@@ -59,7 +59,8 @@ extension AWSCloud {
         let subnet = try await part("subnet of \(zone)", of: request.cluster) { $0.subnets[$0.place(of: role).use]?[zone] }
         let group = try await part("security group", of: request.cluster) { $0.groups[role] }
         let place = try await ids(request.cluster).place(of: role)
-        let image = try await image(settings.image, for: request.instanceType)
+        let debian = try await part("security group", of: request.cluster, \.debian)
+        let image = try await image(settings.image, debian: debian, for: request.instanceType)
         let tags = AWSTags.owned(
             request.tags.merging([AWSTags.machine: request.name]) { _, ours in ours }, cluster: request.cluster, name: request.name)
         let userData = UserData(

@@ -49,10 +49,11 @@ extension Architecture {
 
 extension AWSCloud {
     /// The image that a machine of a type boots from. Each is looked up once.
+    /// - Parameter debian: the release for a spec that names no image.
     /// - Throws: `.refused` when there is none, or it is for other processors than the type has.
-    func image(_ wanted: AWSImage?, for instanceType: String) async throws -> AWSImages.Resolved {
+    func image(_ named: AWSImage?, debian: Int = AWSImage.debianRelease, for instanceType: String) async throws -> AWSImages.Resolved {
         let architecture = try await architecture(of: instanceType)
-        let wanted = wanted ?? .debian12(architecture)
+        let wanted = named ?? .debian(debian, architecture)
         let choice = AWSImages.Choice(image: wanted, architecture: architecture)
         if let known = known.withLock({ $0.images[choice] }) { return known }
         guard let image = try await find(wanted, architecture) else {

@@ -15,6 +15,8 @@ enum AWSTags {
     static let sharedSubnets = "slipway.dev/shared-subnets"
     /// On the control plane's instance profile: the add-ons that it has permissions for, with a blank between them.
     static let permissions = "slipway.dev/permissions"
+    /// On the workers' group, as the network has no tag to spare: the release of Debian that machines get if the spec names no image.
+    static let debian = "slipway.dev/debian"
     /// Code points of a value.
     static let limit = 256
     /// Of one thing.

@@ -26,6 +26,7 @@ extension NetworkBuild {
             // What leads to pods is taken out of others' tables by it.
             tags[ClusterModel.Tag.podCIDR] = "\(request.podCIDR)"
         }
+        if role == .worker { tags[AWSTags.debian] = "\(AWSImage.debianRelease)" }
         let all = tags
         return try await cloud.once(
             find: { try await aws.pages(EC2.DescribeSecurityGroupsRequest(filters: there)).flatMap(\.securityGroups).first?.groupId },

@@ -16,6 +16,8 @@ struct NetworkIDs: Sendable {
 
     /// Machines are in private subnets.
     var isPrivate = false
+    /// The release that the cluster was created with. It keeps it: another would bring another etcd with the next machine.
+    var debian: Int?
 
     /// Where a machine of a role is: in private subnets, but for the bastion, where there are public ones besides.
     func place(of role: MachineRole) -> (use: AWSSubnetUse, isPublic: Bool) {
@@ -30,6 +32,10 @@ struct NetworkIDs: Sendable {
             if let zone = subnet.availabilityZone { subnets[inventory.use(of: subnet), default: [:]][zone] = subnet.subnetId }
         }
         isPrivate = inventory.isPrivate
+        if let workers = inventory.groups[.worker] {
+            // Clusters without the tag are from the time of Debian 12.
+            debian = Int(AWSTags.read(workers.tags)[AWSTags.debian] ?? "") ?? 12
+        }
         groups = inventory.groups.compactMapValues(\.groupId)
         routeTables = inventory.machineTables.compactMap(\.routeTableId).sorted()
         targetGroups = inventory.loadBalancers.values.compactMap(\.group?.targetGroupArn).sorted()

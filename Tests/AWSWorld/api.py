@@ -13,7 +13,6 @@ import urllib.parse
 from http import HTTPStatus
 from xml.sax.saxutils import escape
 
-import moto.ec2.models.amis
 import moto.ec2.models.elastic_ip_addresses
 import moto.ec2.models.elastic_network_interfaces
 from moto.core.responses import ActionResult
@@ -229,14 +228,3 @@ def tell_truth(addresses, health, console, is_dead):
     Instance.system_status = status(Instance.system_status)
     FakeTargetGroup.health_for = health_for
     General.get_console_output = get_console_output
-    # Debian's own, as everybody finds them. A new region begins with all that are listed.
-    moto.ec2.models.amis.AMIS.extend(debian(architecture) for architecture in ("amd64", "arm64"))
-
-
-def debian(architecture):
-    return {
-        "ami_id": "ami-0deb12" + {"amd64": "64", "arm64": "a6"}[architecture] * 5 + "0", "name": f"debian-12-{architecture}-20261101-2280",
-        "description": f"Debian 12 ({architecture})", "owner_id": "136693071363", "public": True, "virtualization_type": "hvm",
-        "architecture": {"amd64": "x86_64", "arm64": "arm64"}[architecture], "state": "available", "image_type": "machine",
-        "image_location": f"amazon/debian-12-{architecture}-20261101-2280", "hypervisor": "xen", "root_device_type": "ebs",
-        "root_device_name": "/dev/xvda", "sriov": "simple", "creation_date": "2026-11-01T00:00:00.000Z"}

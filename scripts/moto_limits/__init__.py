@@ -9,6 +9,7 @@ before moto, for every request of every service but S3:
 | `table.py` | what stands only in AWS' documents, and in reports of those who met it: each row with its source |
 | `quotas.py` | what an account may have of a thing before it asks for more |
 | `launches.py` | client tokens of RunInstances |
+| `images.py` | Debian's images |
 | `switches.py` | how a test chooses what kind of account it has |
 | `accounts.py` | what only some accounts meet: switches of launches, images and zones |
 | `networks.py` | what holds a network, who owns it, and gateways that are not there yet |
@@ -16,7 +17,7 @@ before moto, for every request of every service but S3:
 
 from moto.core.responses import BaseResponse
 
-from . import accounts, launches, models, networks, policy, quotas, switches, table  # noqa: F401 (some only add hooks)
+from . import accounts, images, launches, models, networks, policy, quotas, switches, table  # noqa: F401 (some only add hooks)
 from .call import Call, Refusal
 
 OPERATOR = policy.OPERATOR
@@ -25,6 +26,7 @@ OPERATOR = policy.OPERATOR
 def enforce():
     """Patches moto's classes. Once, before the first request."""
     told = BaseResponse.call_action
+    images.publish()
     launches.remember()
     quotas.answer()
     networks.share()

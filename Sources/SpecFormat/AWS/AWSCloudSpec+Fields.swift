@@ -32,8 +32,9 @@ extension AWSCloudSpec {
             .value(like: "^(ami-.+|ssm:.+|[^/]+/.+)$", isPlain: false, parse: { AWSImage($0) }) {
                 SpecTextProblem(
                     "\(TerminalText.quoted($0)) names no image",
-                    "ami-ID, ssm:PARAMETER, or OWNER/NAME such as 136693071363/debian-12-amd64-*")
-            }, without: "Debian 12, the newest when a machine is created", "ami-ID, ssm:PARAMETER, or OWNER/NAME. Absent: Debian 12."),
+                    "ami-ID, ssm:PARAMETER, or OWNER/NAME such as 136693071363/debian-13-amd64-*")
+            }, without: "Debian, the newest when a machine is created",
+            "ami-ID, ssm:PARAMETER, or OWNER/NAME. Absent: Debian 13, or the release that the cluster was created with."),
         SpecField(
             "volumeSize", \.volumeSize, .integer(from: 8), "Of each machine's root volume, in GiB. Default: \(SpecDefaults.volumeSize)."),
         SpecField(

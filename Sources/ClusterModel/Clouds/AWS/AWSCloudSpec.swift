@@ -16,7 +16,7 @@ public struct AWSCloudSpec: Codable, Sendable, Equatable {
     public var natGateways: AWSNATGateways?
     /// The instance type of the bastion that logins lead through. Nil: there is none.
     public var bastionType: String?
-    /// What machines boot from. Nil: Debian 12, for the architecture of their instance type.
+    /// What machines boot from. Nil: the Debian that the cluster was created with, for the architecture of their instance type.
     public var image: AWSImage?
     /// Of each machine's root volume, in GiB.
     public var volumeSize: Int
@@ -110,9 +110,12 @@ public enum AWSImage: Sendable, Hashable {
         }
     }
 
-    /// Debian's own account publishes these; https://wiki.debian.org/Cloud/AmazonEC2Image/Bookworm
-    public static func debian12(_ architecture: Architecture) -> AWSImage {
-        .newest(owner: "136693071363", name: "debian-12-\(architecture.rawValue)-*")
+    /// The release that new clusters get.
+    public static let debianRelease = 13
+
+    /// Debian's own account publishes these; https://wiki.debian.org/Cloud/AmazonEC2Image
+    public static func debian(_ release: Int, _ architecture: Architecture) -> AWSImage {
+        .newest(owner: "136693071363", name: "debian-\(release)-\(architecture.rawValue)-*")
     }
 }
 

@@ -1,0 +1,26 @@
+import AWSRequests
+import ClusterModel
+import TestSupport
+import Testing
+
+@testable import AWSAPI
+@testable import AWSCloud
+
+@Suite("Images of machines", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
+struct ImageTests {
+    @Test func `A new cluster gets Debian 13, and an older one keeps Debian 12`() async throws {
+        let account = try await Account()
+        let record = try await account.cloud().ensureNetwork(Sample.network())
+        func image(of name: String) async throws -> String {
+            var request = Sample.machine(name, .worker)
+            request.cloud?.aws?.image = nil
+            let cloud = try account.cloud()
+            _ = try await cloud.createMachine(request)
+            return try await cloud.existing(Sample.identity, name).imageId ?? ""
+        }
+        #expect(try await image(of: "demo-nodes-1a-1").hasPrefix("ami-0deb13"))
+        let workers = record.ids?["security group nodes"] ?? ""
+        _ = try await account.owner().send(EC2.DeleteTagsRequest(resources: [workers], tags: [EC2.Tag(key: AWSTags.debian)]))
+        #expect(try await image(of: "demo-nodes-1a-2").hasPrefix("ami-0deb12"))
+    }
+}
