@@ -58,7 +58,8 @@ extension AWSCloud {
         if let known = known.withLock({ $0.images[choice] }) { return known }
         guard let image = try await find(wanted, architecture) else {
             throw SlipwayError(
-                .refused, doing: "choosing the image", cause: "there is no image '\(wanted)' for \(architecture.ec2) in \(aws.region)",
+                .refused, doing: "choosing the image",
+                cause: "there is no image '\(wanted)' for \(architecture.ec2) in \(aws.region) (\(whyUnlisted(isDefault: named == nil)))",
                 hint: "name another: slipway set cluster NAME spec.cloud.aws.image=ami-ID")
         }
         if let its = image.architecture, its != architecture {
@@ -69,6 +70,12 @@ extension AWSCloud {
         }
         known.withLock { $0.images[choice] = image }
         return image
+    }
+
+    private func whyUnlisted(isDefault: Bool) -> String {
+        let partition = (try? AWSPartition(region: aws.region)) ?? AWSPartition.standard
+        if isDefault, partition != .standard { return "accounts have other ids in China and GovCloud: set spec.cloud.aws.image" }
+        return "or the account's Allowed AMIs hide it: aws ec2 get-allowed-images-settings"
     }
 
     private func find(_ wanted: AWSImage, _ architecture: Architecture) async throws -> AWSImages.Resolved? {

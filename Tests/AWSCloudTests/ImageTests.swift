@@ -23,4 +23,12 @@ struct ImageTests {
         _ = try await account.owner().send(EC2.DeleteTagsRequest(resources: [workers], tags: [EC2.Tag(key: AWSTags.debian)]))
         #expect(try await image(of: "demo-nodes-1a-2").hasPrefix("ami-0deb12"))
     }
+
+    @Test func `One that the account hides is not just called missing`() async throws {
+        let account = try await Account()
+        try await account.turn("allowed-amis")
+        let cluster = Cluster(name: "demo", spec: Sample.spec())
+        let refused = await #expect(throws: SlipwayError.self) { try await account.cloud().preflight(cluster) }
+        #expect(refused?.cause.contains("Allowed AMIs hide it") == true)
+    }
 }

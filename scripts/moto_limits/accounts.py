@@ -50,3 +50,9 @@ def new_account(call):
         raise Refusal("PendingVerification", "Your request for accessing resources in this region is being validated.")
     if value(call, "free-plan") and not INSTANCE_TYPES.get(call.params.get("InstanceType"), {}).get("FreeTierEligible"):
         raise Refusal("InvalidParameterCombination", "The specified instance type is not eligible for Free Tier.")
+
+
+@before("DescribeImages")
+def allowed_images(call):
+    """`allowed-amis`: the account allows none. https://docs.aws.amazon.com/AWSEC2/latest/UserGuide/ec2-allowed-amis.html"""
+    return {"Images": []} if value(call, "allowed-amis") else None
