@@ -73,13 +73,22 @@ extension AWSCloud {
 
     public func consoleTail(_ cluster: ClusterIdentity, name: String, lines: Int) async throws -> [String] {
         try await at(Address(.machine, name), doing: "reading the console") {
-            let answer = try await aws.send(EC2.GetConsoleOutputRequest(instanceId: try await id(of: name, cluster)))
-            guard let bytes = answer.output.flatMap({ Data(base64Encoded: $0, options: .ignoreUnknownCharacters) }) else { return [] }
+            let output = try await console(of: try await id(of: name, cluster))
+            guard let bytes = output.flatMap({ Data(base64Encoded: $0, options: .ignoreUnknownCharacters) }) else { return [] }
             return String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isNewline).suffix(lines).map(String.init)
         }
     }
 
     // MARK: Parts
+
+    /// In Base64. Older types have no latest text, only that of the last start or stop.
+    private func console(of instance: String) async throws -> String? {
+        do {
+            return try await aws.send(EC2.GetConsoleOutputRequest(instanceId: instance, latest: true)).output
+        } catch let error as AWSError where error.code == "UnsupportedOperation" {
+            return try await aws.send(EC2.GetConsoleOutputRequest(instanceId: instance)).output
+        }
+    }
 
     /// Starts it where it is stopped. EC2 starts none that is only about to be.
     private func wake(_ instance: EC2.Instance, _ cluster: ClusterIdentity) async throws {

@@ -1,5 +1,6 @@
 """What only some accounts meet, or all on a bad day. See `switches.py`."""
 
+from moto.core.types import Base64EncodedString
 from moto.ec2.models.instance_types import INSTANCE_TYPES
 from moto.ec2.models.instances import StateReason
 
@@ -56,3 +57,17 @@ def new_account(call):
 def allowed_images(call):
     """`allowed-amis`: the account allows none. https://docs.aws.amazon.com/AWSEC2/latest/UserGuide/ec2-allowed-amis.html"""
     return {"Images": []} if value(call, "allowed-amis") else None
+
+
+@before("GetConsoleOutput")
+def console(call):
+    """Only Nitro has the latest text. `early-console`: what was kept at the last start is a single line.
+    https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_GetConsoleOutput.html"""
+    instance = next((i for i in call.ec2.all_instances() if i.id == call.params["InstanceId"]), None)
+    if instance is None:
+        return None
+    if call.params.get("Latest") and INSTANCE_TYPES.get(instance.instance_type, {}).get("Hypervisor") == "xen":
+        raise Refusal("UnsupportedOperation", "This instance type does not support retrieving the latest console output.")
+    if call.params.get("Latest") or not value(call, "early-console"):
+        return None
+    return {"InstanceId": instance.id, "Output": Base64EncodedString.from_raw_string("as of the last start")}
