@@ -50,7 +50,7 @@ struct AWSInventory: Sendable {
         async let gateways = aws.pages(EC2.DescribeInternetGatewaysRequest(filters: owned))
         async let tables = aws.pages(EC2.DescribeRouteTablesRequest(filters: owned))
         async let groups = aws.pages(EC2.DescribeSecurityGroupsRequest(filters: owned))
-        async let instances = aws.instances(owned)
+        async let instances = aws.instances(of: cluster)
         async let loadBalancers = loadBalancers(names, aws)
         async let profiles = profiles(names, aws)
 

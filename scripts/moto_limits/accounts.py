@@ -71,3 +71,12 @@ def console(call):
     if call.params.get("Latest") or not value(call, "early-console"):
         return None
     return {"InstanceId": instance.id, "Output": Base64EncodedString.from_raw_string("as of the last start")}
+
+
+@before("DescribeInstances")
+def outage(call):
+    """`outage`: a zone that is out. Only a request that names instances elsewhere, and no others, is answered.
+    https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_DescribeInstances.html"""
+    zone, ids = value(call, "outage"), call.params.get("InstanceIds")
+    if zone and (not ids or any(i.id in ids and i._placement.zone == zone for i in call.ec2.all_instances())):
+        raise Refusal("InternalError", "An internal error has occurred", 500)
