@@ -35,8 +35,8 @@ struct AWSInventory: Sendable {
 
     /// What the control plane's machines have permissions for (`AWSNetworkDesign.permitted`).
     var permitted: [String] {
-        let tag = profiles[.controlPlane]?.tags.first { $0.key == AWSTags.permissions }
-        return (tag?.value ?? "").split(separator: " ").map(String.init)
+        let tags = AWSTags.read(iam: profiles[.controlPlane]?.tags ?? [])
+        return (tags[AWSTags.permissions] ?? "").split(separator: " ").map(String.init)
     }
 
     static let suffixes = ["internal", "public"]

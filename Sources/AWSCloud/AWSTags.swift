@@ -2,7 +2,7 @@ import AWSRequests
 import ClusterModel
 
 /// Tags as AWS holds them: values have at most 256 characters, so a longer one goes on in `KEY~2`, `KEY~3` and so on. EC2 takes any
-/// character; IAM and load balancers take letters, digits, blanks and `_.:/=+-@`.
+/// character; IAM and load balancers take letters, digits, blanks and `_.:/=+-@`, so there it is `KEY+2`.
 enum AWSTags {
     /// On machines: the name that Slipway knows it by.
     static let machine = "slipway.dev/machine"
@@ -38,14 +38,20 @@ enum AWSTags {
         ]) { _, ours in ours }
     }
 
-    static func pieces(_ tags: [String: String]) -> [(key: String, value: String)] {
+    private static let ec2Mark: Character = "~"
+    private static let plainMark: Character = "+"
+
+    static func pieces(_ tags: [String: String]) -> [(key: String, value: String)] { pieces(tags, mark: ec2Mark) }
+
+    private static func pieces(_ tags: [String: String], mark: Character) -> [(key: String, value: String)] {
         tags.sorted { $0.key < $1.key }.flatMap { key, value -> [(key: String, value: String)] in
             var pieces: [(key: String, value: String)] = []
             var rest = value.unicodeScalars[...]
             repeat {
-                pieces.append((pieces.isEmpty ? key : "\(key)~\(pieces.count + 1)", String(rest.prefix(limit))))
+                pieces.append((pieces.isEmpty ? key : "\(key)\(mark)\(pieces.count + 1)", String(rest.prefix(limit))))
                 rest = rest.dropFirst(limit)
-            } while !rest.isEmpty
+                // A full piece is followed by another, if only an empty one: else what a longer value has left would be read as its end.
+            } while pieces.last?.value.unicodeScalars.count == limit
             return pieces
         }
     }
@@ -56,7 +62,7 @@ enum AWSTags {
 
     /// Without the store: a URL holds what only EC2 takes, and it is read there alone.
     private static func plain(_ tags: [String: String]) -> [(key: String, value: String)] {
-        pieces(tags.filter { $0.key != ClusterModel.Tag.store })
+        pieces(tags.filter { $0.key != ClusterModel.Tag.store }, mark: plainMark)
     }
 
     static func spec(_ resourceType: String, _ tags: [String: String]) -> EC2.TagSpecification {
@@ -65,13 +71,24 @@ enum AWSTags {
 
     /// The values whole again.
     static func read(_ tags: [EC2.Tag]) -> [String: String] {
-        let raw = Dictionary(tags.compactMap { tag in tag.key.map { ($0, tag.value ?? "") } }, uniquingKeysWith: { first, _ in first })
+        var raw: [String: String] = [:]
+        for tag in tags { if let key = tag.key { raw[key] = tag.value ?? "" } }
+        return joined(raw, mark: ec2Mark)
+    }
+
+    static func read(iam tags: [IAM.Tag]) -> [String: String] {
+        var raw: [String: String] = [:]
+        for tag in tags { if let key = tag.key { raw[key] = tag.value ?? "" } }
+        return joined(raw, mark: plainMark)
+    }
+
+    private static func joined(_ raw: [String: String], mark: Character) -> [String: String] {
         var whole: [String: String] = [:]
-        for (key, value) in raw where !isContinuation(key) {
+        for (key, value) in raw where !isContinuation(key, after: mark) {
             var text = value
             var number = 2
             // A shorter value may have been written over a longer one: what is left of that one is no part of it.
-            while text.unicodeScalars.count == limit * (number - 1), let more = raw["\(key)~\(number)"] {
+            while text.unicodeScalars.count == limit * (number - 1), let more = raw["\(key)\(mark)\(number)"] {
                 text += more
                 number += 1
             }
@@ -80,8 +97,8 @@ enum AWSTags {
         return whole
     }
 
-    private static func isContinuation(_ key: String) -> Bool {
-        guard let mark = key.lastIndex(of: "~"), mark != key.startIndex else { return false }
+    private static func isContinuation(_ key: String, after sign: Character) -> Bool {
+        guard let mark = key.lastIndex(of: sign), mark != key.startIndex else { return false }
         let digits = key[key.index(after: mark)...]
         return !digits.isEmpty && digits.allSatisfy(\.isNumber)
     }

@@ -106,7 +106,11 @@ struct LifeTests {
         #expect(try await isComplete())
         #expect(try await policies().isEmpty)
         spec.addons = [AddonSpec(name: "load-balancer")]
+        // More than one tag of IAM's holds.
+        let folder = String(repeating: "f", count: 150)
+        spec.backups = BackupSpec(store: "s3://bucket/\(folder)/\(folder)")
         _ = try await cloud.ensureNetwork(Sample.network(spec))
+        #expect(try await isComplete())
         try await cloud.deleteNetwork(Sample.identity)
         #expect(try await account.listing() == before)
     }

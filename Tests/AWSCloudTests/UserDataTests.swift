@@ -181,6 +181,8 @@ struct TagsTests {
         #expect(AWSTags.read(AWSTags.ec2(["mark": long])) == ["mark": long])
         #expect(AWSTags.read(AWSTags.ec2(["mark": long]).dropFirst() + [.init(key: "mark", value: "new")]) == ["mark": "new"])
         #expect(AWSTags.read(AWSTags.ec2(["empty": ""])) == ["empty": ""])
+        let full = String(repeating: "d", count: 256)
+        #expect(AWSTags.read(AWSTags.ec2(["mark": long]) + AWSTags.ec2(["mark": full])) == ["mark": full])
     }
 
     @Test func `Names fit where AWS has little room for them`() {
