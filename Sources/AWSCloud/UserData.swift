@@ -63,6 +63,10 @@ struct UserData: Sendable {
         # shellcheck disable=SC2046 # a list
         [ $# -gt 0 ] || set -- $(lacking | cut -d ' ' -f 2 | sort -u)
         [ $# -gt 0 ] || exit 0
+        if ! command -v apt-get >/dev/null; then
+            echo "the image lacks $* and has no apt-get: use Debian or Ubuntu, or an image that has these packages" >&2
+            exit 1
+        fi
         # Their packages would start these. Slipway does, when their configuration is there.
         services=
         for service in containerd.service etcd.service keepalived.service; do

@@ -72,6 +72,14 @@ struct UserDataTests {
         }
     }
 
+    @Test func `An image without apt-get fails at once, and is left as it is`() async throws {
+        try await Image.with(.worker) { image in
+            try FileManager.default.removeItem(atPath: "\(image.folder)/bin/apt-get")
+            #expect(try await image.boot() == 1)
+            #expect(try image.calls() == [])
+        }
+    }
+
     @Test func `A lock that others hold for a moment is no failure`() async throws {
         try await Image.with(.worker) { image in
             let once = "[ -e '\(image.folder)/asked' ] || { : >'\(image.folder)/asked'; exit 100; }"
