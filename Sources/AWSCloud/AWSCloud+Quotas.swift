@@ -11,6 +11,7 @@ extension AWSCloud {
         case networks = "vpc L-F678F1CE"
         case loadBalancers = "elasticloadbalancing L-69A177A2"
         case routes = "vpc L-93826ACB"
+        case rules = "vpc L-0EA8095F"
 
         var service: String { String(rawValue.prefix { $0 != " " }) }
         var code: String { String(rawValue.dropFirst(service.count + 1)) }
@@ -23,6 +24,7 @@ extension AWSCloud {
             case .networks: "VPCs"
             case .loadBalancers: "network load balancers"
             case .routes: "routes in a route table"
+            case .rules: "inbound rules in a security group"
             }
         }
     }
@@ -58,10 +60,12 @@ extension AWSCloud {
         async let addresses = aws.send(EC2.DescribeAddressesRequest()).addresses
         async let loadBalancers = aws.pages(ELBv2.DescribeLoadBalancersRequest()).flatMap(\.loadBalancers)
         let ownVPCs = Set(try await vpcs.filter { isOwn($0.tags) }.compactMap(\.vpcId))
-        let needs = counted(wanted).merging([
+        let inbound = Dictionary(grouping: design.rules.filter { $0.direction == .ingress }, by: { $0.group })
+        let ofNetwork: [Quota: Int] = [
             .addresses: design.natZones.count, .networks: design.sharedVPC == nil ? 1 : 0, .loadBalancers: design.loadBalancers.count,
-            .routes: Self.routes(of: cluster.spec),
-        ]) { $1 }
+            .routes: Self.routes(of: cluster.spec), .rules: inbound.values.map(\.count).max() ?? 0,
+        ]
+        let needs = counted(wanted).merging(ofNetwork) { $1 }
         let uses = counted(others).merging([
             .addresses: try await addresses.filter { !isOwn($0.tags) }.count, .networks: try await vpcs.count - ownVPCs.count,
             .loadBalancers: try await loadBalancers.filter { $0.type == "network" && !ownVPCs.contains($0.vpcId ?? "") }.count,

@@ -39,4 +39,12 @@ struct QuotaTests {
         #expect(above.contains("needs 501 routes in a route table, and of 500") && above.contains("L-93826ACB"))
         #expect(never.hasSuffix("(at most 998 nodes)"))
     }
+
+    @Test func `More ranges than a security group has rules for are refused`() async throws {
+        let cloud = try await Account().cloud()
+        // The control plane's group has two rules for each.
+        let cluster = Cluster(name: "demo", spec: Sample.spec(access: (1...30).map { "10.\($0).0.0/16" }))
+        let refused = await #expect(throws: SlipwayError.self) { try await cloud.preflight(cluster) }
+        #expect(refused?.cause.contains("inbound rules in a security group, and of 60") == true)
+    }
 }

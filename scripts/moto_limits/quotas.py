@@ -13,7 +13,7 @@ from .call import Refusal
 VCPUS = 32
 # By service and code, as Service Quotas answers them.
 ANSWERED = {("ec2", "L-1216C47A"): VCPUS, ("ec2", "L-34B43A08"): VCPUS, ("ec2", "L-0263D0A3"): 5,
-            ("elasticloadbalancing", "L-69A177A2"): 50, ("vpc", "L-93826ACB"): 500}
+            ("elasticloadbalancing", "L-69A177A2"): 50, ("vpc", "L-93826ACB"): 500, ("vpc", "L-0EA8095F"): 60}
 
 
 def subnets(call):
