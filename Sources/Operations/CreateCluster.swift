@@ -24,7 +24,10 @@ public struct CreateCluster: Sendable {
             if previewed, let stored, try await forget(stored, for: cluster, in: session) { return nil }
             let isNew = await session.state == nil
             // What cannot be made here is not stored either.
-            if yes, isNew { try await context.infrastructure(cluster.spec.place).cloud.preflight(cluster) }
+            if isNew {
+                let cloud = try context.infrastructure(cluster.spec.place).cloud
+                if yes || cloud.isCheckedInPreview { try await cloud.preflight(cluster) }
+            }
             try await refuseSecond(cluster, state: await session.state, yes: yes)
             if isNew { try await ImageShelf(cluster.name, in: context.store).check(cluster) }
             try await store(cluster, in: session)

@@ -13,11 +13,13 @@ struct FencedCloud: Cloud {
     var provider: CloudProvider { base.provider }
     var sharesAPIAddress: Bool { base.sharesAPIAddress }
     var hostKeysAreSeeds: Bool { base.hostKeysAreSeeds }
+    var isCheckedInPreview: Bool { base.isCheckedInPreview }
     var calls: [String: Int]? { base.calls }
     func account() async throws -> String? { try await base.account() }
     func preflight(_ spec: Cluster) async throws { try await base.preflight(spec) }
     func preflight(_ machines: [MachineDesign], of spec: Cluster) async throws { try await base.preflight(machines, of: spec) }
     func remarks(on spec: Cluster) async throws -> [String] { try await base.remarks(on: spec) }
+    func remarks(onDeleting cluster: ClusterIdentity) async throws -> [String] { try await base.remarks(onDeleting: cluster) }
     func obstacleToEgress() async -> String? { await base.obstacleToEgress() }
     func obstacle(to addon: String) async -> String? { await base.obstacle(to: addon) }
     func instanceTypes() async throws -> [InstanceOffer] { try await base.instanceTypes() }
