@@ -32,6 +32,8 @@ import Testing
 
     @Test func soItIsWhereHostsAreSwapped() async throws { try await expectConvergence(Scenario.relisted, daily: 8) }
 
+    @Test func soItIsWithARollThroughASpareHost() async throws { try await expectConvergence(Scenario.throughSpare) }
+
     private func expectConvergence(_ scenario: Scenario, daily: Int? = nil) async throws {
         let beginning = try await Stage.beginning(of: scenario)
         let all = Failpoints()

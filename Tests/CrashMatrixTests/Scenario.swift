@@ -85,20 +85,29 @@ struct Scenario: Sendable, CustomStringConvertible {
     }
 
     /// The lines of a worker and of the control plane are swapped for others, with no host to spare.
-    static let relisted: Scenario = {
-        func listing(controlPlane: Int, workers: [Int]) -> Cluster {
-            func host(_ number: Int) -> HostSpec { HostSpec(address: Fixtures.address("192.0.2.\(number)"), zone: "local-a") }
-            var listed = Scenario.cluster(controlPlane: 1, zones: 1, nodes: workers.count)
-            listed.spec.cloud.provider = .simulatedHosts
-            listed.spec.pools.removeLast()
-            listed.spec.controlPlane.hosts = [host(controlPlane)]
-            listed.spec.pools[0].hosts = workers.map(host)
-            return listed
-        }
-        return Scenario(
-            description: "swap the lines of two hosts", before: listing(controlPlane: 1, workers: [11, 12]),
-            wanted: listing(controlPlane: 2, workers: [12, 13]), wish: .update)
+    static let relisted = Scenario(
+        description: "swap the lines of two hosts", before: listing(controlPlane: 1, workers: [11, 12]),
+        wanted: listing(controlPlane: 2, workers: [12, 13]), wish: .update)
+
+    /// Each worker gets the next release on the one host that is free, in a plan of its own.
+    static let throughSpare: Scenario = {
+        var before = listing(controlPlane: 1, workers: [11, 12, 13])
+        var wanted = before
+        before.spec.kubernetesVersion = KubernetesVersion(major: 1, minor: 35, patch: 6)
+        wanted.spec.kubernetesVersion = KubernetesVersion(major: 1, minor: 36, patch: 3)
+        return Scenario(description: "roll through a spare host", before: before, wanted: wanted, wish: .roll)
     }()
+
+    /// One control plane node and two workers, on the hosts whose addresses end with these numbers.
+    private static func listing(controlPlane: Int, workers: [Int]) -> Cluster {
+        func host(_ number: Int) -> HostSpec { HostSpec(address: Fixtures.address("192.0.2.\(number)"), zone: "local-a") }
+        var listed = cluster(controlPlane: 1, zones: 1)
+        listed.spec.cloud.provider = .simulatedHosts
+        listed.spec.pools.removeLast()
+        listed.spec.controlPlane.hosts = [host(controlPlane)]
+        listed.spec.pools[0].hosts = workers.map(host)
+        return listed
+    }
 
     private var wantedOrNone: Cluster? {
         get { wanted }

@@ -1,0 +1,64 @@
+import ClusterModel
+import Foundation
+import Planning
+import SimulatedCloud
+import StateStore
+import TestSupport
+import Testing
+
+@testable import Operations
+
+/// Two workers and a spare host, so that a roll has a plan for each worker. A host is called by the last number of its address.
+@Suite struct SpareHostTests {
+    private static let old = KubernetesVersion(major: 1, minor: 35, patch: 6)
+    private static let new = KubernetesVersion(major: 1, minor: 36, patch: 3)
+    private static let otherWorker = "demo-nodes-a-2"
+
+    private static func host(_ number: Int) -> HostSpec { HostSpec(address: Fixtures.address("192.0.2.\(number)"), zone: "local-a") }
+
+    private static func pool(_ name: String, on hosts: [Int], count: Int) -> PoolSpec {
+        var pool = PoolSpec(name: name, zones: ["local-a"], count: count, instanceType: "local.small")
+        pool.hosts = hosts.map { host($0) }
+        return pool
+    }
+
+    private static func cluster(on hosts: [Int] = [11, 12, 13], count: Int = 2) -> Cluster {
+        var cluster = Fixtures.cluster()
+        cluster.spec.cloud.provider = .simulatedHosts
+        cluster.spec.kubernetesVersion = old
+        cluster.spec.controlPlane.hosts = [host(1)]
+        cluster.spec.pools = [pool("nodes", on: hosts, count: count)]
+        cluster.spec.addons = []
+        return cluster
+    }
+
+    private static let hosts = CreatedCluster(cluster(), provider: .simulatedHosts, versions: [old, new])
+
+    private func roll(_ bench: Bench, _ selection: RollSelection, to spec: Cluster? = nil) async throws {
+        let options = RollCluster.Options(selection: selection)
+        _ = try await RollCluster(bench.context)("demo", spec: spec, options: options, yes: true) { _ in }
+    }
+
+    /// The hosts of the workers, the oldest first.
+    private func taken(_ bench: Bench) async throws -> [Int] {
+        let designs: [MachineDesign] = try await bench.state().machines.values.map(\.design)
+        let workers = designs.filter { $0.role == .worker }.sorted { $0.name < $1.name }
+        return workers.compactMap(\.host).map { Int($0.address.rawValue & 255) }
+    }
+
+    /// In their order, each as often as it was.
+    private func drained(_ bench: Bench) -> [String] {
+        bench.events.all.filter { $0.kind == .stepStarted && $0.action == .drainNode }.compactMap { $0.address?.name }
+    }
+
+    @Test func anUpgradeMovesEachWorkerToTheHostThatIsFree() async throws {
+        try await Self.hosts.copy { bench in
+            _ = try await UpgradeCluster(bench.context)("demo", yes: true) { _ in }
+            let releases: [String] = bench.world.with { $0.machines.values.compactMap(\.kubeletRelease) }
+            #expect(releases == ["1.36.3", "1.36.3", "1.36.3"])
+            #expect(drained(bench) == [Bench.controlPlaneNode, Bench.worker, Self.otherWorker])
+            #expect(try await taken(bench) == [13, 11])
+            #expect(try await bench.validate() == [:])
+        }
+    }
+}
