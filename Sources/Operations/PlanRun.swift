@@ -83,6 +83,7 @@ extension OperationContext {
                         cause: "the cluster could not be looked at whole", hint: "run the same command again to resume")
                 }
             }
+            if yes, run.rollsAll, try await session.known().rolling != nil { try await session.record(.rolling(nil)) }
             if yes, run.finishesRestore, let note = try await session.known().restoring {
                 if note.from != nil { try await rewriteSecrets(in: session) }
                 try await session.record(.restoring(nil))
@@ -118,8 +119,16 @@ extension ClusterSession {
         }
         let name = run.planners.count > 1 ? "\(run.operation)-\(plan.intent.rawValue)" : run.operation
         let report = try await runReleasing(plan, operation: name, removes: run.removesOnFailure)
-        if run.rollsAll, plan.isFirstPart != true { try await session.record(.rolling(nil)) }
+        if run.rollsAll, plan.isFirstPart == true { try await notePoolsChangedInPlace(by: plan) }
         return OperationResult(plan: plan, report: report)
+    }
+
+    /// A pool is changed in place by one plan. Its machines keep their ordinals, so each later part of a roll of all would take them again.
+    private func notePoolsChangedInPlace(by plan: Plan) async throws {
+        let state = try await session.known()
+        let done = Set(plan.changedInPlace.compactMap { state.machines[$0]?.design.pool })
+        guard !done.isEmpty, let rolling = state.rolling else { return }
+        try await session.record(.rolling(rolling.filter { !done.contains($0.key) }))
     }
 }
 

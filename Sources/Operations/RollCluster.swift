@@ -31,13 +31,17 @@ public struct RollCluster: Sendable {
         _ name: String, spec: Cluster? = nil, opensToWorld: Bool = false, options: Options = Options(), yes: Bool,
         preview: @Sendable (Plan) -> Void
     ) async throws -> OperationResult {
+        var changed: Set<String> = []
         let run = PlanRun(
             operation: "rolling-update",
             planners: [
                 { open, desired, before in
-                    try await open.plan(desired, drain: options.drain) { input in
-                        // The one that was chosen may have been what was in the way, and is gone.
-                        if before != nil, case .machine(let name) = options.selection, input.state.machines[name] == nil {
+                    if let before { changed.formUnion(before.changedInPlace) }
+                    return try await open.plan(desired, drain: options.drain) { [changed] input in
+                        // An earlier part may have dealt with the one that was chosen.
+                        if before != nil, case .machine(let name) = options.selection,
+                            input.state.machines[name] == nil || changed.contains(name)
+                        {
                             return try Planner.converge(input, intent: .roll)
                         }
                         return try Planner.roll(input, options.selection)

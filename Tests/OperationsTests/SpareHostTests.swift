@@ -61,4 +61,24 @@ import Testing
             #expect(try await bench.validate() == [:])
         }
     }
+
+    @Test func aRollOfAllRestartsTheControlPlaneOnce() async throws {
+        try await Self.hosts.copy { bench in
+            try await roll(bench, .all)
+            #expect(drained(bench) == [Bench.controlPlaneNode, Bench.worker, Self.otherWorker])
+            #expect(try await taken(bench) == [13, 11])
+            #expect(try await bench.state().rolling == nil)
+        }
+    }
+
+    /// The other worker moves to another pool, which takes two plans.
+    @Test func aMachineThatWasAskedForIsRestartedOnce() async throws {
+        try await Self.hosts.copy { bench in
+            var spec = Self.cluster(on: [11], count: 1)
+            spec.spec.pools.append(Self.pool("other", on: [12], count: 1))
+            try await roll(bench, .machine(Bench.worker), to: spec)
+            #expect(drained(bench).sorted() == [Bench.worker, Self.otherWorker])
+            #expect(try await bench.state().machines["demo-other-a-1"] != nil)
+        }
+    }
 }

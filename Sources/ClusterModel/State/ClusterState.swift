@@ -24,7 +24,8 @@ public struct ClusterState: Codable, Sendable, Equatable {
     public var movingTo: String?
     /// Where its machines were made, as `Cloud.account` has it. Nil until then, and for clusters of versions that did not note it.
     public var account: String?
-    /// By pool the highest ordinal that a roll of all machines began with, until it is done: newer ones are its own.
+    /// By pool the highest ordinal that a roll of all machines began with, until it is done: newer ones are its own. A pool that
+    /// was changed in place is left out from then on.
     public var rolling: [String: Int]?
     /// The restore that was begun last, until the cluster is what its spec says again.
     public var restoring: RestoreNote?
