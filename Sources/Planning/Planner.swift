@@ -76,7 +76,10 @@ public enum Planner {
         }
         if isHeldUp { converge.warnings.append("only the API knows what runs on machines: which of them go is planned once it answers") }
         if fleet.isFirstPart, input.desired.spec.cloud.provider.traits.borrowsHosts {
-            converge.warnings.append("this is the first part: update plans the rest once it is done, also after slipway apply")
+            let rest =
+                intent == .roll
+                ? "the rest is planned once it is done" : "update plans the rest once it is done, also after slipway apply"
+            converge.warnings.append("this is the first part: \(rest)")
         }
         if scope == .start {
             let lost = input.state.machines.values.filter { $0.isLost(seen: input.seen.machines[$0.name]) }.map(\.name).sorted()

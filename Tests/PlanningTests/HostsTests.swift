@@ -159,9 +159,7 @@ import Testing
     }
 
     @Test func aRollWithASpareNeverLacksAWorker() throws {
-        var world = World(cluster([pool("nodes", [host(11), host(12), host(13)], count: 2)]))
-        try world.converge()
-        world.state.rolling = [MachineRole.controlPlanePool: 0, "nodes": 2]
+        var world = try rolling()
         var parts: [Bool] = []
         repeat {
             let plan = try Planner.roll(world.input, .all)
@@ -172,6 +170,22 @@ import Testing
         } while parts.last == true && parts.count < 3
         #expect(parts == [true, false])
         #expect(taken(world, by: "nodes") == [13, 11])
+    }
+
+    /// At the beginning of a roll of all workers, with a spare on 13.
+    private func rolling() throws -> World {
+        var world = World(cluster([pool("nodes", [host(11), host(12), host(13)], count: 2)]))
+        try world.converge()
+        world.state.rolling = ["nodes": 2]
+        return world
+    }
+
+    @Test func theFirstMachineOnASpareIsValidatedBeforeAWorkerGoes() throws {
+        let plan = try Planner.roll(rolling().input, .all)
+        let validate = try step(.validateNode, try step(.createMachine, in: plan).address.name, in: plan)
+        let before = ancestors(of: try step(.drainNode, in: plan), in: plan)
+        #expect(before.contains(validate.id))
+        #expect(plan.warnings == ["this is the first part: the rest is planned once it is done"])
     }
 
     @Test func hostsThatMoveLeaveOneAtATime() throws {

@@ -202,7 +202,8 @@ struct PoolRoster: Equatable {
             design.replaces = member.entry.name
             swaps.append(Swap(old: member.retirement(reason, input), new: design, style: style))
         }
-        needsCanary = !members.contains { $0.isHealthy && $0.outdated == nil }
+        // One that waits for a spare proves nothing of new machines.
+        needsCanary = !members.contains { $0.isHealthy && $0.outdated == nil && !rolled.contains($0.entry.name) }
     }
 
     /// Turn by turn from each zone, so that no zone loses all its old machines at once.
