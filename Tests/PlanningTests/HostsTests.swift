@@ -188,6 +188,18 @@ import Testing
         #expect(plan.warnings == ["this is the first part: the rest is planned once it is done"])
     }
 
+    @Test func anInterruptedRollDoesNotTryToGiveASilentWorkerBack() throws {
+        var world = try rolling()
+        let (old, silent) = (try machine(on: 11, world).name, try machine(on: 12, world).name)
+        let first = try Planner.roll(world.input, .all)
+        let new = try step(.createMachine, in: first).address.name
+        for step in first.steps where step.address.name.hasPrefix(new) { world.perform(step) }
+        silence(silent, in: &world)
+        let plan = try Planner.roll(world.input, .all)
+        let going: [String] = plan.steps.filter { $0.action.name == .deleteMachine }.map(\.address.name)
+        #expect(going == [old])
+    }
+
     @Test func hostsThatMoveLeaveOneAtATime() throws {
         var world = try standing()
         world.desired = cluster([pool("renamed", [host(11), host(12)])])

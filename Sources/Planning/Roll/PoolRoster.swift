@@ -65,9 +65,13 @@ struct PoolRoster: Equatable {
 
         let moving = scope.removes ? removeUnlisted(from: &members, input: input, ranges: &ranges) : []
         if scope.removes {
-            var victims = Self.surplus(of: members, count: count, scope: scope)
             let names = Set(members.map(\.entry.name))
-            succeeded = min(victims.count, members.count { $0.entry.replaces.map(names.contains) ?? false })
+            let replaced: [String] = members.compactMap(\.entry.replaces).filter { names.contains($0) }
+            // Where only a roll has made them too many, a silent host that has no successor stays: it cannot be given back.
+            let isOfRoll = members.count - count <= replaced.count
+            let candidates = members.filter { !isOfRoll || !Converge.isLeftAlone($0.situation) || replaced.contains($0.entry.name) }
+            var victims = Self.surplus(of: candidates, count: max(0, count - (members.count - candidates.count)), scope: scope)
+            succeeded = min(victims.count, replaced.count)
             if let spec, scope == .update {
                 func isOfAnotherSize(_ member: Member) -> Bool { member.entry.instanceType != spec.instanceType }
                 let going = Set(victims.map(\.entry.name))
