@@ -49,6 +49,15 @@ extension PlanningInput {
     var takenHosts: Set<IPv4Address> {
         Set(state.machines.values.filter { !$0.isLost(seen: seen.machines[$0.name]) }.compactMap { $0.host?.address })
     }
+
+    /// Whether its host is to be given back, and it does not serve: it never came so far, or a run has begun to remove it. A plan that
+    /// removes nothing leaves such a machine out. It would claim a host that is no longer listed, or install on one that is half clean.
+    func isAbandoned(_ entry: MachineEntry) -> Bool {
+        guard entry.host != nil else { return false }
+        guard entry.providerID == nil || knowsWorkload && seen.nodes[entry.name] == nil else { return false }
+        if PoolHosts(entry.pool, of: desired.spec)?.lists(entry.design) != true { return true }
+        return state.machines.values.contains { $0.design.replaces == entry.name }
+    }
 }
 
 extension [Step] {

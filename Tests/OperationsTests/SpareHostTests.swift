@@ -39,6 +39,18 @@ import Testing
         _ = try await RollCluster(bench.context)("demo", spec: spec, options: options, yes: true) { _ in }
     }
 
+    private func reconcile(_ bench: Bench) async throws -> [Plan] {
+        try await ReconcileCluster(bench.context)("demo", yes: true) { _ in }.map(\.plan)
+    }
+
+    /// Runs `body`, which ends at the first call with this prefix.
+    private func fail(_ bench: Bench, at prefix: String, _ body: () async throws -> Void) async {
+        bench.world.fail { call, _ in call.hasPrefix(prefix) ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil }
+        let outcome: Void? = try? await body()
+        if outcome != nil { Issue.record("no call began with \(prefix)") }
+        bench.world.fail(nil)
+    }
+
     /// The hosts of the workers, the oldest first.
     private func taken(_ bench: Bench) async throws -> [Int] {
         let designs: [MachineDesign] = try await bench.state().machines.values.map(\.design)
@@ -79,6 +91,27 @@ import Testing
             try await roll(bench, .machine(Bench.worker), to: spec)
             #expect(drained(bench).sorted() == [Bench.worker, Self.otherWorker])
             #expect(try await bench.state().machines["demo-other-a-1"] != nil)
+        }
+    }
+
+    @Test func aReconcileClaimsNoHostWhoseLineIsGone() async throws {
+        try await Self.hosts.copy { bench in
+            await fail(bench, at: "createMachine") { _ = try await bench.update(Self.cluster(count: 3)) }
+            #expect(try await taken(bench) == [11, 12, 13])
+            _ = try await ReplaceSpec(bench.context)(Self.cluster(on: [11, 12]))
+            _ = try await reconcile(bench)
+            #expect(bench.world.with { $0.made.count } == 3)
+            #expect(try await taken(bench) == [11, 12])
+        }
+    }
+
+    @Test func aReconcileInstallsNothingOnAHostThatIsHalfGivenBack() async throws {
+        try await Self.hosts.copy { bench in
+            await fail(bench, at: "deleteMachine") { try await roll(bench, .machine(Bench.worker)) }
+            let intents: [Plan.Intent] = try await reconcile(bench).map(\.intent)
+            #expect(intents == [.update])
+            #expect(try await taken(bench) == [12, 13])
+            #expect(try await bench.validate() == [:])
         }
     }
 }

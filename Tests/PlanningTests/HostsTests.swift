@@ -233,6 +233,14 @@ import Testing
         #expect(!plan.steps.contains { $0.action.name == .stopServices })
     }
 
+    @Test func aRepairLetsNoControlPlaneHostJoinAgainWhoseLineIsGone() throws {
+        var world = try standing(controlPlane: [host(1), host(2), host(3)])
+        world.desired = cluster(controlPlane: [host(2), host(3), host(4)], world.desired.spec.pools)
+        for step in try world.plan().steps where step.action.name != .deleteMachine { world.perform(step) }
+        let plan = try Planner.repair(world.input)
+        #expect(plan.steps.map(\.id) == [])
+    }
+
     /// It does not list the later host, so no look would find that.
     @Test func anOlderCopyOfTheStoreIsKnownByTheOrdinalsOnTheControlPlane() throws {
         var world = try standing()

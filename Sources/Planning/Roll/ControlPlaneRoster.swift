@@ -83,6 +83,12 @@ struct ControlPlaneRoster: Equatable {
                 ranges.handOn(victim.podCIDR, by: isDead(machine) ? .lost : .replaced)
             }
         }
+        if !scope.removes {
+            // Etcd counts on a member, with or without a node.
+            left.removeAll { entry in
+                input.isAbandoned(entry) && (entry.providerID == nil || members?.contains(entry.name) == false)
+            }
+        }
         if scope == .grow, let members {
             // One that has left etcd, or never joined, and is too many, is not to join now.
             let idle = left.filter { !members.contains($0.name) }.prefix(max(0, left.count - max(1, spec.count))).map(\.name)

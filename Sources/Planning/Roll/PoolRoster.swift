@@ -63,6 +63,7 @@ struct PoolRoster: Equatable {
         }
         self.lost = lost.map { $0.retirement(Reason("machine", old: "lost: its cloud no longer has it"), input) }
 
+        if !scope.removes { members.removeAll { input.isAbandoned($0.entry) } }
         let moving = scope.removes ? removeUnlisted(from: &members, input: input, ranges: &ranges) : []
         if scope.removes {
             let names = Set(members.map(\.entry.name))
