@@ -63,9 +63,12 @@ extension OperationContext {
             var results: [OperationResult] = []
             for (index, planner) in run.planners.enumerated() {
                 var plan = try await planner(open, desired, nil)
-                if run.planners.count > 1, plan.isEmpty, plan.isFirstPart != true { continue }
+                let isLast = index == run.planners.count - 1
+                // Where no plan was shown, nobody would hear of a machine that is left as it is.
+                let hasNews = isLast && results.isEmpty && !plan.warnings.isEmpty
+                if run.planners.count > 1, plan.isEmpty, plan.isFirstPart != true, !hasNews { continue }
                 // It would fail at that machine, and keep the roll from starting that replaces it.
-                if index < run.planners.count - 1, plan.isFirstPart != true, try await open.waitsForSilentMachine(plan) { continue }
+                if !isLast, plan.isFirstPart != true, try await open.waitsForSilentMachine(plan) { continue }
                 preview(plan)
                 // Later plans depend on what comes of this one.
                 guard yes else { return results + [OperationResult(plan: plan, report: nil)] }

@@ -114,4 +114,17 @@ import Testing
             #expect(try await bench.validate() == [:])
         }
     }
+
+    @Test func aReconcileWithNothingToDoStillWarnsOfASilentWorker() async throws {
+        try await Self.hosts.copy { bench in
+            bench.world.machine(Bench.worker) { machine in
+                machine.hangs = true
+                machine.record.isSilent = true
+            }
+            let plans = try await reconcile(bench)
+            let warnings: [String] = plans.flatMap(\.warnings)
+            #expect(plans.map(\.steps.count) == [0])
+            #expect(warnings.contains { $0.hasPrefix("\(Bench.worker) does not answer") })
+        }
+    }
 }
