@@ -14,7 +14,7 @@ extension Converge {
 
     /// Hosts that were removed while they were silent, and are listed again. They still say that they are machines of the cluster.
     private var returnedHosts: [MachineRecord] {
-        guard input.desired.spec.cloud.provider.traits.borrowsHosts else { return [] }
+        guard input.borrowsHosts else { return [] }
         let members = ControlPlaneRules.memberNames(input)
         return input.observation.cloud.machines.filter { machine in
             // Whatever the state says, nothing is wiped that etcd may count on.
@@ -45,6 +45,8 @@ extension Converge {
 }
 
 extension PlanningInput {
+    var borrowsHosts: Bool { desired.spec.cloud.provider.traits.borrowsHosts }
+
     /// The addresses of hosts that are machines, or about to be.
     var takenHosts: Set<IPv4Address> {
         Set(state.machines.values.filter { !$0.isLost(seen: seen.machines[$0.name]) }.compactMap { $0.host?.address })
@@ -57,18 +59,6 @@ extension PlanningInput {
         guard entry.providerID == nil || knowsWorkload && seen.nodes[entry.name] == nil else { return false }
         if PoolHosts(entry.pool, of: desired.spec)?.lists(entry.design) != true { return true }
         return state.machines.values.contains { $0.design.replaces == entry.name }
-    }
-}
-
-extension [Step] {
-    /// The same where each deletion of a machine says that its host is given back, if that is what the cloud does.
-    func worded(for provider: CloudProvider) -> [Step] {
-        guard provider.traits.borrowsHosts else { return self }
-        return map { step in
-            var step = step
-            if step.action.name == .deleteMachine { step.reason.new = Reason.hostIsGivenBack }
-            return step
-        }
     }
 }
 

@@ -18,6 +18,8 @@ struct Converge {
     var builder = PlanBuilder()
     var grants: [TokenGrant] = []
     var warnings: [String] = []
+    /// As `Plan.networkSummary`.
+    private(set) var networkSummary: String?
 
     /// The last step that prepares the ground (secrets, network); nil when both are there.
     private(set) var ground: [String] = []
@@ -165,12 +167,14 @@ struct Converge {
             } ?? []
         guard observed?.isUp != true || input.state.network != observed?.record || !differences.isEmpty else { return }
         let cidr = input.state.network?.cidr ?? spec.cloud.settings.machineRange
+        let summary: String? = observed == nil ? try spec.networkSummary() : nil
+        networkSummary = summary
         ground.append(
             builder.add(
                 Address(.network, name),
                 .cloud(.ensureNetwork(cidr: cidr, podCIDR: spec.network.podCIDR, serviceCIDR: spec.network.serviceCIDR)), after: ground,
                 reason: observed == nil
-                    ? Reason("network", new: try spec.networkSummary() ?? cidr.map { "\($0)" } ?? "a free range")
+                    ? Reason("network", new: summary ?? cidr.map { "\($0)" } ?? "a free range")
                     : NetworkDifference.summary(differences) ?? Reason("network", old: "down", new: "up")))
     }
 

@@ -24,6 +24,11 @@ struct Fleet: Equatable {
         bastions.comesFirst || controlPlaneRoster.isFirstPart || rosters.contains(where: \.isFirstPart)
     }
 
+    /// Whether machines stay that only a rolling update changes or removes.
+    var needsRoll: Bool {
+        !controlPlaneRoster.outdated.isEmpty || rosters.contains { !$0.outdated.isEmpty || !$0.waiting.isEmpty }
+    }
+
     /// - Throws: `.invalidSpec` when the pod range is used up; what a pool's roster throws.
     init(_ input: PlanningInput, scope: RosterScope) throws {
         do {

@@ -61,8 +61,8 @@ extension Planner {
                 reason: Reason("state and secrets", old: "stored"))
         }
         return Plan(
-            intent: .delete, cluster: cluster, steps: builder.steps.worded(for: provider),
-            warnings: remarks(on: volumes, deletingVolumes: deletingVolumes))
+            intent: .delete, cluster: cluster, steps: builder.steps, warnings: remarks(on: volumes, deletingVolumes: deletingVolumes),
+            givesHostsBack: provider.traits.borrowsHosts)
     }
 
     /// Which volumes stay, and why.

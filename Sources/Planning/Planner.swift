@@ -45,7 +45,7 @@ public enum Planner {
             intent: .restore, cluster: input.state.identity, steps: converge.builder.steps,
             tokens: [TokenGrant(.etcdMembership, count: 1), TokenGrant(.unavailable(pool: MachineRole.controlPlanePool), count: 1)],
             warnings: converge.warnings,
-            isFirstPart: fleet.bastions.comesFirst ? true : nil)
+            isFirstPart: fleet.bastions.comesFirst ? true : nil, networkSummary: converge.networkSummary)
     }
 
     private static func plan(_ input: PlanningInput, intent: Plan.Intent, scope: RosterScope) throws -> Plan {
@@ -75,7 +75,7 @@ public enum Planner {
             try converge.buildStart(ofEtcdOn: asleep)
         }
         if isHeldUp { converge.warnings.append("only the API knows what runs on machines: which of them go is planned once it answers") }
-        if fleet.isFirstPart, input.desired.spec.cloud.provider.traits.borrowsHosts {
+        if fleet.isFirstPart, input.borrowsHosts {
             let rest =
                 intent == .roll
                 ? "the rest is planned once it is done" : "update plans the rest once it is done, also after slipway apply"
@@ -92,13 +92,14 @@ public enum Planner {
         let aged = converge.builder.steps.isEmpty || intent != .create ? [] : warnings(on: converge.version, input)
         let isFirstPart = fleet.isFirstPart || !asleep.isEmpty || isHeldUp || isBlind
         return Plan(
-            intent: intent, cluster: input.state.identity, steps: converge.builder.steps.worded(for: input.desired.spec.cloud.provider),
+            intent: intent, cluster: input.state.identity, steps: converge.builder.steps,
             tokens: [
                 TokenGrant(.etcdMembership, count: 1), TokenGrant(.unavailable(pool: MachineRole.controlPlanePool), count: 1),
             ] + converge.grants, warnings: aged + converge.warnings + fleet.controlPlaneRoster.warnings + forecast.warnings,
             notes: forecast.notes.isEmpty ? nil : forecast.notes,
             isFirstPart: isFirstPart ? true : nil,
-            deletesVolumes: input.drain.deletesVolumes)
+            deletesVolumes: input.drain.deletesVolumes, needsRoll: fleet.needsRoll, givesHostsBack: input.borrowsHosts,
+            networkSummary: converge.networkSummary)
     }
 
     private static func warnings(on version: KubernetesVersion, _ input: PlanningInput) -> [String] {

@@ -78,6 +78,14 @@ import Testing
         #expect(next.steps.isEmpty, "a new order moves no machine")
     }
 
+    @Test func onlyANewNetworkIsDescribed() throws {
+        var world = World(cluster([pool("nodes", [host(11)])]))
+        #expect(try world.plan().networkSummary == "a tunnel between the hosts, on UDP port 8472")
+        try world.converge()
+        world.observation.cloud.network?.isUp = false
+        #expect(try world.plan().networkSummary == nil)
+    }
+
     @Test func aRemovedHostIsDrainedAfterTheSpareHasJoined() throws {
         var world = try standing()
         let old = try machine(on: 11, world).name
@@ -86,9 +94,9 @@ import Testing
         let new = try step(.createMachine, in: plan).address.name
         let admit = try step(.admitNode, new, in: plan)
         let before = ancestors(of: try step(.drainNode, old, in: plan), in: plan)
-        let delete = try step(.deleteMachine, old, in: plan)
+        _ = try step(.deleteMachine, old, in: plan)
         #expect(before.contains(admit.id))
-        #expect(delete.reason.new == Reason.hostIsGivenBack)
+        #expect(plan.givesHostsBack == true)
         try world.converge()
         #expect(taken(world, by: "nodes") == [12, 13])
     }
@@ -139,6 +147,7 @@ import Testing
         let warnings = plan.warnings.filter { $0.contains(name) && $0.contains("192.0.2.12") }
         #expect(plan.steps.map(\.id) == [])
         #expect(warnings.count == 1)
+        #expect(plan.needsRoll == nil)
     }
 
     @Test func aHostThatReturnsIsCleanedBeforeItIsClaimedAgain() throws {

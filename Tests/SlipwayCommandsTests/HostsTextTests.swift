@@ -35,9 +35,10 @@ import Testing
         design.host = HostSpec(address: address)
         let machine = Address(.machine, "one")
         let claim = Step(machine, .cloud(.createMachine(design: design)), reason: Reason("machine"))
-        let release = Step(machine, .cloud(.deleteMachine), reason: Reason("hosts", new: Reason.hostIsGivenBack))
-        #expect(StepText.text(claim) == "one: worker, on 192.0.2.1, zone a, pods 10.244.1.0/24")
-        #expect(StepText.text(release) == "one with its data; its host is given back")
+        let release = Step(machine, .cloud(.deleteMachine), reason: Reason("hosts"))
+        let plan = Plan(intent: .update, cluster: Fixtures.state.identity, steps: [claim, release], givesHostsBack: true)
+        #expect(StepText.text(claim, in: plan) == "one: worker, on 192.0.2.1, zone a, pods 10.244.1.0/24")
+        #expect(StepText.text(release, in: plan) == "one with its data; its host is given back")
     }
 
     @Test func commandsRunAsRootAndShellsAsTheUser() {

@@ -166,14 +166,22 @@ import Testing
         #expect(plain == PlanText(plan: PlanTextTests.contentChange, page: Page(width: 80, color: false)).text, "and nothing else differs")
     }
 
+    @Test(arguments: [true, false]) func anEmptyPlanSpeaksOfARollOnlyIfOneIsNeeded(needsRoll: Bool) {
+        let plan = Plan(
+            intent: .update, cluster: Fixtures.state.identity, steps: [], warnings: ["demo-payroll-a-1 does not answer"],
+            needsRoll: needsRoll)
+        let text = PlanText(plan: plan, page: Page(width: 80, color: false)).text
+        #expect(text.contains("apart from what has to be rolled") == needsRoll)
+    }
+
     @Test func aSpotInstanceIsCalledOne() {
         let machine = Fixtures.machine(.worker)
         var design = MachineDesign(
             name: machine.name, pool: machine.pool, zone: machine.zone, role: machine.role, ordinal: 1, instanceType: "t3.medium",
             podCIDR: machine.podCIDR)
         func text() -> String {
-            StepText.text(
-                Step(Address(.machine, machine.name), .cloud(.createMachine(design: design)), reason: Reason("machine", new: "t3.medium")))
+            let step = Step(Address(.machine, machine.name), .cloud(.createMachine(design: design)), reason: Reason("machine"))
+            return StepText.text(step, in: Plan(intent: .update, cluster: Fixtures.state.identity, steps: [step]))
         }
         #expect(text().contains("worker, t3.medium, zone"))
         design.market = .spot

@@ -22,15 +22,22 @@ public struct Plan: Codable, Sendable, Equatable {
     public var isFirstPart: Bool?
     /// True where volumes on machines' own disks may go with them.
     public var deletesVolumes: Bool?
+    /// True where it leaves machines as they are that differ from the spec: those take a rolling update.
+    public var needsRoll: Bool?
+    /// True where a machine that is deleted is somebody's host, which is given back.
+    public var givesHostsBack: Bool?
+    /// What the network consists of that it makes; nil for one that is only a range, or is there already.
+    public var networkSummary: String?
 
     private enum CodingKeys: String, CodingKey {
-        case formatVersion, intent, cluster, steps, tokens, warnings, notes, deletesVolumes
+        case formatVersion, intent, cluster, steps, tokens, warnings, notes, deletesVolumes, needsRoll, givesHostsBack, networkSummary
         case isFirstPart = "opensTheWay"
     }
 
     public init(
         intent: Intent, cluster: ClusterIdentity, steps: [Step], tokens: [TokenGrant] = [], warnings: [String] = [],
-        notes: [String]? = nil, isFirstPart: Bool? = nil, deletesVolumes: Bool? = nil
+        notes: [String]? = nil, isFirstPart: Bool? = nil, deletesVolumes: Bool? = nil, needsRoll: Bool = false,
+        givesHostsBack: Bool = false, networkSummary: String? = nil
     ) {
         self.intent = intent
         self.cluster = cluster
@@ -40,6 +47,9 @@ public struct Plan: Codable, Sendable, Equatable {
         self.notes = notes
         self.isFirstPart = isFirstPart
         self.deletesVolumes = deletesVolumes
+        self.needsRoll = needsRoll ? true : nil
+        self.givesHostsBack = givesHostsBack ? true : nil
+        self.networkSummary = networkSummary
     }
 
     public var isEmpty: Bool { steps.isEmpty }
@@ -108,9 +118,6 @@ public struct Reason: Codable, Sendable, Equatable {
     public var field: String
     public var old: String?
     public var new: String?
-
-    /// What becomes of a deleted machine that was somebody's host.
-    public static let hostIsGivenBack = "its host is given back"
 
     public init(_ field: String, old: String? = nil, new: String? = nil) {
         self.field = field

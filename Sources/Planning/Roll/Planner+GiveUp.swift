@@ -26,6 +26,7 @@ extension Planner {
             builder.add(Address(.machine, name), .cloud(.deleteMachine), after: [routeless], guards: [.ownership], reason: reason)
         }
         return Plan(
-            intent: .repair, cluster: input.state.identity, steps: builder.steps, tokens: [TokenGrant(.etcdMembership, count: 1)])
+            intent: .repair, cluster: input.state.identity, steps: builder.steps, tokens: [TokenGrant(.etcdMembership, count: 1)],
+            givesHostsBack: input.borrowsHosts)
     }
 }

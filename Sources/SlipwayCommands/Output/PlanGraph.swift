@@ -10,7 +10,7 @@ enum PlanGraph {
         ]
         for step in plan.steps {
             let verb = PlanVerb(of: step.action)
-            let text = "\(verb.symbol) \(StepText.text(step))"
+            let text = "\(verb.symbol) \(StepText.text(step, in: plan))"
             let label = wrap(text, width: 36) + "\n\(step.address)"
             let color = step.isIrreversible ? "red" : verb == .make ? "darkgreen" : "goldenrod"
             lines.append("  \(quoted(step.id)) [label=\(quoted(label)), color=\(color)];")

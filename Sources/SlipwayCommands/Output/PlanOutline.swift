@@ -27,7 +27,7 @@ struct PlanOutline {
         }
         var groups: [(change: MachineChange, machines: [String])] = []
         for machine in order {
-            let change = MachineChange(machines[machine] ?? [], machine: machine)
+            let change = MachineChange(machines[machine] ?? [], machine: machine, in: plan)
             if let known = groups.firstIndex(where: { $0.change == change && names.pool(of: $0.machines[0]) == names.pool(of: machine) }) {
                 groups[known].machines.append(machine)
             } else {
@@ -51,7 +51,7 @@ struct PlanOutline {
     private var names: MachineNames { MachineNames(cluster: plan.cluster.name) }
 
     private func line(_ step: Step) -> String {
-        let text = names.shortened(StepText.text(step)) + (StepText.note(step) ?? "")
+        let text = names.shortened(StepText.text(step, in: plan)) + (StepText.note(step) ?? "")
         return PlanText(plan: plan, page: page).entry(PlanVerb(of: step.action), isIrreversible: step.action.isIrreversible, text)
     }
 
@@ -87,7 +87,7 @@ private struct MachineChange: Equatable {
     var isIrreversible: Bool
     var text: String
 
-    init(_ steps: [Step], machine: String) {
+    init(_ steps: [Step], machine: String, in plan: Plan) {
         isIrreversible = steps.contains { $0.action.isIrreversible }
         let actions = Set(steps.map(\.action.name))
         let drains = actions.contains(.drainNode) ? " after its pods have moved" : ""
@@ -102,7 +102,7 @@ private struct MachineChange: Equatable {
         }
         if let delete = steps.first(where: { $0.action.name == .deleteMachine }) {
             verb = .remove
-            text = "\(Self.place)\(StepText.loss(delete))\(drains)\(StepText.note(delete) ?? "")"
+            text = "\(Self.place)\(StepText.loss(in: plan))\(drains)\(StepText.note(delete) ?? "")"
             return
         }
         verb = steps.map { PlanVerb(of: $0.action) }.contains(.remove) ? .remove : .change
@@ -124,20 +124,20 @@ private struct MachineChange: Equatable {
         // What goes along with other steps is told only where there are none.
         let companions: [Action.Name] = [.connect, .validateNode, .taintNode, .cordonNode, .uncordonNode, .handOverEtcd]
         let own = steps.filter { !companions.contains($0.action.name) }
-        text = "\(Self.place): " + (own.isEmpty ? steps : own).map { Self.phrase($0, machine) }.joined(separator: "; ")
+        text = "\(Self.place): " + (own.isEmpty ? steps : own).map { Self.phrase($0, machine, in: plan) }.joined(separator: "; ")
     }
 
-    private static func phrase(_ step: Step, _ machine: String) -> String {
+    private static func phrase(_ step: Step, _ machine: String, in plan: Plan) -> String {
         let note = StepText.note(step)
         switch step.action.name {
         case .setRoute, .deleteRoute: return "route of its pods"
         case .installContent:
             // Digests differ from machine to machine, and say nothing to a person.
             let isDigest = step.reason.old?.contains(/^[0-9a-f]+$/) == true
-            return StepText.text(step) + (isDigest ? "" : note ?? "")
+            return StepText.text(step, in: plan) + (isDigest ? "" : note ?? "")
         default:
-            return (StepText.text(step) + (note ?? "")).replacing(" on \(machine)", with: "").replacing(" \(machine)", with: "")
-                .replacing("\(machine) ", with: "")
+            return (StepText.text(step, in: plan) + (note ?? "")).replacing(" on \(machine)", with: "")
+                .replacing(" \(machine)", with: "").replacing("\(machine) ", with: "")
         }
     }
 }

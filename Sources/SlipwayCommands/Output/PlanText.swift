@@ -42,8 +42,7 @@ struct PlanText {
 
     private var nothing: String {
         guard plan.warnings.isEmpty else {
-            let isRolled = plan.warnings.contains { $0.contains("roll") }
-            let head = "no changes to cluster \(plan.cluster.name)" + (isRolled ? " apart from what has to be rolled" : "")
+            let head = "no changes to cluster \(plan.cluster.name)" + (plan.needsRoll == true ? " apart from what has to be rolled" : "")
             return ([head] + warnings(plan.warnings)).joined(separator: "\n") + "\n"
         }
         return switch plan.intent {
@@ -67,7 +66,8 @@ struct PlanText {
     // MARK: Lines
 
     private func line(_ step: Step) -> String {
-        entry(PlanVerb(of: step.action), isIrreversible: step.action.isIrreversible, StepText.text(step) + (StepText.note(step) ?? ""))
+        let text = StepText.text(step, in: plan) + (StepText.note(step) ?? "")
+        return entry(PlanVerb(of: step.action), isIrreversible: step.action.isIrreversible, text)
     }
 
     /// The cluster's objects that go with a step, those with people's data apart.
@@ -97,12 +97,13 @@ struct PlanText {
         return order.map { machine in
             let steps = byMachine[machine] ?? []
             let brought = steps.filter { $0.action.name != .connect || StepText.note($0) != nil || steps.count == 1 }
+            let texts = brought.map { StepText.text($0, in: plan) }
             let notes = brought.map(StepText.note)
             // What holds of all is said once.
             if let note = notes[0], notes.count > 1, notes.allSatisfy({ $0 == note }) {
-                return entry(.change, "\(machine): " + brought.map(StepText.text).joined(separator: "; ") + note)
+                return entry(.change, "\(machine): " + texts.joined(separator: "; ") + note)
             }
-            return entry(.change, "\(machine): " + zip(brought, notes).map { StepText.text($0) + ($1 ?? "") }.joined(separator: "; "))
+            return entry(.change, "\(machine): " + zip(texts, notes).map { $0 + ($1 ?? "") }.joined(separator: "; "))
         }
     }
 }

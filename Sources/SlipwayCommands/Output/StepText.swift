@@ -12,17 +12,16 @@ enum StepText {
     }
 
     /// What follows the name of a machine that is deleted.
-    static func loss(_ delete: Step) -> String {
-        delete.reason.new == Reason.hostIsGivenBack ? " with its data; \(Reason.hostIsGivenBack)" : " with its disk"
+    static func loss(in plan: Plan) -> String {
+        plan.givesHostsBack == true ? " with its data; its host is given back" : " with its disk"
     }
 
-    static func text(_ step: Step) -> String {
+    static func text(_ step: Step, in plan: Plan) -> String {
         let name = step.address.name
         switch step.action {
         case .cloud(.ensureNetwork(let cidr, let pods, let services)):
-            // What a network is that consists of parts is the reason's to say.
-            let what = step.reason.new.flatMap { $0.hasPrefix("VPC ") || $0.hasPrefix("a ") && $0 != "a free range" ? $0 : nil }
-            return (what ?? "network \(cidr.map { "\($0)" } ?? "of a free range")") + ", pods \(pods), services \(services)"
+            let range = cidr.map { "\($0)" } ?? "of a free range"
+            return (plan.networkSummary ?? "network \(range)") + ", pods \(pods), services \(services)"
         case .cloud(.createMachine(let design)):
             return
                 "\(design.name): \(design.role.rawValue), \(Self.size(of: design)), zone \(design.zone)"
@@ -30,7 +29,7 @@ enum StepText {
                 + (design.replaces.map { ", replaces \($0)" } ?? "")
         case .cloud(.startMachine): return "start \(name)"
         case .cloud(.stopMachine): return "stop \(name)"
-        case .cloud(.deleteMachine): return name + loss(step)
+        case .cloud(.deleteMachine): return name + loss(in: plan)
         case .cloud(.resizeMachine(let instanceType)): return "\(name) becomes \(instanceType)"
         case .cloud(.setRoute(let range, let machine)): return "route \(range) to \(machine)"
         case .cloud(.deleteRoute(let range)): return "route \(range)"

@@ -60,7 +60,7 @@ import Testing
     @Test func theOnlyControlPlaneNodeIsChangedInPlaceAndTheDowntimeAnnounced() throws {
         let world = try controlPlane(1)
         let update = try world.plan()
-        #expect(update.isEmpty && update.warnings.count == 1)
+        #expect(update.isEmpty && update.warnings.count == 1 && update.needsRoll == true)
         #expect(update.warnings.first?.contains("the API does not answer while") == true)
         let plan = try Planner.roll(world.input, .differing)
         #expect(plan.newMachines.isEmpty && plan.warnings.contains { $0.contains("the API does not answer while") })
