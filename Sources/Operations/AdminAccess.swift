@@ -78,8 +78,8 @@ public struct AdminAccess: Sendable {
             throw SlipwayError(.refused, at: Address(.machine, machine), doing: "logging in", cause: "simulated machines have no shell")
         }
         let infrastructure = try context.infrastructure(place)
+        let clients = ClusterClients(infrastructure, secrets: secrets.encoded(), run: context.run)
         if state.machines[machine]?.host != nil {
-            let clients = ClusterClients(infrastructure, secrets: secrets.encoded(), run: context.run)
             let host = try await infrastructure.hosts.login(to: clients.login.endpoint(machine, state: state))
             return (host.via + [host]).map { KnownHost(endpoint: $0) }
         }
@@ -87,7 +87,6 @@ public struct AdminAccess: Sendable {
         let bastion = state.machines[machine].flatMap { state.bastion(to: $0) }
         let isApart = [state.machines[machine], bastion].contains { $0?.accessAddress != nil }
         let located = isApart ? state.refreshed(by: try await infrastructure.cloud.observe(state.identity)) : state
-        let clients = ClusterClients(infrastructure, secrets: secrets.encoded(), run: context.run)
         var way: [KnownHost] = []
         for hop in [bastion?.name, machine].compactMap({ $0 }) {
             let endpoint = try await clients.login.endpoint(hop, state: located)

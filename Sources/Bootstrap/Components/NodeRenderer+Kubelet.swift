@@ -29,16 +29,20 @@ extension NodeRenderer {
                 ]))
     }
 
+    /// Where the gate tries the API from the pod range.
+    private var gateTarget: (host: String, port: Int) {
+        if isControlPlane { return (input.late.address, NodePorts.api) }
+        // A worker on a host has the API on its loopback address, which no packet of the pod range reaches: only the Service tells.
+        if input.provider.traits.borrowsHosts { return (input.network.apiServiceAddress.description, 443) }
+        return (input.late.apiAddress, NodePorts.api)
+    }
+
     private var kubeletEnvironment: [(String, String)] {
         var values = [
             ("KUBELET_PKI", NodePaths.kubeletPKI), ("POD_RESOLV_CONF", NodePaths.podResolvConf), ("KERNEL_SETTINGS", "/proc/sys"),
         ]
         if input.network.connectsPods { values += [("BRIDGE", PodBridge.name), ("BRIDGE_IP", input.bridgeAddress.description)] }
-        // A worker on a host has the API on its loopback address, which no packet of the pod range reaches: only the Service tells.
-        let (host, port) =
-            !isControlPlane && input.provider.traits.borrowsHosts
-            ? (input.network.apiServiceAddress.description, 443)
-            : (isControlPlane ? input.late.address : input.late.apiAddress, NodePorts.api)
+        let (host, port) = gateTarget
         values += [
             ("API_HOST", host), ("API_PORT", String(port)),
             ("SERVICE_IP", input.network.apiServiceAddress.description), ("GATE_SECONDS", "60"),
