@@ -75,6 +75,24 @@ import Testing
         }
     }
 
+    /// The cloud of the file has no machine of the cluster, and the state would be rebuilt without any.
+    @Test func theClusterIsLookedForWhereTheCopySaysWhateverFileIsGiven() async throws {
+        try await Bench.withCluster { bench in
+            let copy = try FolderCopy(of: bench.store.root)
+            _ = try await bench.update(Fixtures.cluster(workers: 2))
+            let machines = try await bench.state().machines
+            try bench.putBack(copy)
+            var file = Fixtures.cluster()
+            file.spec.cloud.provider = .simulated
+            let there = bench.context
+            let elsewhere = Bench(folder: bench.folder, world: SimulatedWorld(provider: .simulated), store: "state").context
+            var context = there
+            context.infrastructure = { place in try (place.provider == .local ? there : elsewhere).infrastructure(place) }
+            try await RecoverCluster(context, RecoveryRequest())("demo", spec: file)
+            #expect(try await bench.state().machines == machines)
+        }
+    }
+
     /// No machine is new, so nothing shows that the copy is older: the cloud's word on sizes counts.
     @Test(arguments: [false, true]) func aMachineThatWasResizedSinceKeepsItsSize(isStopped: Bool) async throws {
         try await Bench.withCluster { bench in

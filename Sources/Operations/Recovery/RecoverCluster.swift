@@ -78,10 +78,8 @@ public struct RecoverCluster: Sendable {
     /// - Parameter old: the state of an older copy; nil where it is lost.
     private func recoverState(of name: String, spec: Cluster?, after old: ClusterState? = nil, into session: any StateSession) async throws
     {
-        // A state says where its cluster is. A spec counts before it only for its list of hosts.
-        let lister = old?.desired.spec.cloud.hosts != nil && spec?.spec.cloud.hosts != nil ? spec : nil
         let (cluster, open) =
-            if let old { (old.identity, try context.infrastructure(Self.place(of: [lister ?? old.desired], after: old))) } else {
+            if let old { (old.identity, try context.infrastructure(RecoveryPlace(old, given: spec).first)) } else {
                 try await find(name, spec: spec)
             }
         let fence = Fence(session, interrupt: context.interrupt)
@@ -111,20 +109,17 @@ public struct RecoverCluster: Sendable {
                 cause: "the spec that was given does not name the Kubernetes version that its machines run",
                 hint: "add spec.kubernetesVersion to it")
         }
-        let given = spec ?? old?.desired ?? desired
-        if infrastructure.cloud.provider.traits.borrowsHosts {
-            // The control plane may know of hosts that the spec at hand does not list.
-            infrastructure = try context.infrastructure(Self.place(of: [given, desired], after: old)).behind(fence)
+        let place: RecoveryPlace = if let old { RecoveryPlace(old, given: spec) } else { RecoveryPlace(spec ?? desired) }
+        if let wider = place.widened(by: desired) {
+            infrastructure = try context.infrastructure(wider).behind(fence)
             asked.seen = try await infrastructure.cloud.observe(cluster)
         }
         var rebuilt = try StateRebuild(
             cluster, lineage: old?.lineage ?? kit?.lineage ?? UUID().uuidString.lowercased(),
             serial: max(kit?.serial ?? 0, old?.serial ?? 0) + Self.serialsLeftOut, desired: desired, cloud: asked.seen)
         let remark = try await addLost(to: &rebuilt, infrastructure: infrastructure, secrets: &secrets, asked)
-        if remark != nil, infrastructure.cloud.provider.traits.borrowsHosts {
+        if remark != nil, let strict = place.strict {
             // Only its node tells of a machine whose host is silent. Without the API, a look that forgives no silence has to pass.
-            var strict = Self.place(of: [given], after: old)
-            strict.inventory?.forgetsSilentHosts = false
             _ = try await context.infrastructure(strict).cloud.observe(cluster)
         }
         var state = rebuilt.state
@@ -250,20 +245,6 @@ public struct RecoverCluster: Sendable {
 
     // MARK: Parts
 
-    /// Where the first spec's cloud is asked; on hosts, those of all the specs, with the host keys that an older state has.
-    private static func place(of specs: [Cluster], after old: ClusterState? = nil) -> CloudPlace {
-        var place = specs.first?.spec.place ?? CloudPlace(.local)
-        guard var inventory = place.inventory else { return place }
-        for spec in specs.dropFirst() { inventory.listed.merge(spec.spec.listedHosts) { first, _ in first } }
-        for entry in (old?.machines ?? [:]).values {
-            guard let address = entry.host?.address, inventory.listed[address]?.hostKey == nil else { continue }
-            inventory.listed[address]?.hostKey = entry.hostKeyFingerprint
-        }
-        inventory.forgetsSilentHosts = true
-        place.inventory = inventory
-        return place
-    }
-
     /// The keys to try. On people's hosts their own login serves, whichever key is named.
     private func identities(_ secrets: ClusterSecrets?, on cloud: any Cloud) -> [Secret] {
         cloud.provider.traits.borrowsHosts ? [Secret([])] : [secrets?.sshKey.privateKeyFile, request.sshKey].compactMap(\.self)
@@ -274,7 +255,7 @@ public struct RecoverCluster: Sendable {
         let lost = LostCluster(name: name, store: context.store)
         var clouds: [any Cloud] = []
         var unanswered: SlipwayError?
-        let places = spec.map { [Self.place(of: [$0])] } ?? request.places
+        let places = spec.map { [RecoveryPlace($0).first] } ?? request.places
         for place in places {
             do {
                 let infrastructure = try context.infrastructure(place)

@@ -1,0 +1,35 @@
+import ClusterModel
+import TestSupport
+import Testing
+
+@testable import Operations
+
+@Suite struct RecoveryPlaceTests {
+    private func cluster(on address: String) -> Cluster {
+        var cluster = Fixtures.cluster()
+        cluster.spec.cloud = CloudSpec(provider: .hosts, hosts: HostsCloudSpec())
+        cluster.spec.controlPlane.hosts = [HostSpec(address: Fixtures.address(address))]
+        return cluster
+    }
+
+    private func hosts(_ place: CloudPlace?) -> [String] {
+        guard let inventory = place?.inventory else { return [] }
+        return inventory.listed.keys.map { "\($0)" }.sorted()
+    }
+
+    private var old: ClusterState { ClusterState(lineage: "lineage", uid: "0011aabb", desired: cluster(on: "192.0.2.1")) }
+
+    @Test func aFileOfHostsCountsBeforeAnOlderCopy() {
+        let place = RecoveryPlace(old, given: cluster(on: "192.0.2.2"))
+        #expect(hosts(place.first) == ["192.0.2.2"])
+        #expect(hosts(place.widened(by: cluster(on: "192.0.2.3"))) == ["192.0.2.2", "192.0.2.3"])
+        #expect(hosts(place.strict) == ["192.0.2.2"])
+    }
+
+    @Test func aFileOfAnotherCloudCountsInNoLook() {
+        let place = RecoveryPlace(old, given: Fixtures.cluster())
+        for look in [place.first, place.widened(by: old.desired), place.strict] as [CloudPlace?] {
+            #expect(hosts(look) == ["192.0.2.1"])
+        }
+    }
+}
