@@ -32,4 +32,11 @@ import Testing
             #expect(hosts(look) == ["192.0.2.1"])
         }
     }
+
+    @Test func onlyTheStrictLookNeedsEveryAnswerAndNoneGivesAHostUp() {
+        let place = RecoveryPlace(cluster(on: "192.0.2.1"))
+        #expect(place.first.inventory?.needsEveryAnswer == false)
+        #expect(place.first.inventory?.forgetsSilentHosts == false)
+        #expect(place.strict?.inventory?.needsEveryAnswer == true)
+    }
 }

@@ -40,7 +40,7 @@ struct RecoveryPlace {
             guard let address = entry.host?.address, inventory.listed[address]?.hostKey == nil else { continue }
             inventory.listed[address]?.hostKey = entry.hostKeyFingerprint
         }
-        inventory.forgetsSilentHosts = !insists
+        inventory.passesOverSilentHosts = !insists
         place.inventory = inventory
         return place
     }

@@ -28,6 +28,11 @@ public struct HostInventory: Sendable, Hashable {
     public var members: [String: Member] = [:]
     /// The person's word that hosts which do not answer are gone, though the spec lists them.
     public var forgetsSilentHosts = false
+    /// Whether a look without a state is satisfied with the hosts that answer. Nothing is taken for gone by that.
+    public var passesOverSilentHosts = false
+
+    /// Without a state nobody knows whether a silent host is a machine. It would be taken for gone.
+    public var needsEveryAnswer: Bool { cluster == nil && !forgetsSilentHosts && !passesOverSilentHosts }
 
     /// Of no hosts at all.
     public init() {
