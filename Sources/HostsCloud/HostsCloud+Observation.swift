@@ -7,8 +7,7 @@ extension HostsCloud {
         if let preflighted, ContinuousClock.now < preflighted.until { asked = preflighted.hosts }
         preflighted = nil
         try await survey(allHosts.values.filter { !asked.contains($0.address) })
-        // Without a state nobody knows whether a silent host is a machine. It would be taken for gone.
-        if inventory.cluster == nil, !inventory.forgetsSilentHosts, let (address, error) = silentHosts.min(by: { $0.key < $1.key }) {
+        if inventory.needsEveryAnswer, let (address, error) = silentHosts.min(by: { $0.key < $1.key }) {
             throw SlipwayError(
                 .unreachable, at: Address(.host, "\(address)"), doing: "asking whose it is", cause: error.cause,
                 hint: (error.hint.map { "\($0); " } ?? "") + "if the host is gone for good, remove its line from the spec")
