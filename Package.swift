@@ -89,7 +89,8 @@ let package = Package(
             "SlipwayCommands",
             [
                 "Operations", "Engine", "Planning", "LocalCloud", "AWSCloud", "HostsCloud", "AWSAPI", "SSH", "KubernetesAPI", "Assets",
-                "StateStore", "PKI", "SpecFormat", "Bootstrap", "Addons", "HostFiles", "ClusterModel", argumentParser, yams, subprocess,
+                "StateStore", "PKI", "KopsImport", "SpecFormat", "Bootstrap", "Addons", "HostFiles", "ClusterModel", argumentParser, yams,
+                subprocess,
             ]),
         target(
             "Operations",
@@ -117,6 +118,7 @@ let package = Package(
         target("AWSCloud", ["AWSAPI", "AWSRequests", "ClusterModel"]),
         target("LocalCloud", ["HostFiles", "ClusterModel", "Templates", subprocess, systemPackage, mustache, crypto]),
         target("HostsCloud", ["Bootstrap", "ClusterModel", "Templates", subprocess, systemPackage, crypto]),
+        target("KopsImport", ["SpecFormat", "Addons", "ClusterModel"]),
         // The spec as people write it: a new message or rule concerns only the commands.
         target("SpecFormat", ["Addons", "ClusterModel", yams]),
         target("Addons", ["ClusterModel", yams]),
@@ -136,6 +138,7 @@ let package = Package(
         tests("HostFiles", [subprocess]),
         tests("Addons", [], exclude: ["Golden"]),
         tests("SpecFormat", [yams], exclude: ["Golden"]),
+        tests("KopsImport", ["Addons", "SpecFormat"]),
         tests("Bootstrap", ["Addons", yams, crypto, subprocess], exclude: ["Facts", "Golden"]),
         tests("PKI", [x509, crypto, yams]),
         tests(

@@ -1,0 +1,86 @@
+import ClusterModel
+import Foundation
+
+/// Who reaches the cluster, and under which name.
+extension Conversion {
+    /// How many ranges of API and SSH together a security group has rules for.
+    private static let mostRanges = 48
+
+    mutating func convertAccess() {
+        let forSSH = min(max(old["sshAccess"].children.count, 1), Self.mostRanges / 2)
+        let api = convertSources(of: "kubernetesApiAccess", to: "access.api", limit: Self.mostRanges - forSSH)
+        let ssh = convertSources(of: "sshAccess", to: "access.ssh", limit: Self.mostRanges - api.count)
+        cluster.spec.access = AccessSpec(api: api, ssh: ssh)
+        if (api + ssh).contains(IPv4CIDR.everywhere) {
+            notes.append("access lets in 0.0.0.0/0, as the old cluster did: name your own ranges, or give create --open-to-world")
+        }
+        convertKeys()
+        convertIssuer()
+        convertAPIName()
+    }
+
+    private mutating func convertSources(of key: String, to place: String, limit: Int) -> [IPv4CIDR] {
+        var ranges: [IPv4CIDR] = []
+        for item in old[key].children {
+            guard let text = item.text else { continue }
+            if text == "::/0" {
+                ledger.record(item, .changed("dropped: the cluster has no IPv6 addresses"))
+            } else if let range = item.range {
+                if !ranges.contains(range), ranges.count < limit { ranges.append(range) }
+                let full = Verdict.lost("a security group has no room for more ranges: name fewer, wider ones in \(place)")
+                ledger.record(item, ranges.contains(range) ? .carried(place) : full)
+            } else {
+                ledger.record(item, .lost("only IPv4 ranges are taken, no prefix lists: name its ranges in \(place)"))
+            }
+        }
+        guard ranges.isEmpty else { return ranges }
+        notes.append("\(place) needs a range and has only the cluster's own, \(aws.vpcCIDR): add the one that you run Slipway from")
+        return [aws.vpcCIDR]
+    }
+
+    private mutating func convertKeys() {
+        for credential in input.all(.sshKey) {
+            let field = credential.spec["publicKey"]
+            let key = (field.text ?? "").trimmingCharacters(in: .whitespacesAndNewlines)
+            if let objection = Self.objection(to: { $0.spec.access.sshPublicKeys = [key] }) {
+                ledger.record(field, .lost(objection))
+                continue
+            }
+            if !cluster.spec.access.sshPublicKeys.contains(key) { cluster.spec.access.sshPublicKeys.append(key) }
+            ledger.record(field, .carried("access.sshPublicKeys: it logs in as root"))
+        }
+    }
+
+    private mutating func convertIssuer() {
+        let server = old["kubeAPIServer"]
+        guard let issuer = server["oidcIssuerURL"].text, let client = server["oidcClientID"].text else { return }
+        // The API server's default, which is not Slipway's.
+        var oidc = OIDCSpec(issuer: issuer, clientID: client, usernameClaim: server["oidcUsernameClaim"].text ?? "sub")
+        if let claim = server["oidcGroupsClaim"].text { oidc.groupsClaim = claim }
+        let fields = ["oidcIssuerURL", "oidcClientID", "oidcUsernameClaim", "oidcGroupsClaim"].map { server[$0] }
+        guard Self.objection(to: { $0.spec.access.oidc = oidc }) == nil else {
+            // Not in the rule's words, which repeat a URL with its password.
+            for field in fields { ledger.record(field, .lost("the issuer, client or a claim is not valid: set access.oidc yourself")) }
+            return
+        }
+        cluster.spec.access.oidc = oidc
+        for field in fields { ledger.record(field, .carried("access.oidc")) }
+        for key in ["oidcUsernamePrefix", "oidcGroupsPrefix"] {
+            ledger.record(server[key], server[key].text == "oidc:" ? .carried("access.oidc") : .changed("the prefix is oidc:"))
+        }
+        ledger.record(server["oidcCAFile"], .lost("the file is not in the spec: put its text into access.oidc.certificateAuthority"))
+        notes.append("users and groups of the issuer have the prefix oidc: here. Change role bindings that name them otherwise")
+    }
+
+    /// Never `aws.dnsName`: the record is the old cluster's as long as that exists.
+    private mutating func convertAPIName() {
+        let field = old["masterPublicName"]
+        guard let name = field.text else { return }
+        var note = "the API has its load balancer's name, and port 6443 instead of 443"
+        // A name of gossip is in no zone.
+        if !name.hasSuffix(".k8s.local") {
+            note += ". Set aws.dnsName to \(TerminalText.clean(name)) only once the old cluster is gone: kops deletes that record"
+        }
+        ledger.record(field, .changed(note))
+    }
+}

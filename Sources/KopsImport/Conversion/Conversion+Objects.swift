@@ -1,0 +1,63 @@
+import Addons
+import ClusterModel
+import Foundation
+
+/// What runs in the cluster, and where its images come from.
+extension Conversion {
+    /// The entry of `manifests` for the objects that stood beside kops' own.
+    private static let objectsName = "from-kops"
+
+    mutating func add(_ manifest: ManifestSpec) {
+        let known = cluster.spec.manifests ?? []
+        cluster.spec.manifests = known + [manifest]
+    }
+
+    mutating func convertManifests() {
+        // kops installs none for a cluster that brings its own.
+        if old["certManager.enabled"].flag == true, old["certManager.managed"].flag != false {
+            add(ManifestSpec(name: "cert-manager"))
+            for key in ["certManager.enabled", "certManager.managed"] { ledger.record(old[key], .carried("the manifests cert-manager")) }
+        }
+        var texts: [String] = []
+        var owners: [AddonNote.Reference: String] = [:]
+        for object in input.all(.other) {
+            let isConfiguration = object.value["apiVersion"]?.text?.contains(".config.k8s.io/") == true
+            guard object.version == nil, !isConfiguration, let text = Self.json(object.value) else {
+                ledger.lose(all: object.root, "this is for kops or one of Kubernetes' components: check whether you depend on it")
+                continue
+            }
+            if let problem = Manifests.problems(text, of: Self.objectsName, owners: &owners).first(where: { !$0.isDoubt }) {
+                ledger.lose(all: object.root, "\(problem.message): apply it with kubectl, if you need it")
+            } else {
+                texts.append(text + "\n")
+                ledger.record(object.root, .carried("the manifests \(Self.objectsName)"))
+            }
+        }
+        if !texts.isEmpty { add(ManifestSpec(name: Self.objectsName, content: texts.joined(separator: "---\n"))) }
+    }
+
+    private static func json(_ value: JSONValue) -> String? {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = [.sortedKeys, .prettyPrinted, .withoutEscapingSlashes]
+        return (try? encoder.encode(value)).map { String(decoding: $0, as: UTF8.self) }
+    }
+
+    mutating func convertRegistries() {
+        var registries: [RegistrySpec] = []
+        for registry in old["containerd.registryMirrors"].children {
+            var mirrors: [String] = []
+            for item in registry.children {
+                guard let mirror = item.text else { continue }
+                let entry = RegistrySpec(name: registry.key, mirrors: [mirror])
+                if let objection = Self.objection(to: { $0.spec.registries = [entry] }) {
+                    ledger.record(item, .lost(objection))
+                } else {
+                    mirrors.append(mirror)
+                    ledger.record(item, .carried("registries"))
+                }
+            }
+            if !mirrors.isEmpty { registries.append(RegistrySpec(name: registry.key, mirrors: mirrors)) }
+        }
+        if !registries.isEmpty { cluster.spec.registries = registries }
+    }
+}

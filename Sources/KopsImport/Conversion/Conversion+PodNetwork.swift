@@ -1,0 +1,61 @@
+import ClusterModel
+
+/// The addresses of pods and Services, and who connects them.
+extension Conversion {
+    /// With a /24 for as many machines as a cluster can have.
+    static let widePodRanges: [IPv4CIDR] = ["100.96.0.0/11", "10.224.0.0/11"].compactMap { IPv4CIDR($0) }
+
+    mutating func convertRanges() {
+        let taken = oldRanges + [aws.vpcCIDR]
+        // While all is rolled at once, with a new control plane node and two bastions.
+        var machines = cluster.spec.controlPlane.count + 3
+        for pool in cluster.spec.pools { machines += pool.count + pool.update.maxSurge.count(of: pool.count, roundingUp: true) }
+        let room = 1 << (NetworkSpec.machinePodPrefix - SpecDefaults.podCIDR.prefix)
+        let usual: [IPv4CIDR] = machines <= room ? [SpecDefaults.podCIDR] : []
+        let pods = Self.first(of: usual + Self.widePodRanges, outside: taken)
+        let others = ["100.64.0.0/16", "198.18.0.0/16"].compactMap { IPv4CIDR($0) }
+        let services = Self.first(of: [SpecDefaults.serviceCIDR] + others, outside: taken)
+        cluster.spec.network.podCIDR = pods
+        cluster.spec.network.serviceCIDR = services
+        let note = "pods are in \(pods), Services in \(services): change fixed addresses of Services, and ranges in network policies"
+        for key in ["nonMasqueradeCIDR", "podCIDR", "serviceClusterIPRange"] where old[key].range != nil {
+            ledger.record(old[key], .changed(note))
+        }
+    }
+
+    private struct PodNetwork {
+        /// Its keys below kops' `networking`.
+        let keys: [String]
+        var provider: PodNetworkProvider? = .other
+        var manifests: String?
+        let verdict: Verdict
+    }
+
+    private static let podNetworks: [PodNetwork] = [
+        PodNetwork(keys: ["cni", "external"], verdict: .carried("network.provider is none: add your network to manifests")),
+        PodNetwork(keys: ["calico"], manifests: "calico", verdict: .carried("network.provider is none, with the manifests calico")),
+        PodNetwork(keys: ["flannel"], manifests: "flannel", verdict: .carried("network.provider is none, with the manifests flannel")),
+        PodNetwork(keys: ["canal"], manifests: "calico", verdict: .changed("Calico connects the pods and enforces network policies")),
+        PodNetwork(
+            keys: ["kubenet", "kopeio", "kindnet", "weave", "kuberouter"], provider: nil,
+            verdict: .changed("Slipway's own network connects the pods, and enforces network policies")),
+        PodNetwork(keys: ["cilium"], verdict: .lost("network.provider is none: add Cilium's chart to manifests, or no node becomes ready")),
+        PodNetwork(
+            keys: ["amazonvpc"],
+            verdict: .lost("pods get no addresses of the VPC: add a network to manifests, or set network.provider to bridge")),
+    ]
+
+    mutating func convertPodNetwork() {
+        for network in Self.podNetworks {
+            guard let chosen = network.keys.map({ old["networking.\($0)"] }).first(where: \.exists) else { continue }
+            cluster.spec.network.provider = network.provider
+            if let name = network.manifests { add(ManifestSpec(name: name)) }
+            ledger.record(chosen, network.verdict)
+            // With settings below it, no field stands for the choice itself.
+            if chosen.field == nil { notes.append("\(chosen.key): \(network.verdict.note)") }
+            let backend = old["networking.flannel.backend"]
+            if chosen.key == "flannel", backend.text == "vxlan" { ledger.record(backend, network.verdict) }
+            return
+        }
+    }
+}

@@ -1,0 +1,127 @@
+import ClusterModel
+
+/// A pool for each group of nodes.
+extension Conversion {
+    mutating func convertPool(_ group: KopsObject) {
+        let name = poolName(for: group)
+        let type = Self.instanceTypes(of: group).first ?? Self.defaultType
+        let zones = convertZones(of: group, to: "pools[].zones")
+        let count = convertCount(of: group)
+        var pool = PoolSpec(name: name, zones: zones, count: count, instanceType: type)
+        ledger.record(group.root["metadata.name"], name == group.name ? .carried("pools[].name") : .changed("the pool is called \(name)"))
+        ledger.record(group.spec["role"], .carried("pools"))
+        convertType(of: group, to: type, at: "pools[].instanceType")
+        pool.spot = convertSpot(of: group)
+        pool.labels = convertLabels(of: group, pool: name)
+        pool.taints = convertTaints(of: group)
+        pool.update = convertUpdate(of: group, count: count)
+        cluster.spec.pools.append(pool)
+    }
+
+    private mutating func convertCount(of group: KopsObject) -> Int {
+        let least = group.spec["minSize"]
+        let most = group.spec["maxSize"]
+        // What kops takes without one.
+        var count = 2
+        if let number = least.number, Self.objection(to: { Self.fit(number, into: &$0) }) == nil {
+            count = number
+            ledger.record(least, .carried("pools[].count"))
+        }
+        if most.number == count {
+            ledger.record(most, .carried("pools[].count"))
+        } else if most.number != nil {
+            ledger.record(most, .lost("pools do not scale: count is \(count). Look up how many machines run today, and set that"))
+        }
+        return count
+    }
+
+    /// Gives the trial's pool a count, and its pods room for any.
+    private static func fit(_ count: Int, into trial: inout Cluster) {
+        trial.spec.pools[0].count = count
+        trial.spec.network.podCIDR = widePodRanges[0]
+    }
+
+    private mutating func convertSpot(of group: KopsObject) -> Bool {
+        let policy = group.spec["mixedInstancesPolicy"]
+        let price = group.spec["maxPrice"]
+        let shares = [policy["onDemandBase"], policy["onDemandAboveBase"]]
+        // AWS's defaults: no base, and all above it on demand.
+        let base = shares[0].number ?? 0
+        let percent = shares[1].number ?? 100
+        let isSpot = policy.exists ? base == 0 && percent == 0 : price.text != nil
+        if isSpot || percent == 100 {
+            for share in shares where share.number != nil { ledger.record(share, .carried("pools[].spot")) }
+        }
+        if price.text != nil {
+            let note = isSpot ? "the pool is spot, without a price limit: watch the bill" : "the pool is on demand: add one with spot: true"
+            ledger.record(price, .lost(note))
+        }
+        return isSpot
+    }
+
+    private mutating func convertLabels(of group: KopsObject, pool: String) -> [String: String] {
+        var labels: [String: String] = [:]
+        for label in group.spec["nodeLabels"].children where label.field != nil {
+            let value = label.text ?? ""
+            if label.key == "kops.k8s.io/instancegroup" {
+                ledger.record(label, .lost("nodes cannot have this label: change selectors to slipway.dev/pool: \(pool)"))
+            } else if let objection = Self.objection(to: { $0.spec.pools[0].labels = [label.key: value] }) {
+                ledger.record(label, .lost(objection))
+            } else {
+                labels[label.key] = value
+                ledger.record(label, .carried("pools[].labels"))
+            }
+        }
+        return labels
+    }
+
+    private mutating func convertTaints(of group: KopsObject) -> [Taint] {
+        var taints: [Taint] = []
+        for item in group.spec["taints"].children {
+            guard let taint = Self.taint(item.text ?? "") else {
+                ledger.lose(all: item, "this is not KEY=VALUE:EFFECT with an effect of Kubernetes: add it to the pool's taints")
+                continue
+            }
+            let all = taints + [taint]
+            if let objection = Self.objection(to: { $0.spec.pools[0].taints = all }) {
+                ledger.record(item, .lost(objection))
+            } else {
+                taints = all
+                ledger.record(item, .carried("pools[].taints"))
+            }
+        }
+        return taints
+    }
+
+    private static func taint(_ text: String) -> Taint? {
+        let parts = text.split(separator: ":").map { String($0) }
+        guard parts.count == 2, let effect = Taint.Effect(rawValue: parts[1]) else { return nil }
+        let key = String(parts[0].prefix { $0 != "=" })
+        let value = String(parts[0].dropFirst(key.count + 1))
+        return Taint(key: key, value: value.isEmpty ? nil : value, effect: effect)
+    }
+
+    private mutating func convertUpdate(of group: KopsObject, count: Int) -> UpdateSpec {
+        // The cluster's values are the defaults of its groups.
+        let sections = [group.spec["rollingUpdate"], old["rollingUpdate"]]
+        let surges = sections.map { $0["maxSurge"] }.filter { Self.amount($0) != nil }
+        let gaps = sections.map { $0["maxUnavailable"] }.filter { Self.amount($0) != nil }
+        var update = UpdateSpec()
+        if let surge = surges.first.flatMap(Self.amount) { update.maxSurge = surge }
+        // As in kops, one machine may be missing where none may be added.
+        if update.maxSurge.count(of: 1, roundingUp: true) == 0 { update.maxUnavailable = .count(1) }
+        if let gap = gaps.first.flatMap(Self.amount) { update.maxUnavailable = gap }
+        let objection = Self.objection { trial in
+            Self.fit(count, into: &trial)
+            trial.spec.pools[0].update = update
+        }
+        for field in surges + gaps { ledger.record(field, .ignored("each pool has a value of its own")) }
+        let verdict: Verdict = objection.map { Verdict.lost($0) } ?? Verdict.carried("pools[].update")
+        for fields in [surges, gaps] {
+            if let field = fields.first { ledger.record(field, verdict) }
+        }
+        return objection == nil ? update : UpdateSpec()
+    }
+
+    private static func amount(_ field: KopsValue) -> CountOrPercent? { field.text.flatMap { CountOrPercent($0) } }
+}

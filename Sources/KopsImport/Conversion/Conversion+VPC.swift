@@ -1,0 +1,189 @@
+import ClusterModel
+
+/// An item of kops' `subnets`.
+private struct Subnet {
+    let fields: KopsValue
+
+    var name: String? { fields["name"].text }
+    var zone: String? { fields["zone"].text }
+    var range: IPv4CIDR? { fields["cidr"].range }
+    var isPrivate: Bool { fields["type"].text == "Private" || fields["type"].text == "DualStack" }
+    /// Of one that kops did not create, and so does not delete.
+    var id: String? { fields["id"].text.flatMap { AWSID.isSubnet($0) ? $0 : nil } }
+}
+
+/// Where the new cluster's machines are: in the old subnets, beside them, or in a new VPC.
+extension Conversion {
+    private var allSubnets: [Subnet] { old["subnets"].children.map { Subnet(fields: $0) } }
+
+    /// The ranges of the old VPC, as far as the file has them.
+    var oldRanges: [IPv4CIDR] { vpcRanges + allSubnets.compactMap(\.range) }
+
+    private var vpcRangeFields: [KopsValue] { ([old["networkCIDR"]] + old["additionalNetworkCIDRs"].children).filter { $0.range != nil } }
+    private var vpcRanges: [IPv4CIDR] { vpcRangeFields.compactMap(\.range) }
+
+    /// A group that names none is in all subnets for machines, or in those of its zones.
+    private func subnets(of group: KopsObject) -> [Subnet] {
+        let names = group.spec["subnets"].children.compactMap(\.text)
+        guard names.isEmpty else { return allSubnets.filter { names.contains($0.name ?? "") } }
+        let zones = group.spec["zones"].children.compactMap(\.text)
+        return allSubnets.filter { $0.fields["type"].text != "Utility" && (zones.isEmpty || zones.contains($0.zone ?? "")) }
+    }
+
+    mutating func convertZones(of group: KopsObject, to place: String) -> [String] {
+        let own = subnets(of: group).filter { $0.zone != nil }
+        for item in group.spec["subnets"].children {
+            guard let subnet = own.first(where: { $0.name == item.text }) else { continue }
+            let mixed = Verdict.lost("all machines are in private subnets, as some were: reach these through a load balancer")
+            ledger.record(item, subnet.isPrivate == aws.isPrivate ? .carried(place) : mixed)
+        }
+        let zones = Set(own.compactMap(\.zone))
+        for item in group.spec["zones"].children where zones.contains(item.text ?? "") { ledger.record(item, .carried(place)) }
+        return zones.sorted()
+    }
+
+    /// Of a mixture, private is the side that exposes nothing.
+    mutating func convertTopology() {
+        let isPrivate = nodeGroups.contains { subnets(of: $0).contains(where: \.isPrivate) }
+        if isPrivate { aws.topology = .private }
+        for group in nodeGroups {
+            let field = group.spec["associatePublicIp"]
+            guard let isWanted = field.flag else { continue }
+            if isWanted != isPrivate {
+                ledger.record(field, .carried("aws.topology"))
+            } else if isPrivate {
+                ledger.record(field, .changed("machines in private subnets have no public addresses"))
+            } else {
+                ledger.record(field, .lost("machines in public subnets have public addresses: set aws.topology to private"))
+            }
+        }
+        let exposure = old["api.loadBalancer.type"]
+        if exposure.text == "Internal" { aws.apiExposure = .internal }
+        if exposure.text == "Internal" || exposure.text == "Public" { ledger.record(exposure, .carried("aws.apiExposure")) }
+    }
+
+    mutating func convertVPC(given: String?) throws {
+        let named = old["networkID"].text.flatMap { AWSID.isVPC($0) ? $0 : nil }
+        if let given, !AWSID.isVPC(given) {
+            throw Stop(.usage, "\(TerminalText.quoted(given)) is not a valid VPC id", hint: "for example --vpc vpc-0123456789abcdef0")
+        }
+        if let given, let named, given != named {
+            throw Stop(.usage, "the cluster is in \(named), not in \(given)", hint: "leave out --vpc")
+        }
+        if let vpc = given ?? named {
+            if shareSubnets() || takeFreePart() {
+                aws.vpcID = vpc
+                if named != nil { ledger.record(old["networkID"], .carried("aws.vpcID")) } else { warnOfSharing(vpc) }
+            } else {
+                takeNewVPC()
+                let note = "the files show no free range in \(vpc), so the VPC is new: peer the two, or set aws.vpcID and aws.vpcCIDR"
+                if named != nil { ledger.record(old["networkID"], .lost(note)) } else { notes.append(note) }
+            }
+        } else {
+            takeNewVPC()
+            notes.append("the cluster gets a new VPC. To put it beside the old one and its databases, give that VPC's id with --vpc")
+        }
+        recordSubnets()
+    }
+
+    private mutating func warnOfSharing(_ vpc: String) {
+        let tag = "kubernetes.io/cluster/\(TerminalText.clean(input.cluster.name))"
+        notes.append(
+            "kops created \(vpc), and would try to delete it under the new cluster: first change the tag \(tag) from owned to shared, "
+                + "on the VPC, its internet gateway and its DHCP options")
+    }
+
+    /// Only where each zone has the subnets that the new cluster needs, and none of them is kops' own.
+    private mutating func shareSubnets() -> Bool {
+        let isPrivate = aws.isPrivate
+        let used = nodeGroups.flatMap { subnets(of: $0) }
+        let machines = Self.firstOfEachZone(used.filter { $0.isPrivate == isPrivate })
+        guard !used.isEmpty, used.allSatisfy({ machines[$0.zone ?? ""] != nil }) else { return false }
+        let zones = cluster.spec.controlPlane.zones
+        let needsEdge = isPrivate && (aws.apiExposure == .internetFacing || aws.bastionType != nil)
+        let edge = Self.firstOfEachZone(allSubnets.filter { needsEdge && !$0.isPrivate && zones.contains($0.zone ?? "") })
+        guard !needsEdge || edge.count == zones.count else { return false }
+        let ranges = machines.values.compactMap(\.range) + edge.values.compactMap(\.range)
+        var candidates = vpcRanges
+        if let base = ranges.map(\.base).min() {
+            for prefix in Self.vpcPrefixes.reversed() {
+                let start = IPv4Address(rawValue: base.rawValue & IPv4CIDR.mask(prefix))
+                if let range = IPv4CIDR(base: start, prefix: prefix) { candidates.append(range) }
+            }
+        }
+        let fitting = candidates.filter { Self.vpcPrefixes.contains($0.prefix) }
+        guard let range = fitting.first(where: { whole in ranges.allSatisfy { whole.contains($0) } }) else { return false }
+        aws.vpcCIDR = range
+        aws.subnets = machines.compactMapValues(\.id)
+        if needsEdge { aws.publicSubnets = edge.compactMapValues(\.id) }
+        return true
+    }
+
+    private static let vpcPrefixes: ClosedRange<Int> = CloudProvider.aws.traits.machineRangePrefixes
+
+    private static func firstOfEachZone(_ subnets: [Subnet]) -> [String: Subnet] {
+        var found: [String: Subnet] = [:]
+        for subnet in subnets where subnet.id != nil {
+            if let zone = subnet.zone, found[zone] == nil { found[zone] = subnet }
+        }
+        return found
+    }
+
+    /// The largest part of the VPC that no subnet of the old cluster uses.
+    private mutating func takeFreePart() -> Bool {
+        let used = allSubnets.compactMap(\.range)
+        // A subnet without a range could be anywhere.
+        guard used.count == allSubnets.count else { return false }
+        let smallest = aws.isPrivate ? AWSNetworkDesign.smallestPrivateVPC : Self.vpcPrefixes.upperBound
+        for prefix in Self.vpcPrefixes.lowerBound...smallest {
+            // No VPC is wider than a /8, and the search in one would take long.
+            for whole in vpcRanges where (8...prefix).contains(whole.prefix) {
+                for index in 0..<(1 << (prefix - whole.prefix)) {
+                    guard let part = whole.subrange(prefix: prefix, at: index), !used.contains(where: { $0.overlaps(part) }) else {
+                        continue
+                    }
+                    aws.vpcCIDR = part
+                    notes.append("aws.vpcCIDR is \(part), which the old cluster's files do not use: check that no other subnet does")
+                    return true
+                }
+            }
+        }
+        return false
+    }
+
+    /// With a range that lets it be peered with the old one.
+    private mutating func takeNewVPC() {
+        let others = ["172.21.0.0/16", "10.20.0.0/16", "192.168.0.0/16"].compactMap { IPv4CIDR($0) }
+        aws.vpcCIDR = Self.first(of: [SpecDefaults.vpcCIDR] + others, outside: oldRanges)
+    }
+
+    /// The first that overlaps nothing, or else the very first.
+    static func first(of candidates: [IPv4CIDR], outside taken: [IPv4CIDR]) -> IPv4CIDR {
+        candidates.first { range in !taken.contains { $0.overlaps(range) } } ?? candidates[0]
+    }
+
+    private mutating func recordSubnets() {
+        let range = aws.vpcCIDR
+        for field in vpcRangeFields {
+            let isKept = aws.vpcID != nil && field.range == range
+            ledger.record(field, isKept ? .carried("aws.vpcCIDR") : .changed("aws.vpcCIDR is \(range)"))
+        }
+        let shared: [String] = Array((aws.subnets ?? [:]).values) + Array((aws.publicSubnets ?? [:]).values)
+        let own = Verdict.changed("the cluster gets its own subnets in \(range), in the zones of its machines")
+        let unused = Verdict.changed("the cluster does not use this subnet: it takes at most one of each kind in a zone")
+        for subnet in allSubnets {
+            let isShared = shared.contains(subnet.id ?? "")
+            let verdict: Verdict = isShared ? .carried("aws.subnets, aws.publicSubnets") : shared.isEmpty ? own : unused
+            for key in ["name", "zone", "type", "cidr", "id", "egress", "publicIP"] where subnet.fields[key].text != nil {
+                ledger.record(subnet.fields[key], verdict)
+            }
+            guard shared.isEmpty else { continue }
+            if subnet.fields["id"].text != nil {
+                ledger.record(subnet.fields["id"], .lost("existing subnets are used only if all zones have them: see aws.subnets"))
+            }
+            for key in ["egress", "publicIP"] where subnet.fields[key].text != nil {
+                ledger.record(subnet.fields[key], .lost("traffic to the internet comes from new addresses: have partners let them in"))
+            }
+        }
+    }
+}

@@ -1,0 +1,102 @@
+import ClusterModel
+import SpecFormat
+
+/// Fills a spec from a kops cluster, and records each field that it uses. Each topic has its own file.
+struct Conversion {
+    let input: KopsInput
+    var cluster = Conversion.smallest
+    var aws = AWSCloudSpec(region: "")
+    var ledger = Ledger()
+    var notes: [String] = []
+
+    init(_ input: KopsInput) { self.input = input }
+
+    /// The `spec` of the kops cluster.
+    var old: KopsValue { input.cluster.spec }
+
+    mutating func run(name: String?, vpc: String?) throws {
+        try convertName(given: name)
+        convertVersion()
+        convertGroups()
+        try convertVPC(given: vpc)
+        convertRanges()
+        convertPodNetwork()
+        convertAccess()
+        convertManifests()
+        convertRegistries()
+        cluster.spec.cloud.aws = aws
+        try check()
+    }
+
+    var report: ImportReport {
+        let lists = ledger.entries(of: input.objects)
+        return ImportReport(
+            from: input.cluster.name, name: cluster.name, carried: lists[.carried] ?? [], changed: lists[.changed] ?? [],
+            lost: lists[.lost] ?? [], ignored: lists[.ignored] ?? [], notes: notes)
+    }
+
+    // MARK: The rules for specs
+
+    /// A valid spec to begin with, and to try values in.
+    private static let smallest = Cluster(
+        name: "a",
+        spec: ClusterSpec(
+            kubernetesVersion: nil, cloud: CloudSpec(provider: .aws, aws: AWSCloudSpec(region: "us-east-1")),
+            access: AccessSpec(api: [SpecDefaults.vpcCIDR], ssh: [SpecDefaults.vpcCIDR]),
+            controlPlane: ControlPlaneSpec(count: 1, zones: ["us-east-1a"], instanceType: Conversion.defaultType),
+            pools: [PoolSpec(name: "a", zones: ["us-east-1a"], count: 1, instanceType: Conversion.defaultType)],
+            network: NetworkSpec(podCIDR: SpecDefaults.podCIDR, serviceCIDR: SpecDefaults.serviceCIDR), assets: AssetsSpec(),
+            deletionProtection: SpecDefaults.deletionProtection))
+
+    static let defaultType: String = CloudProvider.aws.traits.defaultInstanceType
+
+    /// What the rules for specs have against a value, nil when they take it. Asking them keeps them in one place.
+    static func objection(to change: (inout Cluster) -> Void) -> String? {
+        var trial = smallest
+        change(&trial)
+        return SpecValidation.diagnostics(for: trial).first { $0.severity == .error }.map(text)
+    }
+
+    private static func text(_ diagnostic: Diagnostic) -> String {
+        diagnostic.suggestion.map { "\(diagnostic.message) (\($0))" } ?? diagnostic.message
+    }
+
+    private mutating func check() throws {
+        var checked = cluster
+        // Built-in manifests get their objects when the spec is read.
+        checked.spec.manifests = cluster.spec.manifests?.filter { !$0.content.isEmpty }
+        for diagnostic in SpecValidation.diagnostics(for: checked) {
+            guard diagnostic.severity == .warning else {
+                throw Stop(
+                    .refused, "the spec would be invalid: \(diagnostic.path): \(Self.text(diagnostic))",
+                    hint: "change that in a copy of the kops files, and import the copy")
+            }
+            notes.append("\(diagnostic.path): \(Self.text(diagnostic))")
+        }
+    }
+
+    // MARK: Version
+
+    /// The first minor release with volumes and load balancers on AWS.
+    private static let oldestMinor = 33
+
+    private mutating func convertVersion() {
+        let field = old["kubernetesVersion"]
+        // kops also takes a release candidate, and the URL of a build.
+        guard let text = field.text, let match = text.firstMatch(of: /(?:^|v)1\.([0-9]+)/), let minor = Int(match.1) else {
+            notes.append("the spec names no release of Kubernetes: create takes the newest")
+            return
+        }
+        if minor >= Self.oldestMinor, let version = KubernetesVersion(text), SupportedVersions.supports(version) {
+            cluster.spec.kubernetesVersion = version
+            ledger.record(field, .carried("kubernetesVersion"))
+            return
+        }
+        let wanted = max(minor, Self.oldestMinor)
+        let releases = SupportedVersions.releases
+        let version = (releases.first { $0.minor >= wanted } ?? releases.last)?.booted ?? SupportedVersions.example
+        cluster.spec.kubernetesVersion = version
+        let why = version.minor > minor ? ": check your manifests for APIs that were removed since 1.\(minor)" : ""
+        ledger.record(field, .changed("\(version), the nearest release that Slipway installs on AWS\(why)"))
+    }
+}

@@ -1,0 +1,262 @@
+import ClusterModel
+
+/// What becomes of fields that put nothing into the spec. The first row that fits counts, and a field that no row has is lost.
+enum FieldTable {
+    struct Row {
+        let verdict: Verdict
+        /// With one, the row is only for fields at these very places that have it. Without, it is also for all below them.
+        let value: JSONValue?
+        let places: [FieldPattern]
+
+        init(_ verdict: Verdict, when value: JSONValue? = nil, _ places: [FieldPattern]) {
+            self.verdict = verdict
+            self.value = value
+            self.places = places
+        }
+
+        func fits(_ field: KopsField) -> Bool {
+            guard let value else { return places.contains { $0.covers(field.path) } }
+            return value == field.value && places.contains { $0.keys.count == field.path.count && $0.covers(field.path) }
+        }
+    }
+
+    static func verdict(on field: KopsField, of kind: KopsObject.Kind) -> Verdict {
+        guard let row = rows(of: kind).first(where: { $0.fits(field) }) else { return unknown }
+        // An empty mapping is not among them: that is how kops switches things on.
+        let nothing: [JSONValue] = [.null, .string(""), .array([])]
+        return nothing.contains(field.value) ? empty : row.verdict
+    }
+
+    static func rows(of kind: KopsObject.Kind) -> [Row] {
+        switch kind {
+        case .cluster: common + cluster
+        case .group: common + group
+        case .sshKey, .other: common
+        }
+    }
+
+    static let unknown = Verdict.lost("Slipway does not know this field: look up what it does in kops")
+    static let scaling = Verdict.lost("pools do not scale: set each count to the most that you need")
+    private static let unread = Verdict.lost("the value cannot be used: check what the spec has in its place")
+    private static let flags = Verdict.lost("Kubernetes' components have Slipway's settings: check whether you depend on this one")
+    private static let policies = Verdict.lost("machines have only Slipway's IAM roles: give pods credentials in a Secret")
+    private static let own = Verdict.ignored("it only concerns kops")
+    private static let empty = Verdict.ignored("it is empty")
+    private static let off = Verdict.ignored("it is switched off")
+
+    private static let common: [Row] = [
+        Row(
+            own,
+            [
+                "apiVersion", "kind", "metadata.name", "metadata.creationTimestamp", "metadata.generation", "metadata.resourceVersion",
+                "metadata.uid", "metadata.labels", "metadata.annotations",
+            ]),
+        Row(empty, when: .object([:]), ["spec.kubelet", "spec.containerd", "spec.rollingUpdate", "spec.cloudLabels"]),
+        Row(
+            .carried("kubelets refuse anonymous requests"), when: .bool(false),
+            ["spec.kubelet.anonymousAuth", "spec.masterKubelet.anonymousAuth"]),
+        Row(.carried("kubelets ask the API who may use them"), when: .bool(true), ["spec.kubelet.authenticationTokenWebhook"]),
+        Row(.carried("kubelets ask the API who may use them"), when: .string("Webhook"), ["spec.kubelet.authorizationMode"]),
+        Row(flags, ["spec.kubelet"]),
+        Row(
+            .lost("machines get no files, units or packages of yours: put them into an image of your own, or use a DaemonSet"),
+            ["spec.fileAssets", "spec.hooks", "spec.packages", "spec.additionalUserData", "spec.sysctlParameters", "spec.ntp"]),
+        Row(.lost("resources get no tags of yours: for billing, use the tags that Slipway sets"), ["spec.cloudLabels"]),
+        Row(.lost("pools have no warm instances: give them a count with room to spare"), ["spec.warmPool"]),
+        Row(
+            .lost("containerd is installed and configured by Slipway: of its settings, only registries can be chosen"),
+            ["spec.containerd"]),
+        Row(
+            .lost("pools[].update has only maxSurge, maxUnavailable and drainTimeout, and the control plane is updated one node at a time"),
+            ["spec.rollingUpdate"]),
+        Row(
+            .changed("Slipway does not manage updates of the operating system: slipway rolling-update with --all takes the newest image"),
+            ["spec.updatePolicy"]),
+    ]
+
+    private static let cluster: [Row] = [
+        Row(
+            own,
+            [
+                "spec.channel", "spec.configBase", "spec.keyStore", "spec.secretStore", "spec.target", "spec.tagSubnets",
+                "spec.DisableSubnetTags", "spec.masterInternalName", "spec.etcdClusters.*.name", "spec.etcdClusters.*.etcdMembers.*.name",
+                "spec.etcdClusters.*.manager.logLevel",
+            ]),
+        Row(
+            .ignored("it is of older releases of kops"),
+            [
+                "spec.docker", "spec.gossipConfig", "spec.dnsControllerGossipConfig", "spec.isolateMasters", "spec.topology.masters",
+                "spec.topology.nodes", "spec.etcdClusters.*.provider", "spec.etcdClusters.*.enableEtcdTLS",
+                "spec.etcdClusters.*.enableTLSAuth",
+            ]),
+        Row(
+            empty, when: .object([:]),
+            [
+                "spec.iam", "spec.api", "spec.api.loadBalancer", "spec.authorization", "spec.networking", "spec.topology",
+                "spec.topology.dns", "spec.topology.bastion", "spec.cloudConfig", "spec.cloudControllerManager", "spec.kubeAPIServer",
+                "spec.kubeControllerManager", "spec.kubeScheduler", "spec.kubeProxy", "spec.kubeDNS", "spec.masterKubelet",
+            ]),
+        Row(
+            off, when: .bool(false),
+            [
+                "spec.iam.legacy", "spec.iam.allowContainerRegistry", "spec.iam.useServiceAccountExternalPermissions",
+                "spec.encryptionConfig", "spec.certManager.enabled", "spec.metricsServer.enabled", "spec.snapshotController.enabled",
+                "spec.clusterAutoscaler.enabled", "spec.karpenter.enabled", "spec.nodeTerminationHandler.enabled",
+                "spec.awsLoadBalancerController.enabled", "spec.podIdentityWebhook.enabled", "spec.nodeProblemDetector.enabled",
+                "spec.kubeDNS.nodeLocalDNS.enabled",
+            ]),
+        // What Slipway does anyway.
+        Row(.carried("cloud.provider"), when: .string("aws"), ["spec.cloudProvider", "spec.cloudControllerManager.cloudProvider"]),
+        Row(.carried("cloud.provider"), when: .object([:]), ["spec.cloudProvider.aws"]),
+        Row(.carried("the API authorizes by RBAC"), when: .object([:]), ["spec.authorization.rbac"]),
+        Row(.carried("the runtime is containerd"), when: .string("containerd"), ["spec.containerRuntime"]),
+        Row(.carried("the API is behind a network load balancer"), when: .string("Network"), ["spec.api.loadBalancer.class"]),
+        Row(.carried("kube-proxy runs on every node"), when: .bool(true), ["spec.kubeProxy.enabled"]),
+        Row(.carried("Secrets are encrypted in etcd, with a key of the new cluster"), when: .bool(true), ["spec.encryptionConfig"]),
+        Row(.carried("the Service domain is cluster.local"), when: .string("cluster.local"), ["spec.clusterDNSDomain"]),
+        Row(.carried("the add-on dns, which create installs"), when: .string("CoreDNS"), ["spec.kubeDNS.provider"]),
+        Row(.carried("the add-on metrics, which create installs"), when: .bool(true), ["spec.metricsServer.enabled"]),
+        Row(.carried("the add-on snapshots, which create installs"), when: .bool(true), ["spec.snapshotController.enabled"]),
+        Row(.carried("the add-on storage, which create installs"), when: .bool(true), ["spec.cloudConfig.awsEBSCSIDriver.enabled"]),
+        // What it does in another way.
+        Row(
+            .changed("the API is behind a network load balancer, and machines use an internal one"),
+            [
+                "spec.api.dns", "spec.api.loadBalancer.class", "spec.api.loadBalancer.useForInternalApi",
+                "spec.api.loadBalancer.crossZoneLoadBalancing", "spec.api.loadBalancer.idleTimeoutSeconds",
+                "spec.api.loadBalancer.subnets.*.name",
+            ]),
+        Row(
+            .changed("the API has its load balancer's name, and no DNS record until you set aws.dnsName"),
+            ["spec.dnsZone", "spec.topology.dns.type"]),
+        Row(.changed("the runtime is containerd: pods cannot use Docker's socket"), ["spec.containerRuntime"]),
+        Row(
+            .changed("one etcd, of the release that fits Kubernetes, runs on the control plane's encrypted root volumes"),
+            [
+                "spec.etcdClusters.*.version", "spec.etcdClusters.*.image", "spec.etcdClusters.*.cpuRequest",
+                "spec.etcdClusters.*.memoryRequest", "spec.etcdClusters.*.manager.image",
+                "spec.etcdClusters.*.etcdMembers.*.encryptedVolume", "spec.etcdClusters.*.etcdMembers.*.volumeSize",
+                "spec.etcdClusters.*.etcdMembers.*.volumeType", "spec.etcdClusters.*.etcdMembers.*.volumeIops",
+                "spec.etcdClusters.*.etcdMembers.*.volumeIOPS", "spec.etcdClusters.*.etcdMembers.*.volumeThroughput",
+            ]),
+        Row(
+            .changed("snapshots of etcd are taken hourly and stay on the machines: set backups.store and backups.keep"),
+            [
+                "spec.etcdClusters.*.backups", "spec.etcdClusters.*.manager.backupInterval",
+                "spec.etcdClusters.*.manager.backupRetentionDays",
+            ]),
+        // What it lacks.
+        Row(
+            .lost("nodes cannot pull from ECR: give the pods' namespaces an imagePullSecret, and renew it every 12 hours"),
+            ["spec.iam.allowContainerRegistry"]),
+        Row(
+            .lost("pods get no IAM roles: give them credentials in a Secret"),
+            [
+                "spec.iam.serviceAccountExternalPermissions", "spec.iam.useServiceAccountExternalPermissions",
+                "spec.serviceAccountIssuerDiscovery", "spec.podIdentityWebhook",
+            ]),
+        Row(policies, ["spec.additionalPolicies", "spec.externalPolicies", "spec.iam.legacy", "spec.iam.permissionsBoundary"]),
+        Row(scaling, ["spec.clusterAutoscaler", "spec.karpenter"]),
+        Row(
+            .lost("nothing drains nodes that AWS takes back: run the handler yourself, on the host's network"),
+            ["spec.nodeTerminationHandler"]),
+        Row(
+            .lost("it needs rights in AWS: install it with credentials in a Secret. Services of type LoadBalancer work without it"),
+            ["spec.awsLoadBalancerController", "spec.externalDns"]),
+        Row(.lost("it is not installed: add its objects to manifests"), ["spec.nodeProblemDetector", "spec.kubeDNS.nodeLocalDNS"]),
+        Row(.lost("a channel of kops cannot be applied: add the files that it lists to manifests"), ["spec.addons"]),
+        Row(
+            .lost("add-ons and built-in manifests have no settings: for other ones, add your own copy to manifests"),
+            ["spec.metricsServer", "spec.snapshotController", "spec.certManager", "spec.kubeDNS", "spec.cloudConfig.awsEBSCSIDriver"]),
+        Row(
+            .lost("the network's settings are not taken over: for other ones, add your own copy of it to manifests"),
+            [
+                "spec.networking.calico", "spec.networking.canal", "spec.networking.flannel", "spec.networking.cilium",
+                "spec.networking.amazonvpc", "spec.networking.kuberouter", "spec.networking.weave", "spec.networking.kindnet",
+                "spec.networking.kopeio",
+            ]),
+        Row(
+            .lost("the API's load balancer has no certificate, log, fixed addresses or security groups of yours: use access.api"),
+            [
+                "spec.api.loadBalancer.sslCertificate", "spec.api.loadBalancer.sslPolicy", "spec.api.loadBalancer.accessLog",
+                "spec.api.loadBalancer.additionalSecurityGroups", "spec.api.loadBalancer.securityGroupOverride",
+                "spec.api.loadBalancer.subnets",
+            ]),
+        Row(.lost("the API's certificate can have one name of yours: aws.dnsName"), ["spec.additionalSans"]),
+        Row(.lost("the bastion has no load balancer and no name: slipway ssh finds it"), ["spec.topology.bastion"]),
+        Row(.lost("the API always authorizes by RBAC: write roles for what your pods do"), ["spec.authorization.alwaysAllow"]),
+        Row(.lost("users log in with certificates or OIDC: list them in access.people, or set access.oidc"), ["spec.authentication"]),
+        Row(.lost("key pairs of EC2 are not used: add the public key to access.sshPublicKeys"), ["spec.sshKeyName"]),
+        Row(.lost("no range is let in to node ports: use a Service of type LoadBalancer"), ["spec.nodePortAccess"]),
+        Row(.lost("machines and pods have only IPv4: clients must use that"), ["spec.subnets.*.ipv6CIDR"]),
+        Row(.lost("routes of yours are not created: add them to the new route tables"), ["spec.subnets.*.additionalRoutes"]),
+        Row(.lost("machines use no proxy: name mirrors in registries and assets.source"), ["spec.egressProxy", "spec.assets"]),
+        Row(.lost("the Service domain is cluster.local: change names that use another one"), ["spec.clusterDNSDomain"]),
+        Row(
+            .lost("etcd has no settings, and its volumes no key of yours: check whether you need them"),
+            [
+                "spec.etcdClusters.*.manager.env", "spec.etcdClusters.*.etcdMembers.*.kmsKeyId",
+                "spec.etcdClusters.*.etcdMembers.*.kmsKeyID",
+            ]),
+        Row(
+            flags,
+            [
+                "spec.kubeAPIServer", "spec.kubeControllerManager", "spec.kubeScheduler", "spec.kubeProxy", "spec.masterKubelet",
+                "spec.cloudControllerManager", "spec.cloudConfig",
+            ]),
+        Row(
+            unread,
+            [
+                "spec.kubernetesVersion", "spec.kubernetesApiAccess", "spec.sshAccess", "spec.masterPublicName", "spec.networkID",
+                "spec.networkCIDR", "spec.additionalNetworkCIDRs", "spec.nonMasqueradeCIDR", "spec.podCIDR", "spec.serviceClusterIPRange",
+                "spec.api.loadBalancer.type", "spec.subnets.*.cidr", "spec.subnets.*.id", "spec.subnets.*.egress", "spec.subnets.*.zone",
+            ]),
+    ]
+
+    private static let group: [Row] = [
+        Row(own, ["spec.compressUserData"]),
+        Row(own, when: .string("CloudGroup"), ["spec.manager"]),
+        Row(empty, when: .object([:]), ["spec.nodeLabels", "spec.instanceMetadata"]),
+        Row(off, when: .bool(false), ["spec.autoscale", "spec.detailedInstanceMonitoring", "spec.instanceProtection"]),
+        Row(.carried("root volumes are encrypted"), when: .bool(true), ["spec.rootVolumeEncryption"]),
+        Row(.carried("root volumes are of type gp3"), when: .string("gp3"), ["spec.rootVolumeType"]),
+        Row(.carried("the metadata service needs a token"), when: .string("required"), ["spec.instanceMetadata.httpTokens"]),
+        Row(
+            .carried("only the host's network reaches the metadata service"), when: .int(1),
+            ["spec.instanceMetadata.httpPutResponseHopLimit"]),
+        Row(
+            .changed("root volumes are encrypted, and of type gp3"),
+            ["spec.rootVolumeEncryption", "spec.rootVolumeType", "spec.rootVolumeOptimization"]),
+        Row(
+            .lost("root volumes have gp3's base performance and the account's default key: use claims for data that needs more"),
+            ["spec.rootVolumeIops", "spec.rootVolumeThroughput", "spec.rootVolumeEncryptionKey"]),
+        Row(.lost("machines have only a root volume: raise aws.volumeSize, or use claims"), ["spec.volumes", "spec.volumeMounts"]),
+        Row(.lost("pods cannot reach the metadata service: give them credentials in a Secret"), ["spec.instanceMetadata"]),
+        Row(policies, ["spec.iam"]),
+        Row(scaling, ["spec.autoscale", "spec.autoscalePriority", "spec.manager"]),
+        Row(
+            .lost("machines have only Slipway's security groups: let these into what they must reach"),
+            ["spec.additionalSecurityGroups", "spec.securityGroupOverride"]),
+        Row(
+            .lost("machines are not registered with load balancers of yours: use a Service of type LoadBalancer"),
+            ["spec.externalLoadBalancers"]),
+        Row(
+            .lost("a pool has one instance type, and is all spot or all on demand: split it into several pools"),
+            ["spec.mixedInstancesPolicy"]),
+        Row(
+            .lost("there is no Auto Scaling group, and instances have AWS's defaults: check whether you need this"),
+            [
+                "spec.suspendProcesses", "spec.instanceProtection", "spec.maxInstanceLifetime", "spec.capacityRebalance", "spec.cpuCredits",
+                "spec.detailedInstanceMonitoring", "spec.tenancy", "spec.spotDurationInMinutes", "spec.instanceInterruptionBehavior",
+            ]),
+        Row(
+            .lost("only pools have labels, taints and spot instances: run what needs them in a pool"),
+            ["spec.nodeLabels", "spec.taints", "spec.maxPrice"]),
+        Row(
+            unread,
+            [
+                "spec.machineType", "spec.image", "spec.minSize", "spec.maxSize", "spec.rootVolumeSize", "spec.subnets", "spec.zones",
+                "spec.associatePublicIp",
+            ]),
+    ]
+}

@@ -1,0 +1,82 @@
+import ClusterModel
+
+/// The objects of one kops cluster that can move.
+struct KopsInput {
+    /// In the order of the files.
+    let objects: [KopsObject]
+    let cluster: KopsObject
+
+    static let getAll = "import what this prints: kops get all NAME -o yaml"
+    static let completed = Stop(.refused, "the spec has all of kops' defaults, which hide what you chose", hint: getAll)
+
+    /// Fields with scripts, policies and the like, in which `${NAME}` and `{{Name}}` are meant as they stand.
+    private static let freeText: [FieldPattern] = [
+        "metadata.annotations", "spec.hooks", "spec.fileAssets", "spec.additionalUserData", "spec.additionalPolicies",
+        "spec.authentication", "spec.iam.serviceAccountExternalPermissions", "spec.containerd.configOverride",
+        "spec.containerd.configAdditions", "spec.kubeDNS.externalCoreFile", "spec.nodeTerminationHandler.webhookTemplate",
+    ]
+
+    init(_ files: [KopsFile]) throws {
+        var objects: [KopsObject] = []
+        for file in files {
+            for value in try file.objects() {
+                let object = KopsObject(value, number: objects.count)
+                if let text = Self.placeholder(in: object) { throw file.template(with: text) }
+                objects.append(object)
+            }
+        }
+        guard objects.contains(where: { $0.version != nil }) else {
+            throw Stop(.invalidSpec, "there is no object of kops in it", hint: Self.getAll)
+        }
+        let clusters = objects.filter { $0.kind == .cluster }
+        guard let cluster = clusters.first else { throw Stop(.refused, "there is no Cluster in it", hint: Self.getAll) }
+        guard clusters.count == 1 else {
+            throw Stop(.refused, "there are \(clusters.count) clusters in it", hint: "for each of them, \(Self.getAll)")
+        }
+        self.objects = objects
+        self.cluster = cluster
+        try checkObjects()
+        try checkCluster()
+    }
+
+    func all(_ kind: KopsObject.Kind) -> [KopsObject] { objects.filter { $0.kind == kind } }
+
+    private static func placeholder(in object: KopsObject) -> String? {
+        guard object.kind != .other else { return nil }
+        for field in object.root.fields where !freeText.contains(where: { $0.covers(field.path) }) {
+            if let text = (field.path + [field.value.text ?? ""]).first(where: KopsFile.isTemplate) { return text }
+        }
+        return nil
+    }
+
+    private func checkObjects() throws {
+        var seen: Set<String> = []
+        for object in objects where object.kind == .cluster || object.kind == .group {
+            guard object.version == "v1alpha2" || object.version == "v1alpha3" else {
+                throw Stop(.refused, "\(object.title) is neither of kops' API v1alpha2 nor of v1alpha3", hint: Self.getAll)
+            }
+            guard !object.name.isEmpty else { throw Stop(.invalidSpec, "\(object.title) has no metadata.name", hint: Self.getAll) }
+            guard seen.insert(object.title).inserted else { throw Stop(.refused, "\(object.title) is there twice", hint: Self.getAll) }
+        }
+    }
+
+    private func checkCluster() throws {
+        let spec = cluster.spec
+        let cloud = spec["cloudProvider"].text ?? spec["cloudProvider"].children.first?.key ?? "aws"
+        guard cloud == "aws" else {
+            throw Stop(
+                .refused, "the cluster is on \(TerminalText.quoted(cloud)): only clusters on AWS can be imported",
+                hint: "on machines that you create there, Slipway can run a cluster with provider: hosts")
+        }
+        if spec["nonMasqueradeCIDR"].text?.contains(":") == true {
+            throw Stop(
+                .refused, "the cluster's pods have IPv6 addresses, and Slipway has only IPv4",
+                hint: "if your applications work with IPv4, import a copy without nonMasqueradeCIDR")
+        }
+        // kops derives both for its components; people set them on the cluster.
+        if spec["kubeControllerManager.clusterName"].exists, spec["kubeAPIServer.serviceClusterIPRange"].exists { throw Self.completed }
+        guard all(.group).contains(where: { $0.role == .controlPlane }) else {
+            throw Stop(.refused, "there is no instance group of the control plane in it", hint: Self.getAll)
+        }
+    }
+}

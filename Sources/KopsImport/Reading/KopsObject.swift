@@ -1,0 +1,85 @@
+import ClusterModel
+
+/// One document of the input, taken apart into its fields.
+struct KopsObject {
+    enum Kind: String {
+        case cluster = "Cluster"
+        case group = "InstanceGroup"
+        case sshKey = "SSHCredential"
+        /// Taken or left as a whole: it has one field.
+        case other
+    }
+
+    enum Role {
+        case controlPlane, node, bastion
+    }
+
+    let value: JSONValue
+    let kind: Kind
+    let name: String
+    /// As `InstanceGroup/nodes`.
+    let title: String
+    /// Of kops' API; nil for an object of another one.
+    let version: String?
+    let root: KopsValue
+
+    /// - Parameter number: tells it from the other objects of the input.
+    init(_ value: JSONValue, number: Int) {
+        let api = (value["apiVersion"]?.text ?? "").split(separator: "/").map { String($0) }
+        let version: String? = api.count == 2 && ["kops", "kops.k8s.io"].contains(api[0]) ? api[1] : nil
+        let kindName = value["kind"]?.text ?? "object"
+        let kind: Kind = version == nil ? .other : Kind(rawValue: kindName) ?? .other
+        let name = value["metadata"]?["name"]?.text ?? ""
+        let leaves: [Leaf] = kind == .other ? [Leaf(path: [], value: value)] : Self.leaves(of: value, at: [])
+        var fields: [KopsField] = []
+        for leaf in leaves {
+            let path = version == "v1alpha3" ? MovedFields.inV1alpha2(leaf.path) : leaf.path
+            let id = KopsField.ID(object: number, place: fields.count)
+            fields.append(KopsField(id: id, path: path, written: Self.text(of: leaf.path), value: leaf.value))
+        }
+        self.value = value
+        self.kind = kind
+        self.name = name
+        self.version = version
+        title = TerminalText.clean(name.isEmpty ? kindName : "\(kindName)/\(name)")
+        root = KopsValue(path: [], fields: fields)
+    }
+
+    var spec: KopsValue { root["spec"] }
+
+    /// Of an instance group; nil for a role that Slipway lacks.
+    var role: Role? {
+        switch spec["role"].text?.lowercased() ?? "" {
+        case "master", "controlplane", "control-plane": .controlPlane
+        case "node": .node
+        case "bastion": .bastion
+        default: nil
+        }
+    }
+
+    private struct Leaf {
+        let path: [String]
+        let value: JSONValue
+    }
+
+    private static func leaves(of value: JSONValue, at path: [String]) -> [Leaf] {
+        var found: [Leaf] = []
+        for (key, member) in value.members.sorted(by: { $0.key < $1.key }) { found += leaves(of: member, at: path + [key]) }
+        for (index, element) in value.elements.enumerated() { found += leaves(of: element, at: path + ["[\(index)]"]) }
+        return found.isEmpty ? [Leaf(path: path, value: value)] : found
+    }
+
+    private static func text(of path: [String]) -> String {
+        var text = ""
+        for key in path {
+            if key.hasPrefix("[") {
+                text += key
+            } else if key.contains(".") {
+                text += "[\(key)]"
+            } else {
+                text += text.isEmpty ? key : ".\(key)"
+            }
+        }
+        return TerminalText.clean(text)
+    }
+}

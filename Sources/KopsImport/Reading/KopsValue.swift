@@ -1,0 +1,70 @@
+import ClusterModel
+
+/// What the report accounts for: a scalar, or an empty list or mapping.
+struct KopsField {
+    struct ID: Hashable {
+        let object: Int
+        let place: Int
+    }
+
+    let id: ID
+    /// Where v1alpha2 has it. Items of lists are `[0]`, `[1]` and so on.
+    let path: [String]
+    /// Where the file has it.
+    let written: String
+    let value: JSONValue
+}
+
+/// A place in an object, with the fields at it and below it. There are none where the file says nothing.
+struct KopsValue {
+    let path: [String]
+    let fields: [KopsField]
+
+    /// - Parameter keys: with dots between them.
+    subscript(keys: String) -> KopsValue {
+        let place = path + keys.split(separator: ".").map { String($0) }
+        return KopsValue(path: place, fields: fields.filter { $0.path.starts(with: place) })
+    }
+
+    /// The items of a list, or the members of a mapping.
+    var children: [KopsValue] {
+        var keys: [String] = []
+        var below: [String: [KopsField]] = [:]
+        for field in fields where field.path.count > path.count {
+            let key = field.path[path.count]
+            if below[key] == nil { keys.append(key) }
+            below[key, default: []].append(field)
+        }
+        return keys.map { KopsValue(path: path + [$0], fields: below[$0] ?? []) }
+    }
+
+    var exists: Bool { fields.contains { $0.value != .null } }
+    var key: String { path.last ?? "" }
+    /// The field at this very place.
+    var field: KopsField? { fields.first { $0.path.count == path.count } }
+    var number: Int? { field?.value.number }
+    var flag: Bool? { field?.value.flag }
+
+    /// Also of a number or a truth value without quotes. Nil for an empty one.
+    var text: String? {
+        switch field?.value ?? JSONValue.null {
+        case .string(let text): return text.isEmpty ? nil : text
+        case .int(let number): return "\(number)"
+        case .double(let number): return "\(number)"
+        case .bool(let flag): return "\(flag)"
+        case .null, .array, .object: return nil
+        }
+    }
+
+    var range: IPv4CIDR? { text.flatMap { IPv4CIDR($0) } }
+}
+
+/// A place of fields, as `spec.subnets.*.cidr`. A `*` stands for any key or item.
+struct FieldPattern: ExpressibleByStringLiteral {
+    let keys: [String]
+
+    init(stringLiteral text: String) { keys = text.split(separator: ".").map { String($0) } }
+
+    /// Whether a path is at this place or below it.
+    func covers(_ path: [String]) -> Bool { path.count >= keys.count && zip(keys, path).allSatisfy { $0 == "*" || $0 == $1 } }
+}

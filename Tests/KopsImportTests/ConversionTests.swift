@@ -1,0 +1,290 @@
+import ClusterModel
+import KopsImport
+import TestSupport
+import Testing
+
+@Suite struct ConversionTests {
+    @Test func aPlainClusterLosesNothing() throws {
+        let new = try Sample().imported()
+        #expect(new.report.lost.isEmpty)
+        #expect(new.cluster.name == "old-example-com")
+        #expect(new.aws.region == "us-east-1")
+        #expect(new.spec.controlPlane == ControlPlaneSpec(count: 1, zones: ["us-east-1a"], instanceType: "t3.medium"))
+        #expect(new.spec.pools == [PoolSpec(name: "nodes", zones: ["us-east-1a"], count: 3, instanceType: "m5.large")])
+        #expect(new.aws.volumeSize == 128)
+    }
+
+    @Test(arguments: [("prod", "prod-new"), ("123.Example.com", "cluster-123-example-com")])
+    func theNameIsALabelAndNeverTheOldOne(_ old: String, _ wanted: String) throws {
+        #expect(try Sample(name: old).imported().cluster.name == wanted)
+    }
+
+    @Test func aGivenNameIsChecked() throws {
+        #expect(try Sample().imported(name: "demo").cluster.name == "demo")
+        let wrong = refusal { try Sample().imported(name: "De_mo") }
+        #expect(wrong?.code == .usage)
+        let same = refusal { try Sample(name: "prod").imported(name: "prod") }
+        #expect(same?.code == .refused)
+    }
+
+    @Test func namesOfPoolsFitAndDiffer() throws {
+        let more = ["nodes.us-east-1a", "nodes.us-east-1b", "bastion"].map { Sample.group($0, "role: Node") }
+        let new = try Sample(more: more).imported(name: String(repeating: "a", count: 40))
+        #expect(new.spec.pools.map(\.name) == ["nodes", "nodes-us-east", "nodes-us-ea-2", "bastion-2"])
+        #expect(new.list("metadata.name", of: "InstanceGroup/bastion") == .changed)
+    }
+
+    @Test(arguments: [("v1.34.2", "1.34.2"), ("1.20.2", "1.33.13"), ("1.32.4", "1.33.13"), ("1.99.0", "1.36.3"), ("1.35.0-rc.1", "1.35.6")])
+    func theNearestReleaseIsTaken(_ old: String, _ wanted: String) throws {
+        let new = try Sample(cluster: "kubernetesVersion: \(old)").imported()
+        let outcome: ImportReport.Outcome = old.hasSuffix(wanted) ? .carried : .changed
+        #expect(new.spec.kubernetesVersion == KubernetesVersion(wanted))
+        #expect(new.list("spec.kubernetesVersion") == outcome)
+    }
+
+    // MARK: Access
+
+    @Test func theNameOfTheAPIStaysWithTheOldCluster() throws {
+        let new = try Sample(cluster: "masterPublicName: api.old.example.com, api: {loadBalancer: {type: Internal}}").imported()
+        #expect(new.aws.dnsName == nil)
+        #expect(new.list("spec.masterPublicName") == .changed)
+        #expect(new.aws.apiExposure == .internal)
+    }
+
+    @Test func onlyRangesOfIPv4AreLetIn() throws {
+        let new = try Sample(cluster: "kubernetesApiAccess: [0.0.0.0/0, '::/0', pl-1234], sshAccess: [pl-1234]").imported()
+        #expect(new.spec.access.api == [IPv4CIDR.everywhere])
+        #expect(new.spec.access.ssh == [new.aws.vpcCIDR])
+        #expect(new.list("spec.kubernetesApiAccess[0]") == .carried)
+        #expect(new.list("spec.kubernetesApiAccess[1]") == .changed)
+        #expect(new.list("spec.kubernetesApiAccess[2]") == .lost)
+        #expect(new.notes("--open-to-world"))
+    }
+
+    @Test func rangesBeyondASecurityGroupAreLost() throws {
+        let ranges = (0..<50).map { "10.9.\($0).0/24" }.joined(separator: ", ")
+        #expect(try Sample(cluster: "kubernetesApiAccess: [\(ranges)]").imported().report.lost.count == 3)
+    }
+
+    @Test func keysAreTakenExceptForRSA() throws {
+        let keys: [(String, String)] = [("good", Sample.key), ("old", "ssh-rsa AAAA")]
+        let more: [String] = keys.map { name, key in
+            "{apiVersion: kops.k8s.io/v1alpha2, kind: SSHCredential, metadata: {name: \(name)}, spec: {publicKey: \"\(key)\\n\"}}"
+        }
+        let new = try Sample(more: more).imported()
+        #expect(new.spec.access.sshPublicKeys == [Sample.key])
+        #expect(new.list("spec.publicKey", of: "SSHCredential/old") == .lost)
+    }
+
+    @Test func anIssuerKeepsItsNamesOfUsers() throws {
+        let flags = "oidcIssuerURL: 'https://id.example.com', oidcClientID: k8s, oidcGroupsPrefix: sso, oidcRequiredClaim: [a=b]"
+        let new = try Sample(cluster: "kubeAPIServer: {\(flags)}").imported()
+        #expect(new.spec.access.oidc == OIDCSpec(issuer: "https://id.example.com", clientID: "k8s", usernameClaim: "sub"))
+        #expect(new.list("spec.kubeAPIServer.oidcGroupsPrefix") == .changed)
+        #expect(new.list("spec.kubeAPIServer.oidcRequiredClaim[0]") == .lost)
+    }
+
+    // MARK: The VPC
+
+    @Test func withoutAnIDTheVPCIsNewAndCanBePeered() throws {
+        let new = try Sample().imported()
+        #expect(new.aws.vpcID == nil)
+        #expect(new.aws.vpcCIDR == IPv4CIDR("172.21.0.0/16"))
+        #expect(new.notes("--vpc"))
+    }
+
+    @Test func inTheOldVPCTheLargestFreePartIsTaken() throws {
+        let new = try Sample().imported(vpc: "vpc-0000aaaa")
+        #expect(new.aws.vpcID == "vpc-0000aaaa")
+        #expect(new.aws.vpcCIDR == IPv4CIDR("172.20.128.0/17"))
+        #expect(new.notes("from owned to shared"))
+        let malformed = refusal { try Sample().imported(vpc: "0000aaaa") }
+        #expect(malformed?.code == .usage)
+        let other = refusal { try Sample(cluster: "networkID: vpc-0000bbbb").imported(vpc: "vpc-0000aaaa") }
+        #expect(other?.code == .usage)
+    }
+
+    @Test func aFullVPCIsLost() throws {
+        let new = try Sample(cluster: "networkID: vpc-0000aaaa, networkCIDR: 172.20.32.0/19").imported()
+        #expect(new.aws.vpcID == nil)
+        #expect(new.list("spec.networkID") == .lost)
+    }
+
+    @Test func subnetsWithIDsAreSharedAndKeepTheirEgress() throws {
+        let subnets = Sample.privateSubnets("id: subnet-0000aaaa, egress: nat-1", "id: subnet-0000bbbb")
+        let bastion = Sample.group("bastions", "role: Bastion, machineType: t3.nano, subnets: [u]")
+        let new = try Sample(cluster: "networkID: vpc-0000aaaa, \(subnets)", more: [bastion]).imported()
+        #expect(new.aws.isPrivate)
+        #expect(new.aws.subnets == ["us-east-1a": "subnet-0000aaaa"])
+        #expect(new.aws.publicSubnets == ["us-east-1a": "subnet-0000bbbb"])
+        #expect(new.aws.vpcCIDR == IPv4CIDR("172.20.0.0/16"))
+        #expect(new.aws.bastionType == "t3.nano")
+        #expect(new.report.lost.isEmpty)
+    }
+
+    @Test func noSubnetIsSharedWhereOneIsOfKops() throws {
+        let subnets = Sample.privateSubnets("id: subnet-0000aaaa, egress: nat-1")
+        let new = try Sample(cluster: "networkID: vpc-0000aaaa, \(subnets)").imported()
+        #expect(new.aws.subnets == nil)
+        #expect(new.list("spec.subnets[0].id") == .lost)
+        #expect(new.list("spec.subnets[0].egress") == .lost)
+    }
+
+    @Test func aMixtureBecomesPrivate() throws {
+        let new = try Sample(cluster: Sample.privateSubnets(), nodes: "subnets: [u]").imported()
+        #expect(new.aws.isPrivate)
+        #expect(new.list(ofNodes: "spec.subnets[0]") == .lost)
+    }
+
+    @Test func podsAndServicesAvoidTheVPCAndHaveRoom() throws {
+        let new = try Sample(cluster: "additionalNetworkCIDRs: [10.0.0.0/8], nonMasqueradeCIDR: 100.64.0.0/10").imported()
+        #expect(new.spec.network.podCIDR == IPv4CIDR("100.96.0.0/11"))
+        #expect(new.spec.network.serviceCIDR == IPv4CIDR("100.64.0.0/16"))
+        #expect(new.list("spec.nonMasqueradeCIDR") == .changed)
+        #expect(try Sample(nodes: "minSize: 300").imported().spec.network.podCIDR.prefix == 11)
+    }
+
+    private static let networks: [(String, ImportReport.Outcome, String)] = [
+        ("cni", .carried, "none"), ("calico", .carried, "none calico"), ("flannel", .carried, "none flannel"), ("kubenet", .changed, ""),
+        ("kopeio", .changed, ""), ("kindnet", .changed, ""), ("weave", .changed, ""), ("cilium", .lost, "none"),
+        ("amazonvpc", .lost, "none"),
+    ]
+
+    @Test func eachNetworkHasItsPlace() throws {
+        for (key, outcome, wanted) in Self.networks {
+            let new = try Sample(cluster: "networking: {\(key): {}}").imported()
+            var words: [String] = new.spec.network.connectsPods ? [] : ["none"]
+            for manifest in new.spec.manifests ?? [] { words.append(manifest.name) }
+            #expect(words.joined(separator: " ") == wanted, "\(key)")
+            #expect(new.list("spec.networking.\(key)") == outcome, "\(key)")
+        }
+    }
+
+    // MARK: Machines
+
+    @Test func theControlPlaneHasEtcdsCountAndTheLargestType() throws {
+        let etcd = "etcdClusters: [{name: main, etcdMembers: [{instanceGroup: master}, {instanceGroup: b}, {instanceGroup: c}]}]"
+        let more = [
+            Sample.group("b", "role: Master, machineType: m5.12xlarge"), Sample.group("c", "role: Master, machineType: m5.4xlarge"),
+        ]
+        let new = try Sample(cluster: etcd, more: more).imported()
+        #expect(new.spec.controlPlane.count == 3)
+        #expect(new.spec.controlPlane.instanceType == "m5.12xlarge")
+        #expect(new.list("spec.machineType", of: "InstanceGroup/c") == .changed)
+    }
+
+    @Test func whatScalesGetsItsMinimum() throws {
+        let new = try Sample(nodes: "maxSize: 10", more: [Sample.group("api", "role: APIServer")]).imported()
+        #expect(new.spec.pools.map(\.count) == [3])
+        #expect(new.list(ofNodes: "spec.maxSize") == .lost)
+        #expect(new.list("spec.role", of: "InstanceGroup/api") == .lost)
+    }
+
+    @Test(arguments: [("onDemandAboveBase: 0", true), ("onDemandAboveBase: 0, onDemandBase: 1", false), ("", false)])
+    func aPoolIsSpotIfNothingIsOnDemand(_ shares: String, _ isSpot: Bool) throws {
+        let new = try Sample(nodes: "mixedInstancesPolicy: {instances: [c5.large, c4.large], \(shares)}").imported()
+        #expect(new.spec.pools[0].spot == isSpot)
+        #expect(new.spec.pools[0].instanceType == "c5.large")
+        #expect(new.list(ofNodes: "spec.mixedInstancesPolicy.instances[1]") == .lost)
+    }
+
+    @Test func aPriceMeansSpot() throws {
+        let new = try Sample(nodes: "maxPrice: '0.1'").imported()
+        #expect(new.spec.pools[0].spot)
+        #expect(new.list(ofNodes: "spec.maxPrice") == .lost)
+    }
+
+    @Test func labelsAndTaintsAreTakenOneByOne() throws {
+        let labels = "nodeLabels: {tier: web, kops.k8s.io/instancegroup: nodes, kubernetes.io/os: linux}"
+        let new = try Sample(nodes: "\(labels), taints: ['a=b:NoSchedule', 'c:NoExecute', 'a=b:c', 'a=d:NoSchedule']").imported()
+        #expect(new.spec.pools[0].labels == ["tier": "web"])
+        #expect(new.spec.pools[0].taints == [Taint(key: "a", value: "b", effect: .noSchedule), Taint(key: "c", effect: .noExecute)])
+        let lost = ["spec.nodeLabels[kops.k8s.io/instancegroup]", "spec.nodeLabels[kubernetes.io/os]", "spec.taints[2]", "spec.taints[3]"]
+        #expect(new.report.lost.map(\.field) == lost)
+    }
+
+    @Test func allMachinesHaveOneImageAndOneSizeOfVolume() throws {
+        let same = try Sample(master: "image: ami-1, rootVolumeSize: 30", nodes: "image: ami-1, rootVolumeSize: 50").imported()
+        #expect(same.aws.image == AWSImage("ami-1"))
+        #expect(same.aws.volumeSize == 50)
+        let mixed = try Sample(master: "image: ubuntu/noble", nodes: "image: ami-1").imported()
+        #expect(mixed.aws.image == nil)
+        #expect(mixed.list("spec.image", of: "InstanceGroup/master") == .changed)
+        #expect(mixed.list(ofNodes: "spec.image") == .lost)
+    }
+
+    @Test func aGroupsRollingUpdateGoesBeforeTheClusters() throws {
+        let new = try Sample(cluster: "rollingUpdate: {maxSurge: 2, maxUnavailable: 1}", nodes: "rollingUpdate: {maxSurge: '50%'}")
+            .imported()
+        #expect(new.spec.pools[0].update == UpdateSpec(maxSurge: .percent(50), maxUnavailable: .count(1)))
+        #expect(new.list("spec.rollingUpdate.maxSurge") == .ignored)
+        let stuck = try Sample(nodes: "rollingUpdate: {maxSurge: 0, maxUnavailable: 0}").imported()
+        #expect(stuck.spec.pools[0].update == UpdateSpec())
+        #expect(stuck.report.lost.count == 2)
+    }
+
+    // MARK: What runs in it
+
+    @Test func otherObjectsBecomeManifestsExceptForSecrets() throws {
+        let more = [
+            "{apiVersion: v1, kind: Namespace, metadata: {name: shop}}",
+            "{apiVersion: v1, kind: Secret, metadata: {name: db}, stringData: {password: hunter2}}",
+            "{apiVersion: kops.k8s.io/v1alpha2, kind: Keyset, metadata: {name: ca}, spec: {keys: [{privateMaterial: hunter2}]}}",
+        ]
+        let mirrors = "containerd: {registryMirrors: {docker.io: ['https://m.example.com', 'https://me:hunter2@n.example.com']}}"
+        let new = try Sample(cluster: mirrors, more: more).imported()
+        #expect(new.list("", of: "Namespace/shop") == .carried)
+        #expect(new.yaml.contains("\"shop\""))
+        #expect(new.spec.registries == [RegistrySpec(name: "docker.io", mirrors: ["https://m.example.com"])])
+        #expect(new.report.lost.count == 3)
+        let printed = "\(new.yaml) \(new.report)"
+        #expect(!printed.contains("hunter2"))
+    }
+
+    @Test func certManagerIsABuiltInManifest() throws {
+        #expect(try Sample(cluster: "certManager: {enabled: true}").imported().spec.manifests == [ManifestSpec(name: "cert-manager")])
+        #expect(try Sample(cluster: "certManager: {enabled: true, managed: false}").imported().spec.manifests == nil)
+    }
+
+    // MARK: Any input
+
+    /// `imported` checks that each field is listed once and that the spec is valid.
+    @Test(arguments: UInt64(1)...UInt64(40)) func anyMixtureGivesAValidSpecAndListsEachFieldOnce(_ seed: UInt64) throws {
+        var random = SeededGenerator(seed: seed)
+        let shared = Sample.privateSubnets("id: subnet-0000aaaa", "id: subnet-0000bbbb")
+        let ofCluster: [String: [String]] = [
+            "kubernetesVersion": ["1.12.1", "v1.36.0"], "networkID": ["vpc-0000aaaa"], "sshAccess": ["['::/0', 10.0.0.5/8]"],
+            "networkCIDR": ["172.16.0.0/12", "10.0.0.0/8", "172.20.0.0/25"], "networking": ["{calico: {mtu: 1}}", "{weave: {}}"],
+            "api": ["{loadBalancer: {type: Internal}}", "{dns: {}}"], "rollingUpdate": ["{maxSurge: 0}", "{maxSurge: 9999}"],
+            "etcdClusters": ["[{etcdMembers: [{name: a}, {name: b}]}]"], "containerd": ["{registryMirrors: {'*': ['http://m', m]}}"],
+            "future": ["{a: 1}"],
+        ]
+        let ofGroups: [String: [String]] = [
+            "minSize": ["0", "-1", "400", "9999999999"], "maxSize": ["9"], "rootVolumeSize": ["1", "99999"], "image": ["ami-1", "ami-"],
+            "taints": ["[':NoSchedule', 'a:NoExecute']"], "nodeLabels": ["{a: 1, 'b c': d, e: ''}"], "maxPrice": ["0.5"],
+            "rollingUpdate": ["{maxUnavailable: '10%'}"], "associatePublicIp": ["true", "false"],
+        ]
+        let subnets = random.pick(["channel: stable", shared, Sample.privateSubnets()])
+        var sample = Sample(name: random.pick(["a", "9.k8s.local", String(repeating: "long.", count: 20) + "com"]))
+        sample.cluster = subnets + ", " + Self.fields(of: ofCluster, &random)
+        sample.master = Self.fields(of: ofGroups, &random)
+        sample.nodes = Self.fields(of: ofGroups, &random)
+        for name in ["control-plane", "nodes.a", "nodes-a", String(repeating: "x", count: 60)] where random.chance(40) {
+            let role = random.pick(["Node", "Node", "Master", "Bastion", "APIServer"])
+            sample.more.append(Sample.group(name, "role: \(role), \(Self.fields(of: ofGroups, &random))"))
+        }
+        let new = try sample.imported()
+        for entry in new.report.carried + new.report.changed + new.report.ignored { #expect(!entry.field.hasPrefix("spec.future")) }
+    }
+
+    /// About half of the fields, some with a value of the wrong form.
+    private static func fields(of choices: [String: [String]], _ random: inout SeededGenerator) -> String {
+        let junk = ["null", "7", "x", "[]", "{}", "[[1]]", "{a: {b: true}}"]
+        var pairs: [String] = []
+        for key in choices.keys.sorted() where random.chance(50) {
+            let values = random.chance(20) ? junk : choices[key] ?? junk
+            pairs.append("\(key): \(random.pick(values))")
+        }
+        return pairs.joined(separator: ", ")
+    }
+}

@@ -1,0 +1,54 @@
+import ClusterModel
+import Testing
+
+@testable import KopsImport
+
+@Suite struct FieldTableTests {
+    private typealias Case = (text: String, outcome: ImportReport.Outcome)
+
+    /// Each adds one field.
+    private static let ofCluster: [Case] = [
+        ("iam: {allowContainerRegistry: true}", .lost), ("iam: {allowContainerRegistry: false}", .ignored), ("iam: {}", .ignored),
+        ("additionalPolicies: {node: '${aws:username}'}", .lost), ("externalPolicies: {node: [arn]}", .lost),
+        ("serviceAccountIssuerDiscovery: {enableAWSOIDCProvider: true}", .lost), ("fileAssets: [{content: '${HOME}'}]", .lost),
+        ("hooks: [{name: a}]", .lost), ("hooks: []", .ignored), ("kubeAPIServer: {maxRequestsInflight: 9}", .lost),
+        ("kubeProxy: {enabled: false}", .lost), ("authentication: {aws: {}}", .lost), ("cloudLabels: {team: a}", .lost),
+        ("api: {loadBalancer: {sslCertificate: arn}}", .lost), ("api: {loadBalancer: {accessLog: {bucket: b}}}", .lost),
+        ("metricsServer: {enabled: true}", .carried), ("snapshotController: {enabled: true}", .carried),
+        ("clusterAutoscaler: {enabled: true}", .lost), ("clusterAutoscaler: {enabled: false}", .ignored),
+        ("nodeTerminationHandler: {enabled: true}", .lost), ("awsLoadBalancerController: {enabled: true}", .lost),
+        ("externalDns: {provider: external-dns}", .lost), ("addons: [{manifest: channel.yaml}]", .lost),
+        ("docker: {version: a}", .ignored), ("gossipConfig: {protocol: mesh}", .ignored), ("isolateMasters: true", .ignored),
+        ("etcdClusters: [{provider: Manager}]", .ignored), ("etcdClusters: [{enableEtcdTLS: true}]", .ignored),
+        ("future: null", .lost), ("etcdClusters: [{future: false}]", .lost), ("networking: {cni: {future: 1}}", .lost),
+    ]
+
+    private static let ofNodes: [Case] = [
+        ("iam: {profile: arn}", .lost), ("packages: [nfs-common]", .lost), ("additionalUserData: [{name: a}]", .lost),
+        ("rootVolumeType: gp3", .carried), ("rootVolumeType: gp2", .changed), ("rootVolumeSize: large", .lost),
+    ]
+
+    @Test func eachFieldIsInItsList() throws {
+        let plain = try Sample().imported().report
+        for (text, outcome) in Self.ofCluster {
+            let report = try Sample(cluster: text).imported().report
+            #expect(report[outcome].count == plain[outcome].count + 1, "\(text)")
+        }
+        for (text, outcome) in Self.ofNodes {
+            let report = try Sample(nodes: text).imported().report
+            #expect(report[outcome].count == plain[outcome].count + 1, "\(text)")
+        }
+    }
+
+    @Test func noRowHidesAnother() {
+        for kind in [KopsObject.Kind.cluster, .group] {
+            for row in FieldTable.rows(of: kind) {
+                for place in row.places {
+                    let value: JSONValue = row.value ?? JSONValue.string("any")
+                    let field = KopsField(id: KopsField.ID(object: 0, place: 0), path: place.keys, written: "", value: value)
+                    #expect(FieldTable.verdict(on: field, of: kind).note == row.verdict.note, "\(place.keys)")
+                }
+            }
+        }
+    }
+}

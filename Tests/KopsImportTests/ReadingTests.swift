@@ -1,0 +1,115 @@
+import ClusterModel
+import Foundation
+import KopsImport
+import Testing
+
+@Suite struct ReadingTests {
+    private static let cluster = """
+        apiVersion: kops/v1alpha2
+        kind: Cluster
+        metadata:
+          name: old.example.com
+        spec:
+          subnets:
+          - name: a
+            zone: us-east-1a
+
+        """
+    private static let all = "\(cluster)\n---\n\n\(Sample.group("master", "role: Master"))\n---\n"
+
+    private static func read(bytes: [UInt8]) throws -> ImportedCluster {
+        try ImportedCluster([KopsFile(name: "old.yaml", bytes: bytes)], source: "old.yaml")
+    }
+
+    private static func read(_ text: String) throws -> ImportedCluster { try read(bytes: Array(text.utf8)) }
+
+    @Test func filesAreReadAsPeopleSaveThem() throws {
+        let wanted = try Self.read(Self.all)
+        let windows = "\u{FEFF}" + Self.all.replacing("\n", with: "\r\n")
+        var little: [UInt8] = []
+        var big: [UInt8] = []
+        for unit in windows.utf16 {
+            let (high, low) = (UInt8(unit >> 8), UInt8(unit & 0xFF))
+            little += [low, high]
+            big += [high, low]
+        }
+        for bytes in [Array(windows.utf8), little, big] {
+            #expect(try Self.read(bytes: bytes).report == wanted.report)
+            #expect(KopsFile(name: "old.yaml", bytes: bytes).looksLikeKops)
+        }
+    }
+
+    @Test func everyFormOfJSONIsRead() throws {
+        let wanted = try Sample().imported()
+        let texts = try Sample().objects().map { String(decoding: try JSONEncoder().encode($0), as: UTF8.self) }
+        let commas = texts.joined(separator: ",\n")
+        for text in [commas, texts.joined(separator: "\n"), "{\"apiVersion\": \"v1\", \"kind\": \"List\", \"items\": [\(commas)]}"] {
+            #expect(try Self.read(text).report == wanted.report)
+        }
+    }
+
+    @Test func v1alpha3IsReportedInItsOwnWords() throws {
+        let text = """
+            apiVersion: kops.k8s.io/v1alpha3
+            kind: Cluster
+            metadata: {name: old.example.com}
+            spec:
+              cloudProvider: {aws: {}}
+              api: {access: [10.1.0.0/16], publicName: api.old.example.com}
+              networking:
+                networkID: vpc-0000aaaa
+                networkCIDR: 10.0.0.0/16
+                subnets: [{name: a, zone: us-east-1a, type: Public, cidr: 10.0.0.0/24}]
+            ---
+            apiVersion: kops.k8s.io/v1alpha3
+            kind: InstanceGroup
+            metadata: {name: first}
+            spec: {role: ControlPlane, rootVolume: {size: 70}}
+            """
+        let new = try Self.read(text)
+        #expect(new.report.lost.isEmpty)
+        #expect(new.aws.vpcID == "vpc-0000aaaa")
+        #expect(new.aws.volumeSize == 70)
+        #expect(new.list("spec.api.access[0]") == .carried)
+    }
+
+    private typealias Case = (text: String, code: SlipwayError.Code, cause: String)
+
+    private static let stops: [Case] = [
+        ("", .invalidSpec, "no object of kops"),
+        ("{apiVersion: v1, kind: Pod}", .invalidSpec, "no object of kops"),
+        ("a: [", .invalidSpec, "old.yaml"),
+        (cluster, .refused, "no instance group of the control plane"),
+        (Sample.group("master", "role: Master"), .refused, "no Cluster"),
+        (all + cluster, .refused, "2 clusters"),
+        (all + Sample.group("master", "role: Node"), .refused, "twice"),
+        ("//\n//   WARNING\n//\n\(all)", .refused, "defaults"),
+        (changed("kops/v1alpha2", "kops/v1alpha1"), .refused, "v1alpha3"),
+        (changed("old.example.com", "{{ .name }}"), .refused, "old.yaml:4: this is a template"),
+        (changed("us-east-1a", "${zone}"), .refused, "old.yaml:8: this is a template"),
+        (changed("  subnets:", "%{ if a }\n  subnets:"), .refused, "old.yaml:6: this is a template"),
+        (changed("us-east-1a", "us-east-1-bos-1a"), .refused, "the spec would be invalid"),
+    ]
+
+    private static func changed(_ old: String, _ new: String) -> String { all.replacing(old, with: new) }
+
+    @Test func whatCannotBeImportedSaysWhy() {
+        for (text, code, cause) in Self.stops {
+            let error = refusal { try Self.read(text) }
+            #expect(error?.code == code, "\(text)")
+            #expect(error?.cause.contains(cause) == true, "\(text)")
+        }
+        let binary = refusal { try Self.read(bytes: [0xC3, 0x28]) }
+        #expect(binary?.code == .invalidSpec)
+    }
+
+    @Test(arguments: [
+        ("cloudProvider: gce", "'gce'"), ("cloudProvider: {azure: {tenantID: a}}", "'azure'"), ("nonMasqueradeCIDR: '::/0'", "IPv6"),
+        ("kubeControllerManager: {clusterName: a}, kubeAPIServer: {serviceClusterIPRange: 100.64.0.0/13}", "defaults"),
+    ])
+    func aClusterThatCannotMoveIsRefused(_ fields: String, _ cause: String) {
+        let error = refusal { try Sample(cluster: fields).imported() }
+        #expect(error?.code == .refused)
+        #expect(error?.cause.contains(cause) == true)
+    }
+}
