@@ -31,7 +31,7 @@ struct Slipway: AsyncParsableCommand {
                     Create.self, Replace.self, SetCommand.self, Edit.self, Update.self, RollingUpdate.self, Upgrade.self, Rotate.self,
                     Reconcile.self,
                     Apply.self,
-                    Stop.self, Start.self, Backup.self, Restore.self, Delete.self,
+                    Stop.self, Start.self, Backup.self, Restore.self, Delete.self, Import.self,
                 ]),
             CommandGroup(name: "Inspect", subcommands: [Get.self, Validate.self, PlanCommand.self, Rehearse.self]),
             CommandGroup(

@@ -2,6 +2,7 @@ import Assets
 import ClusterModel
 import Foundation
 import HostFiles
+import KopsImport
 import SpecFormat
 
 /// A spec from a file, or from standard input for `-`.
@@ -9,7 +10,8 @@ enum SpecFile {
     /// - Parameters:
     ///   - name: the cluster that it must be of, nil for any.
     ///   - folder: where relative paths in it begin, nil for its own.
-    /// - Throws: `SpecDiagnostics` with everything that is wrong; `.notFound` for a file that cannot be read.
+    /// - Throws: `SpecDiagnostics` with everything that is wrong; `.notFound` for a file that cannot be read; `.invalidSpec`
+    ///   for one of kops.
     static func read(_ path: String, name: String? = nil, folder: String? = nil, console: Console) async throws -> Cluster {
         let bytes: [UInt8]
         do {
@@ -21,8 +23,13 @@ enum SpecFile {
         }
         let beside =
             path == "-" ? FileManager.default.currentDirectoryPath : (UserFile.absolute(path) as NSString).deletingLastPathComponent
-        return try check(
-            await decode(bytes, file: path == "-" ? "standard input" : path, name: name, folder: folder ?? beside), console: console)
+        let file = path == "-" ? "standard input" : path
+        guard !KopsFile(name: file, bytes: bytes).looksLikeKops else {
+            throw SlipwayError(
+                .invalidSpec, doing: "reading the spec \(file)", cause: "this is a file of kops, not a spec of Slipway",
+                hint: "write a spec from it: slipway import kops \(path) > cluster.yaml")
+        }
+        return try check(await decode(bytes, file: file, name: name, folder: folder ?? beside), console: console)
     }
 
     /// Reads a spec's text and the files that it names.

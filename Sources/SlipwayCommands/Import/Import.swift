@@ -1,0 +1,43 @@
+import ArgumentParser
+import ClusterModel
+import HostFiles
+import KopsImport
+
+struct Import: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Write a spec from another tool's files.", subcommands: [ImportKopsCommand.self])
+}
+
+struct ImportKopsCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "kops", abstract: "Write a spec from a kops cluster's files.",
+        usage: "slipway import kops <path> [options] > <file>",
+        discussion: """
+            Prints the spec, and on standard error a report of every field: carried, changed, lost or ignored. It only reads files, and \
+            touches no cloud. Exits with 65 for what is no kops spec, and with 77 for a cluster that cannot move.
+
+            Examples:
+              kops get all old.example.com -o yaml > old.yaml
+              slipway import kops old.yaml --name demo > demo.yaml
+              slipway import kops old.yaml -o json
+            """)
+
+    @Argument(help: "A file, a cluster's folder of a state store, or -.", completion: .file()) var path: String
+    @Option(help: "The new cluster's name.") var name: String?
+    @Option(help: ArgumentHelp("The old cluster's VPC, if kops created it.", valueName: "id")) var vpc: String?
+    @Flag(help: "Exit with 2 if anything is lost.") var strict = false
+    @Option(name: .shortAndLong, help: "table; or json or yaml, to print only the report.") var output: OutputFormat = .table
+
+    func run() async throws {
+        let console = Console.current
+        let input = Surroundings.current.input
+        let imported = try await BlockingWork.run { [path, name, vpc] in
+            let source = path == "-" ? "standard input" : path
+            let files = try KopsFiles.read(path, called: source, input: input)
+            return try ImportedCluster(files, source: source, name: name, vpc: vpc)
+        }
+        console.print(try Render.text("ImportReport", imported.report, as: output) { imported.yaml })
+        if output == .table { console.say(ImportReportText.text(imported.report, page: console.messages)) }
+        if strict, !imported.report.lost.isEmpty { throw Answer.no }
+    }
+}

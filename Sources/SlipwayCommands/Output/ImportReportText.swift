@@ -1,0 +1,38 @@
+import KopsImport
+
+/// The report of an import, for people. What needs their attention comes last, where a terminal still shows it.
+enum ImportReportText {
+    private static let indent = 9
+
+    static func text(_ report: ImportReport, page: Page) -> String {
+        var lines: [String] = []
+        for outcome in ImportReport.Outcome.allCases {
+            // Fields with the same note share it.
+            var notes: [String] = []
+            var fields: [String: [String]] = [:]
+            for entry in report[outcome] {
+                if fields[entry.note] == nil { notes.append(entry.note) }
+                fields[entry.note, default: []].append(name(of: entry))
+            }
+            for note in notes {
+                lines.append(line("\(outcome)", (fields[note] ?? []).joined(separator: ", "), page))
+                lines.append(line("", "-> \(note)", page))
+            }
+        }
+        for note in report.notes { lines.append(line("note", note, page)) }
+        let rest = "\(report.changed.count) changed, \(report.lost.count) lost, \(report.ignored.count) ignored"
+        lines.append("\(counted(report.carried.count, "field")) carried, \(rest)")
+        return lines.joined(separator: "\n")
+    }
+
+    /// As `spec.channel` for the cluster, and as `nodes:spec.minSize` for a group.
+    private static func name(of entry: ImportReport.Entry) -> String {
+        if entry.field.isEmpty { return entry.object }
+        if entry.object.hasPrefix("Cluster/") { return entry.field }
+        return entry.object.replacing("InstanceGroup/", with: "") + ":" + entry.field
+    }
+
+    private static func line(_ label: String, _ text: String, _ page: Page) -> String {
+        label + String(repeating: " ", count: indent - label.count) + wrap(text, width: page.textWidth, indent: indent, start: indent)
+    }
+}
