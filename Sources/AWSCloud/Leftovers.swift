@@ -9,13 +9,19 @@ import ClusterModel
 struct Leftovers: Sendable {
     var loadBalancers: [FoundBalancer] = []
     var groups: [EC2.SecurityGroup] = []
-    /// Ids.
+    /// GuardDuty's, by id.
     var endpoints: [String] = []
+    /// What GuardDuty has made for these.
+    var endpointGroups: [EC2.SecurityGroup] = []
     /// What has the cluster's name and nothing else that speaks for it, in words. It stays.
     var doubtful: [String] = []
 
     /// What goes, in words.
-    var words: [String] { loadBalancers.map(\.words) + endpoints.map { "VPC endpoint \($0)" } + groups.map(\.words) }
+    var words: [String] {
+        let ofEndpoints: [String] = endpoints.map { "VPC endpoint \($0)" }
+        let ofGroups: [String] = (groups + endpointGroups).map(\.words)
+        return loadBalancers.map(\.words) + ofEndpoints + ofGroups
+    }
 
     /// What stays, in a sentence; none when nothing does.
     var doubts: [String] {
@@ -30,13 +36,21 @@ struct Leftovers: Sendable {
         async let classic = FoundBalancer.classic(in: vpc, aws)
         let groups = try await aws.pages(EC2.DescribeSecurityGroupsRequest(filters: inside)).flatMap(\.securityGroups)
         let balancers = try await current + classic
-        var left = Evidence(cluster: cluster, found: found, allGroups: groups).sift(balancers)
-        guard !found.sharesVPC else { return left }
+        var hasNeighbours = found.sharesVPC
+        if !hasNeighbours { hasNeighbours = try await hasMachinesOfOthers(inside, besides: cluster, aws) }
+        var left = Evidence(cluster: cluster, found: found, allGroups: groups, hasNeighbours: hasNeighbours).sift(balancers)
+        guard !hasNeighbours else { return left }
         // GuardDuty adds these to every VPC with a machine that it watches, and does not always take them away.
         let endpoints = try await aws.pages(EC2.DescribeVpcEndpointsRequest(filters: inside)).flatMap(\.vpcEndpoints)
         left.endpoints = endpoints.filter { isGuardDutys($0.tags) && $0.state?.lowercased() != "deleted" }.compactMap(\.vpcEndpointId)
-        left.groups += groups.filter { isGuardDutys($0.tags) }
+        left.endpointGroups = groups.filter { isGuardDutys($0.tags) }
         return left
+    }
+
+    /// Others may have moved into a VPC that was made for the cluster. It stays then, and GuardDuty still watches them.
+    private static func hasMachinesOfOthers(_ inside: [EC2.Filter], besides cluster: ClusterIdentity, _ aws: AWSAccount) async throws -> Bool {
+        let living = try await aws.instances(inside).filter { $0.status != .terminated }
+        return living.contains { AWSTags.read($0.tags)[ClusterModel.Tag.clusterUID] != cluster.uid }
     }
 
     private static func isGuardDutys(_ tags: [EC2.Tag]) -> Bool { AWSTags.read(tags)["GuardDutyManaged"] == "true" }
@@ -48,6 +62,8 @@ private struct Evidence {
     let found: AWSInventory
     /// Of the whole VPC.
     let allGroups: [EC2.SecurityGroup]
+    /// The VPC is somebody else's, or has machines of others.
+    let hasNeighbours: Bool
 
     func sift(_ balancers: [FoundBalancer]) -> Leftovers {
         let forAPI = Set(found.loadBalancers.values.compactMap { $0.loadBalancer?.loadBalancerArn })
@@ -65,7 +81,7 @@ private struct Evidence {
         for group in namedGroups where isCandidate(AWSTags.read(group.tags)) {
             let hasUID = AWSTags.read(group.tags)[ClusterModel.Tag.clusterUID] == cluster.uid
             let isUsed = group.isOfController && used.contains(group.groupId ?? "")
-            if hasUID || isUsed || (isAlone && !found.sharesVPC) { left.groups.append(group) } else { left.doubtful.append(group.words) }
+            if hasUID || isUsed || (isAlone && !hasNeighbours) { left.groups.append(group) } else { left.doubtful.append(group.words) }
         }
         return left
     }
@@ -80,7 +96,7 @@ private struct Evidence {
         if admittedNames.contains(balancer.name) || !admittedGroups.isDisjoint(with: balancer.groups) { return true }
         // A namesake's controller finds subnets by the name, and so may have chosen this cluster's.
         guard isAlone else { return false }
-        return !found.sharesVPC || Set(balancer.subnets).isSubset(of: found.ownSubnets.compactMap(\.subnetId))
+        return !hasNeighbours || Set(balancer.subnets).isSubset(of: found.ownSubnets.compactMap(\.subnetId))
     }
 
     /// Those with the cluster's name, but for the groups of its machines.
@@ -93,7 +109,7 @@ private struct Evidence {
     private var isAlone: Bool {
         !namedGroups.contains { group in
             if let uid = AWSTags.read(group.tags)[ClusterModel.Tag.clusterUID] { return uid != cluster.uid }
-            return found.sharesVPC && !group.isOfController
+            return hasNeighbours && !group.isOfController
         }
     }
 

@@ -26,11 +26,18 @@ extension NetworkRemoval {
     }
 
     /// One that AWS keeps all the same is named by the error of the subnet that it holds.
-    func remove(endpoints: [String]) async throws {
+    /// - Returns: false for whoever may not, as under the policy of older releases. GuardDuty may yet take it away itself.
+    func remove(endpoints: [String]) async throws -> Bool {
         for id in endpoints {
             tell("VPC endpoint \(id)")
-            _ = try await aws.send(EC2.DeleteVpcEndpointsRequest(vpcEndpointIds: [id]))
+            do {
+                _ = try await aws.send(EC2.DeleteVpcEndpointsRequest(vpcEndpointIds: [id]))
+            } catch let error as AWSError where error.denial != nil {
+                cloud.say("the VPC endpoint \(id) is left to GuardDuty: removing it needs the permission ec2:DeleteVpcEndpoints")
+                return false
+            }
         }
+        return true
     }
 
     /// Once nothing has them, and no rule names them.

@@ -20,7 +20,7 @@ struct NetworkRemoval: Sendable {
         for remark in left.doubts { cloud.say(remark) }
         try await mark(left.groups)
         try await remove(loadBalancers: left.loadBalancers)
-        try await remove(endpoints: left.endpoints)
+        let endpointsGo = try await remove(endpoints: left.endpoints)
         // Before the group whose tags tell of them.
         try await podRoutes()
         try await rulesThatNameGroups()
@@ -28,6 +28,7 @@ struct NetworkRemoval: Sendable {
         try await remove(leftGroups: left.groups)
         for group in found.groups.values { try await remove(group: group) }
         try await natGateways()
+        if endpointsGo { try await remove(leftGroups: left.endpointGroups) }
         try await subnets()
         try await gateway()
         try await vpc()

@@ -42,6 +42,55 @@ struct LeftoverTests {
             let rule = EC2.IpPermission(fromPort: 30081, ipProtocol: "tcp", ipRanges: [range], toPort: 30081)
             _ = try await aws.send(EC2.AuthorizeSecurityGroupIngressRequest(groupId: nodes, ipPermissions: [rule]))
         }
+
+        /// Its endpoint, which has a group of its own.
+        func guardDuty() async throws -> String {
+            let watched = ["GuardDutyManaged": "true"]
+            let own = try await group("GuardDutyManagedSecurityGroup-\(vpc)", watched)
+            let request = EC2.CreateVpcEndpointRequest(
+                securityGroupIds: [own], serviceName: "com.amazonaws.us-east-1.guardduty-data", subnetIds: [subnet],
+                tagSpecifications: [AWSTags.spec("vpc-endpoint", watched)], vpcEndpointType: "Interface", vpcId: vpc)
+            return try await aws.send(request).vpcEndpoint?.vpcEndpointId ?? "?"
+        }
+    }
+
+    /// In a new network of the cluster's own.
+    private func ownNetwork(_ account: Account) async throws -> Maker {
+        let record = try await account.cloud().ensureNetwork(Sample.network())
+        return Maker(aws: try account.owner(), vpc: record.id, subnet: record.ids?["subnet us-east-1a"] ?? "")
+    }
+
+    @Test func `A namesake that has moved into its own VPC keeps what it has, and GuardDuty`() async throws {
+        let account = try await Account()
+        let maker = try await ownNetwork(account)
+        let theirs = try await maker.group("eks-cluster-sg-demo", Self.named)
+        try await maker.classic("their-classic", before: theirs)
+        let endpoint = try await maker.guardDuty()
+        let run = EC2.RunInstancesRequest(imageId: Sample.image, instanceType: "t3.medium", maxCount: 1, minCount: 1, subnetId: maker.subnet)
+        let machines = try await maker.aws.send(run).instances.compactMap(\.instanceId)
+        let cloud = try account.cloud()
+        let beside = try await cloud.remarks(onDeleting: Sample.identity)
+        try #require(beside.count == 1, "\(beside)")
+        #expect(beside[0].hasPrefix("these stay") && beside[0].contains("their-classic") && beside[0].contains("eks-cluster-sg-demo"))
+        _ = try await maker.aws.send(EC2.TerminateInstancesRequest(instanceIds: machines))
+        let alone = try await cloud.remarks(onDeleting: Sample.identity).joined()
+        #expect(alone.contains("VPC endpoint \(endpoint)"))
+    }
+
+    @Test func `An operator who may not remove GuardDuty's endpoint removes the rest, and is told of it`() async throws {
+        let account = try await Account()
+        let before = try await account.listing()
+        let maker = try await ownNetwork(account)
+        let endpoint = try await maker.guardDuty()
+        let said = Shared<[String]>([])
+        let cloud = try account.cloud(lacking: "DeleteVpcEndpoints", said: { line in said.value.withLock { $0.append(line) } })
+        let held = await #expect(throws: SlipwayError.self) { try await cloud.deleteNetwork(Sample.identity) }
+        #expect(held?.doing.hasPrefix("removing the subnet") == true)
+        let lines: [String] = said.value.withLock { $0 }
+        #expect(lines.joined().contains("ec2:DeleteVpcEndpoints"))
+        _ = try await maker.aws.send(EC2.DeleteVpcEndpointsRequest(vpcEndpointIds: [endpoint]))
+        try await cloud.deleteNetwork(Sample.identity)
+        #expect(try await account.listing() == before)
     }
 
     @Test func `In its own VPC all of it is named and goes, and a stranger's group is named as the obstacle`() async throws {
@@ -53,18 +102,11 @@ struct LeftoverTests {
         let maker = Maker(aws: try account.owner(), vpc: record.id, subnet: ids["subnet us-east-1a"] ?? "")
         try await maker.classic("web", before: ids["security group nodes"] ?? "")
         _ = try await maker.group("k8s-traffic", ["elbv2.k8s.aws/cluster": "demo"])
-        let watched = ["GuardDutyManaged": "true"]
-        let guarding = try await maker.group("GuardDutyManagedSecurityGroup-\(record.id)", watched)
-        let endpoint = try await maker.aws.send(
-            EC2.CreateVpcEndpointRequest(
-                securityGroupIds: [guarding], serviceName: "com.amazonaws.us-east-1.guardduty-data", subnetIds: [maker.subnet],
-                tagSpecifications: [AWSTags.spec("vpc-endpoint", watched)], vpcEndpointType: "Interface", vpcId: record.id)
-        ).vpcEndpoint?.vpcEndpointId
+        let endpoint = try await maker.guardDuty()
         let stranger = try await maker.group("database", ["team": "data"])
 
         let preview = try await cloud.remarks(onDeleting: Sample.identity).joined()
-        for part in ["load balancer web", "k8s-elb-web", "k8s-traffic", "VPC endpoint \(endpoint ?? "?")", "GuardDutyManagedSecurityGroup"]
-        {
+        for part in ["load balancer web", "k8s-elb-web", "k8s-traffic", "VPC endpoint \(endpoint)", "GuardDutyManagedSecurityGroup"] {
             #expect(preview.contains(part), "\(preview)")
         }
         #expect(!preview.contains("database") && !preview.contains("slipway-"))

@@ -60,29 +60,13 @@ struct TargetTests {
     /// AWS then lets go of it later.
     @Test func `An operator whose policy is from an older release replaces control plane nodes all the same`() async throws {
         let account = try await Account()
-        let transport = Refusing(operation: "ModifyTargetGroupAttributes", account: account)
-        let cloud = try AWSCloud(settings: try account.settings, region: "us-east-1", transport: transport, context: .hurried) { _ in }
+        let cloud = try account.cloud(lacking: "ModifyTargetGroupAttributes")
         _ = try await cloud.ensureNetwork(Sample.network())
         _ = try await cloud.createMachine(Sample.machine(Sample.controlPlaneNode, .controlPlane))
         try await cloud.joinEndpoint(Sample.identity, machine: Sample.controlPlaneNode)
         try await cloud.leaveEndpoint(Sample.identity, machine: Sample.controlPlaneNode)
         #expect(try await !cloud.endpointRoutes(Sample.identity, to: Sample.controlPlaneNode))
         #expect(cloud.calls?["ELBv2.ModifyTargetGroupAttributes"] == 2, "it was refused for each load balancer")
-    }
-
-    private struct Refusing: AWSTransport {
-        let operation: String
-        /// Its server lives as long as somebody may ask it.
-        let account: Account
-        let base = HTTPTransport()
-
-        func send(_ message: HTTPMessage, within time: Duration) async throws -> HTTPAnswer {
-            guard String(decoding: message.body, as: UTF8.self).contains("Action=\(operation)&") else {
-                return try await base.send(message, within: time)
-            }
-            let error = "<Error><Type>Sender</Type><Code>AccessDenied</Code><Message>no policy allows it</Message></Error>"
-            return HTTPAnswer(status: 403, body: Array("<ErrorResponse>\(error)</ErrorResponse>".utf8))
-        }
     }
 }
 

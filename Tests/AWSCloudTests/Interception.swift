@@ -1,0 +1,40 @@
+import ClusterModel
+
+@testable import AWSAPI
+@testable import AWSCloud
+
+/// A network in which something happens before each request for one operation.
+private struct InterceptingTransport: AWSTransport {
+    let operation: String
+    /// Its server lives as long as somebody may ask it.
+    let account: Account
+    /// Gives the answer, or nil to let the request through.
+    let before: @Sendable () async throws -> HTTPAnswer?
+    let base = HTTPTransport()
+
+    func send(_ message: HTTPMessage, within time: Duration) async throws -> HTTPAnswer {
+        let fields = String(decoding: message.body, as: UTF8.self).split(separator: "&").map { String($0) }
+        if fields.contains("Action=\(operation)"), let answer = try await before() { return answer }
+        return try await base.send(message, within: time)
+    }
+}
+
+extension Account {
+    /// Slipway while others act in the account, too.
+    func cloud(
+        before operation: String, said: @escaping @Sendable (String) -> Void = { _ in },
+        _ happening: @escaping @Sendable () async throws -> HTTPAnswer?
+    ) throws -> AWSCloud {
+        let transport = InterceptingTransport(operation: operation, account: self, before: happening)
+        return try AWSCloud(settings: try settings, region: "us-east-1", transport: transport, context: .hurried, say: said)
+    }
+
+    /// Slipway under the policy of an older release.
+    func cloud(lacking operation: String, said: @escaping @Sendable (String) -> Void = { _ in }) throws -> AWSCloud {
+        let error = "<Error><Type>Sender</Type><Code>AccessDenied</Code><Message>no policy allows it</Message></Error>"
+        let denial: @Sendable () async throws -> HTTPAnswer? = {
+            HTTPAnswer(status: 403, body: Array("<ErrorResponse>\(error)</ErrorResponse>".utf8))
+        }
+        return try cloud(before: operation, said: said, denial)
+    }
+}
