@@ -13,11 +13,12 @@ struct FoundBalancer: Sendable {
     /// Network and application load balancers.
     static func current(in vpc: String?, _ aws: AWSAccount) async throws -> [FoundBalancer] {
         let listed = try await aws.pages(ELBv2.DescribeLoadBalancersRequest()).flatMap(\.loadBalancers).filter { $0.vpcId == vpc }
-        var tags: [String: [String: String]] = [:]
-        for arns in listed.compactMap(\.loadBalancerArn).batches(of: mostAtOnce) {
+        let tags = try await readTags(of: listed.compactMap(\.loadBalancerArn)) { arns in
+            var told: TagsByName = [:]
             for described in try await aws.send(ELBv2.DescribeTagsRequest(resourceArns: arns)).tagDescriptions {
-                for tag in described.tags { tags[described.resourceArn ?? "", default: [:]][tag.key ?? ""] = tag.value }
+                for tag in described.tags { told[described.resourceArn ?? "", default: [:]][tag.key ?? ""] = tag.value }
             }
+            return told
         }
         return listed.map { one -> FoundBalancer in
             let arn = one.loadBalancerArn ?? ""
@@ -29,16 +30,33 @@ struct FoundBalancer: Sendable {
 
     static func classic(in vpc: String, _ aws: AWSAccount) async throws -> [FoundBalancer] {
         let listed = try await aws.pages(ELB.DescribeLoadBalancersRequest()).flatMap(\.loadBalancerDescriptions).filter { $0.vpcId == vpc }
-        var tags: [String: [String: String]] = [:]
-        for names in listed.compactMap(\.loadBalancerName).batches(of: mostAtOnce) {
+        let tags = try await readTags(of: listed.compactMap(\.loadBalancerName)) { names in
+            var told: TagsByName = [:]
             for described in try await aws.send(ELB.DescribeTagsRequest(loadBalancerNames: names)).tagDescriptions {
-                for tag in described.tags { tags[described.loadBalancerName ?? "", default: [:]][tag.key ?? ""] = tag.value }
+                for tag in described.tags { told[described.loadBalancerName ?? "", default: [:]][tag.key ?? ""] = tag.value }
             }
+            return told
         }
         return listed.map { one -> FoundBalancer in
             let name = one.loadBalancerName ?? ""
             return FoundBalancer(name: name, arn: nil, subnets: one.subnets, groups: one.securityGroups, tags: tags[name] ?? [:])
         }
+    }
+
+    private typealias TagsByName = [String: [String: String]]
+
+    /// One that was deleted since it was listed has none. AWS refuses a whole request for it, so then each is asked for alone.
+    private static func readTags(of names: [String], _ ask: ([String]) async throws -> TagsByName) async throws -> TagsByName {
+        var all: TagsByName = [:]
+        var batches = names.batches(of: mostAtOnce)
+        while let batch = batches.popLast() {
+            do {
+                for (name, tags) in try await ask(batch) { all[name] = tags }
+            } catch let error as AWSError where error.code == "LoadBalancerNotFound" {
+                if batch.count > 1 { batches += batch.batches(of: 1) }
+            }
+        }
+        return all
     }
 
     /// Of how many AWS tells the tags in one answer.

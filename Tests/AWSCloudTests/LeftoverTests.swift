@@ -93,6 +93,25 @@ struct LeftoverTests {
         #expect(try await account.listing() == before)
     }
 
+    @Test func `A load balancer that goes between its listing and its tags hides no other`() async throws {
+        let account = try await Account()
+        let maker = try await ownNetwork(account)
+        let aws = maker.aws
+        var arns: [String?] = []
+        for name in ["staying", "leaving"] {
+            let request = ELBv2.CreateLoadBalancerRequest(name: name, subnets: [maker.subnet], tags: AWSTags.elb(Self.named), type: "network")
+            arns.append(try await aws.send(request).loadBalancers.first?.loadBalancerArn)
+        }
+        let leaving = ELBv2.DeleteLoadBalancerRequest(loadBalancerArn: arns[1])
+        let deletion: @Sendable () async throws -> HTTPAnswer? = {
+            _ = try await aws.send(leaving)
+            return nil
+        }
+        let cloud = try account.cloud(before: "DescribeTags", deletion)
+        let preview = try await cloud.remarks(onDeleting: Sample.identity).joined()
+        #expect(preview.hasSuffix("go with its network: load balancer staying"), "\(preview)")
+    }
+
     @Test func `In its own VPC all of it is named and goes, and a stranger's group is named as the obstacle`() async throws {
         let account = try await Account()
         let before = try await account.listing()
