@@ -28,13 +28,7 @@ extension AWSCloud {
                     "each node needs a route, and AWS lets a route table have \(Self.mostRoutes) (at most \(Self.mostRoutes - 2) nodes)")
             }
             try await noteArchitectures(of: types)
-            for type in types {
-                do {
-                    _ = try await image(spec.spec.cloud.aws?.image, for: type)
-                } catch let error as SlipwayError where error.code == .refused {
-                    problems.append(error.cause)
-                }
-            }
+            problems += try await imageProblems(spec, types)
             problems += try await recordProblems(spec)
             // What cannot be had has no size to compare.
             if problems.isEmpty { problems = try await quotaProblems(spec) }
@@ -57,6 +51,30 @@ extension AWSCloud {
         uses += spec.pools.map { ($0.instanceType, $0.zones) }
         if let bastion = spec.cloud.aws?.bastionType { uses.append((bastion, Array(spec.controlPlane.zones.prefix(1)))) }
         return uses
+    }
+
+    private func imageProblems(_ cluster: Cluster, _ types: [String]) async throws -> [String] {
+        let named = cluster.spec.cloud.aws?.image
+        let problems = try await imageProblems(named, debian: AWSImage.debianRelease, types)
+        guard named == nil, !problems.isEmpty else { return problems }
+        // A cluster that keeps an older release does not need the newest. That is asked only now, as it costs a call.
+        let filters = [AWSInventory.filter("tag:\(Tag.cluster)", cluster.name)]
+        let groups = try await aws.pages(EC2.DescribeSecurityGroupsRequest(filters: filters)).flatMap(\.securityGroups)
+        let workers = groups.filter { $0.groupName?.hasSuffix("-\(MachineRole.worker.groupName)") == true }
+        guard let kept = workers.map(\.debian).min() else { return problems }
+        return try await imageProblems(nil, debian: kept, types)
+    }
+
+    private func imageProblems(_ named: AWSImage?, debian: Int, _ types: [String]) async throws -> [String] {
+        var problems: [String] = []
+        for type in types {
+            do {
+                _ = try await image(named, debian: debian, for: type)
+            } catch let error as SlipwayError where error.code == .refused {
+                problems.append(error.cause)
+            }
+        }
+        return problems
     }
 
     /// Types that a zone does not have: not every zone of a region has each.

@@ -87,16 +87,22 @@ extension AWSCloud {
 
     /// Whoever may not ask is told by the first thing that is too much.
     private func most(_ quota: Quota) async -> Int? {
-        if let own = await applied(quota) { return own }
+        do {
+            if let own = try await applied(quota) { return own }
+        } catch {
+            // It may have been raised: the default would refuse what fits.
+            return nil
+        }
         // EC2 raises those of vCPUs by itself as an account is used, so their default says little.
         guard ![Quota.processors, .spotProcessors].contains(quota) else { return nil }
         return await standard(quota)
     }
 
     /// The account's own value, which AWS does not have for every account.
-    private func applied(_ quota: Quota) async -> Int? {
-        let answer = try? await aws.send(ServiceQuotas.GetServiceQuotaRequest(quotaCode: quota.code, serviceCode: quota.service))
-        return answer?.quota?.value.map { Int($0) }
+    private func applied(_ quota: Quota) async throws -> Int? {
+        let request = ServiceQuotas.GetServiceQuotaRequest(quotaCode: quota.code, serviceCode: quota.service)
+        let value: Double? = try await AWSInventory.missing("NoSuchResourceException") { try await aws.send(request).quota?.value }
+        return value.map { Int($0) }
     }
 
     private func standard(_ quota: Quota) async -> Int? {
@@ -109,7 +115,7 @@ extension AWSCloud {
         var remarks: [String] = []
         for quota in [Quota.processors, .spotProcessors] {
             let machines = Self.machines(of: spec).filter { $0.key.quota == quota }
-            guard !machines.isEmpty, await applied(quota) == nil, let most = await standard(quota),
+            guard !machines.isEmpty, (try? await applied(quota)) == nil, let most = await standard(quota),
                 let sizes = try? await processors(of: Set(machines.keys.map(\.type)))
             else { continue }
             var count = 0

@@ -32,14 +32,16 @@ struct NetworkIDs: Sendable {
             if let zone = subnet.availabilityZone { subnets[inventory.use(of: subnet), default: [:]][zone] = subnet.subnetId }
         }
         isPrivate = inventory.isPrivate
-        if let workers = inventory.groups[.worker] {
-            // Clusters without the tag are from the time of Debian 12.
-            debian = Int(AWSTags.read(workers.tags)[AWSTags.debian] ?? "") ?? 12
-        }
+        debian = inventory.groups[.worker]?.debian
         groups = inventory.groups.compactMapValues(\.groupId)
         routeTables = inventory.machineTables.compactMap(\.routeTableId).sorted()
         targetGroups = inventory.loadBalancers.values.compactMap(\.group?.targetGroupArn).sorted()
     }
+}
+
+extension EC2.SecurityGroup {
+    /// What the workers' group notes. Clusters without the tag are from the time of Debian 12.
+    var debian: Int { Int(AWSTags.read(tags)[AWSTags.debian] ?? "") ?? 12 }
 }
 
 extension AWSInventory {

@@ -51,7 +51,7 @@ extension AWSCloud {
         let (found, gateway) = try await its
         guard let vpc = found else { return ["\(aws.region) has no VPC \(id)"] }
         let ranges = Set([vpc.cidrBlock].compactMap { $0 } + vpc.cidrBlockAssociationSet.compactMap(\.cidrBlock))
-        let foreign = try await ownerProblems(vpc)
+        let foreign = await ownerProblems(vpc)
         let ofSubnets = try await unfit ?? []
         return foreign + ofSubnets
             + SharedVPC.problems(
@@ -59,9 +59,10 @@ extension AWSCloud {
                 hasGateway: gateway != nil, podCIDR: cluster.spec.network.podCIDR)
     }
 
-    /// An account that a VPC is shared with can start machines in it, but cannot give their pods routes.
-    private func ownerProblems(_ vpc: EC2.Vpc) async throws -> [String] {
-        guard let owner = vpc.ownerId, let own = try await aws.send(STS.GetCallerIdentityRequest()).account, owner != own else { return [] }
+    /// An account that a VPC is shared with can start machines in it, but cannot give their pods routes. Nothing else needs STS, which
+    /// a network without a way out may not reach.
+    private func ownerProblems(_ vpc: EC2.Vpc) async -> [String] {
+        guard let owner = vpc.ownerId, let own = try? await aws.send(STS.GetCallerIdentityRequest()).account, owner != own else { return [] }
         return [
             "\(vpc.vpcId ?? "the VPC") belongs to the account \(owner), not to \(own), and only its owner can add the routes to pods: "
                 + "use credentials of that account, or a VPC of this one"

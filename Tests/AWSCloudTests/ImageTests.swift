@@ -20,7 +20,15 @@ struct ImageTests {
         }
         #expect(try await image(of: "demo-nodes-1a-1").hasPrefix("ami-0deb13"))
         let workers = record.ids?["security group nodes"] ?? ""
+        // The older one is not refused for want of an image that it does not use.
+        try await account.turn("allowed-amis", to: "debian-12")
+        var spec = Sample.spec()
+        spec.cloud.aws?.image = nil
+        let cluster = Cluster(name: "demo", spec: spec)
+        let refused = await #expect(throws: SlipwayError.self) { try await account.cloud().preflight(cluster) }
+        #expect(refused?.cause.contains("debian-13") == true)
         _ = try await account.owner().send(EC2.DeleteTagsRequest(resources: [workers], tags: [EC2.Tag(key: AWSTags.debian)]))
+        try await account.cloud().preflight(cluster)
         #expect(try await image(of: "demo-nodes-1a-2").hasPrefix("ami-0deb12"))
     }
 

@@ -40,11 +40,17 @@ struct QuotaTests {
         #expect(never.hasSuffix("(at most 998 nodes)"))
     }
 
-    @Test func `More ranges than a security group has rules for are refused`() async throws {
-        let cloud = try await Account().cloud()
+    @Test func `More ranges than a security group has rules for are refused, unless the quota may have been raised`() async throws {
+        let account = try await Account()
+        let cloud = try account.cloud()
         // The control plane's group has two rules for each.
         let cluster = Cluster(name: "demo", spec: Sample.spec(access: (1...30).map { "10.\($0).0.0/16" }))
         let refused = await #expect(throws: SlipwayError.self) { try await cloud.preflight(cluster) }
         #expect(refused?.cause.contains("inbound rules in a security group, and of 60") == true)
+        try await account.turn("no-applied-quotas")
+        await #expect(throws: SlipwayError.self) { try await cloud.preflight(cluster) }
+        try await account.turn("no-applied-quotas", to: "")
+        try await account.turn("closed-quotas")
+        try await cloud.preflight(cluster)
     }
 }

@@ -92,6 +92,9 @@ struct SharedVPCTests {
         let owner = [EC2.Tag(key: "double/owner", value: "999999999999")]
         _ = try await account.owner().send(EC2.CreateTagsRequest(resources: [vpc], tags: owner))
         #expect(try await causes(try spec(in: vpc)).contains("\(vpc) belongs to the account 999999999999, not to 123456789012"))
+        let unasked = try account.cloud(lacking: "GetCallerIdentity")
+        let problems = try await unasked.sharedVPCProblems(Cluster(name: "demo", spec: try spec(in: vpc)))
+        #expect(!problems.joined().contains("belongs to"))
         #expect(try await account.listing() == before)
     }
 

@@ -55,8 +55,11 @@ def new_account(call):
 
 @before("DescribeImages")
 def allowed_images(call):
-    """`allowed-amis`: the account allows none. https://docs.aws.amazon.com/AWSEC2/latest/UserGuide/ec2-allowed-amis.html"""
-    return {"Images": []} if value(call, "allowed-amis") else None
+    """`allowed-amis`: only images are found that are asked for by a name that begins so.
+    https://docs.aws.amazon.com/AWSEC2/latest/UserGuide/ec2-allowed-amis.html"""
+    allowed = value(call, "allowed-amis")
+    names = [name for one in call.params.get("Filters", []) if one["Name"] == "name" for name in one["Values"]]
+    return {"Images": []} if allowed and not any(name.startswith(allowed) for name in names) else None
 
 
 @before("GetConsoleOutput")

@@ -53,6 +53,13 @@ def no_applied_value(call):
         raise Refusal("NoSuchResourceException", "The request failed because the specified quota does not exist.")
 
 
+@switches.before("servicequotas:GetServiceQuota")
+def closed(call):
+    """`closed-quotas`: the caller may ask for defaults alone."""
+    if switches.value(call, "closed-quotas"):
+        raise Refusal("AccessDeniedException", "No identity-based policy allows the servicequotas:GetServiceQuota action", 403)
+
+
 @switches.before("servicequotas:GetAWSDefaultServiceQuota")
 def default_value(call):
     code = call.params["QuotaCode"]
