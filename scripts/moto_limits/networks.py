@@ -2,6 +2,7 @@
 
 from moto.ec2.models.vpcs import VPC
 from moto.elb.models import elb_backends
+from moto.elbv2.models import elbv2_backends
 
 from .call import Refusal
 from .switches import after, before, counts_down
@@ -43,6 +44,14 @@ def network_in_use(call):
     vpc = call.params["VpcId"]
     users = [group for group in call.ec2.groups.get(vpc, {}).values() if group.name != "default"]
     refuse_while(users + [e for e in endpoints(call) if e.vpc_id == vpc], vpc)
+
+
+@before("elasticloadbalancing:DescribeTags")
+def tags_of_deleted_balancer(call):
+    """https://docs.aws.amazon.com/elasticloadbalancing/latest/APIReference/API_DescribeTags.html"""
+    there = elbv2_backends[call.account][call.response.region].load_balancers
+    if any(":loadbalancer/" in arn and arn not in there for arn in call.params.get("ResourceArns", [])):
+        raise Refusal("LoadBalancerNotFound", "One or more load balancers not found")
 
 
 def owner(vpc):
