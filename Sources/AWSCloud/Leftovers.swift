@@ -48,7 +48,9 @@ struct Leftovers: Sendable {
     }
 
     /// Others may have moved into a VPC that was made for the cluster. It stays then, and GuardDuty still watches them.
-    private static func hasMachinesOfOthers(_ inside: [EC2.Filter], besides cluster: ClusterIdentity, _ aws: AWSAccount) async throws -> Bool {
+    private static func hasMachinesOfOthers(_ inside: [EC2.Filter], besides cluster: ClusterIdentity, _ aws: AWSAccount) async throws
+        -> Bool
+    {
         let living = try await aws.instances(inside).filter { $0.status != .terminated }
         return living.contains { AWSTags.read($0.tags)[ClusterModel.Tag.clusterUID] != cluster.uid }
     }

@@ -62,7 +62,9 @@ extension AWSCloud {
     /// An account that a VPC is shared with can start machines in it, but cannot give their pods routes. Nothing else needs STS, which
     /// a network without a way out may not reach.
     private func ownerProblems(_ vpc: EC2.Vpc) async -> [String] {
-        guard let owner = vpc.ownerId, let own = try? await aws.send(STS.GetCallerIdentityRequest()).account, owner != own else { return [] }
+        guard let owner = vpc.ownerId, let own = try? await aws.send(STS.GetCallerIdentityRequest()).account, owner != own else {
+            return []
+        }
         return [
             "\(vpc.vpcId ?? "the VPC") belongs to the account \(owner), not to \(own), and only its owner can add the routes to pods: "
                 + "use credentials of that account, or a VPC of this one"

@@ -66,7 +66,8 @@ struct LeftoverTests {
         let theirs = try await maker.group("eks-cluster-sg-demo", Self.named)
         try await maker.classic("their-classic", before: theirs)
         let endpoint = try await maker.guardDuty()
-        let run = EC2.RunInstancesRequest(imageId: Sample.image, instanceType: "t3.medium", maxCount: 1, minCount: 1, subnetId: maker.subnet)
+        let run = EC2.RunInstancesRequest(
+            imageId: Sample.image, instanceType: "t3.medium", maxCount: 1, minCount: 1, subnetId: maker.subnet)
         let machines = try await maker.aws.send(run).instances.compactMap(\.instanceId)
         let cloud = try account.cloud()
         let beside = try await cloud.remarks(onDeleting: Sample.identity)
@@ -99,7 +100,8 @@ struct LeftoverTests {
         let aws = maker.aws
         var arns: [String?] = []
         for name in ["staying", "leaving"] {
-            let request = ELBv2.CreateLoadBalancerRequest(name: name, subnets: [maker.subnet], tags: AWSTags.elb(Self.named), type: "network")
+            let request = ELBv2.CreateLoadBalancerRequest(
+                name: name, subnets: [maker.subnet], tags: AWSTags.elb(Self.named), type: "network")
             arns.append(try await aws.send(request).loadBalancers.first?.loadBalancerArn)
         }
         let leaving = ELBv2.DeleteLoadBalancerRequest(loadBalancerArn: arns[1])
