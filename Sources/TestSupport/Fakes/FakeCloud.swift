@@ -5,6 +5,7 @@ public final class FakeCloud: Cloud {
     public struct Answers: Sendable {
         public var preflight: (@Sendable (Cluster) async throws -> Void)?
         public var remarks: (@Sendable (Cluster) async throws -> [String])?
+        public var remarksOnDeleting: [String] = []
         public var instanceTypes: (@Sendable () async throws -> [InstanceOffer])?
         public var observe: (@Sendable (ClusterIdentity) async throws -> CloudObservation)?
         public var clusters: (@Sendable () async throws -> [ClusterFootprint])?
@@ -28,6 +29,7 @@ public final class FakeCloud: Cloud {
         public var provider = CloudProvider.local
         public var sharesAPIAddress = true
         public var hostKeysAreSeeds = false
+        public var isCheckedInPreview = false
         /// By instance type. Others have this machine's.
         public var architectures: [String: Architecture] = [:]
     }
@@ -35,6 +37,8 @@ public final class FakeCloud: Cloud {
     public var provider: CloudProvider { answers.provider }
     public var sharesAPIAddress: Bool { answers.sharesAPIAddress }
     public var hostKeysAreSeeds: Bool { answers.hostKeysAreSeeds }
+    public var isCheckedInPreview: Bool { answers.isCheckedInPreview }
+    public func remarks(onDeleting cluster: ClusterIdentity) async throws -> [String] { answers.remarksOnDeleting }
     public func architecture(of instanceType: String) async throws -> Architecture { answers.architectures[instanceType] ?? .host }
     public let log: CallLog
     private let answers: Answers
