@@ -1,3 +1,4 @@
+import ClusterModel
 import Crypto
 import Foundation
 import Subprocess
@@ -24,7 +25,7 @@ enum KnownHosts {
             var words = line.split(whereSeparator: \.isWhitespace)[...]
             let marker = words.first?.hasPrefix("@") == true ? words.popFirst() : nil
             guard let blob = words.dropFirst(2).first.flatMap({ Data(base64Encoded: String($0)) }) else { continue }
-            let fingerprint = "SHA256:" + Data(SHA256.hash(data: blob)).base64EncodedString().prefix { $0 != "=" }
+            let fingerprint = SHA256.hash(data: blob).sshFingerprint
             if marker == "@revoked" { revoked.insert(fingerprint) }
             if marker == nil, !known.contains(fingerprint) { known.append(fingerprint) }
         }

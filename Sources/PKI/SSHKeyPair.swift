@@ -42,9 +42,7 @@ public struct SSHKeyPair: Sendable {
     }
 
     /// `SHA256:...`, base64 without padding, as OpenSSH prints it.
-    public var fingerprint: String {
-        "SHA256:" + Data(SHA256.hash(data: publicBlob)).base64EncodedString().trimmingCharacters(in: ["="])
-    }
+    public var fingerprint: String { SHA256.hash(data: publicBlob).sshFingerprint }
 }
 
 extension SSHKeyPair: Equatable {}

@@ -1,3 +1,4 @@
+internal import ClusterModel
 internal import Crypto
 internal import Foundation
 
@@ -14,8 +15,5 @@ struct PublicKeyBlob: Equatable {
     var isRSA: Bool { type?.hasPrefix("ssh-rsa") == true }
 
     /// As OpenSSH prints it.
-    var fingerprint: String {
-        let base64 = Data(SHA256.hash(data: bytes)).base64EncodedString().prefix { $0 != "=" }
-        return "SHA256:\(base64)"
-    }
+    var fingerprint: String { SHA256.hash(data: bytes).sshFingerprint }
 }

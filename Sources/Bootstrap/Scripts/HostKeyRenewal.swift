@@ -44,7 +44,7 @@ public enum HostKeyRenewal {
         guard fields.count == 2, fields[0] == "ssh-ed25519", let blob = Data(base64Encoded: String(fields[1])),
             blob.starts(with: head), blob.count == head.count + 32
         else { return nil }
-        return "SHA256:" + Data(SHA256.hash(data: blob)).base64EncodedString().trimmingCharacters(in: ["="])
+        return SHA256.hash(data: blob).sshFingerprint
     }
 
     private static func environment(root: String) -> String { "ROOT=\(root.shellWord)\n" }
