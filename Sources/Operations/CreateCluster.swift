@@ -20,7 +20,7 @@ public struct CreateCluster: Sendable {
     private func create(_ wanted: Cluster, yes: Bool, preview: @Sendable (Plan) -> Void) async throws -> OperationResult {
         let result: OperationResult? = try await context.locked(wanted.name, "create") { session in
             let (stored, previewed) = (await session.state?.desired, try await isOnlyPreviewed(session))
-            let cluster = try await resolved(wanted, stored: previewed ? nil : stored, yes: yes)
+            let cluster = try await RunContext.waiting { try await resolved(wanted, stored: previewed ? nil : stored, yes: yes) }
             if previewed, let stored, try await forget(stored, for: cluster, in: session) { return nil }
             let isNew = await session.state == nil
             // What cannot be made here is not stored either.
@@ -65,7 +65,7 @@ public struct CreateCluster: Sendable {
         do {
             let cloud = try context.infrastructure(cluster.spec.place).cloud
             found = try await LostCluster(name: cluster.name, store: context.store).find(in: cloud, doing: "creating the cluster")
-        } catch  where !yes {
+        } catch let error where !yes && !(error is CancellationError) {
             // A preview may be asked for by somebody who may not look everywhere.
             return
         }

@@ -40,7 +40,9 @@ public struct OperationContext: Sendable {
     ) {
         self.run = run
         self.store = store
-        self.infrastructure = { place in try infrastructure(CloudPlace(place.provider, region: place.region)).with(place.inventory) }
+        self.infrastructure = { place in
+            try infrastructure(CloudPlace(place.provider, region: place.region)).with(place.inventory).interruptible
+        }
         self.interrupt = interrupt
         self.emit = emit
         self.lockTimeout = lockTimeout

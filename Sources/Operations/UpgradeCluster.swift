@@ -137,8 +137,8 @@ public struct UpgradeCluster: Sendable {
             // Each server knows of its own clients only. A broken one is no reason to stop: the upgrade replaces it.
             for machine in controlPlane.sorted(by: { $0.name < $1.name }) {
                 do {
-                    found.formUnion(
-                        RemovedAPI.inUse(try await clients.deprecatedAPIMetrics(of: machine, state: located), upTo: version.minor))
+                    let metrics = try await RunContext.waiting { try await clients.deprecatedAPIMetrics(of: machine, state: located) }
+                    found.formUnion(RemovedAPI.inUse(metrics, upTo: version.minor))
                 } catch let error as SlipwayError {
                     context.say("clients of \(machine.name) were not checked for removed APIs: \(error.cause)")
                 }

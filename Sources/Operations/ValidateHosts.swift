@@ -14,7 +14,7 @@ public struct ValidateHosts: Sendable {
         do { state = try await context.store.readState(spec.name) } catch let error as SlipwayError where error.code == .notFound {}
         let cluster = state.map { spec.resolved(as: $0.desired) } ?? spec
         guard cluster.spec.cloud.provider.traits.borrowsHosts,
-            let cloud = try context.infrastructure(state?.place(towards: cluster) ?? cluster.spec.place).cloud as? any HostChecking
+            let cloud = try context.infrastructure(state?.place(towards: cluster) ?? cluster.spec.place).hostChecking
         else {
             throw SlipwayError(
                 .usage, doing: "checking hosts", cause: "the spec lists none: its cloud is \(spec.spec.cloud.provider.rawValue)",

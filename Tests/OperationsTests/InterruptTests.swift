@@ -146,6 +146,59 @@ import Testing
             }
         }
     }
+
+    private static func hang(requesting interrupt: Interrupt) async throws {
+        interrupt.request()
+        try await Task.sleep(for: .seconds(3600))
+    }
+
+    @Test(arguments: ["create", "preview", "delete", "get"]) func aLookAtASilentCloudEndsAtOnce(verb: String) async throws {
+        try await Bench.withCluster { bench in
+            let (world, interrupt) = (bench.world, bench.interrupt)
+            let cloud = FakeCloud { answers in
+                answers.provider = .hosts
+                answers.preflight = { _ in try await Self.hang(requesting: interrupt) }
+                answers.clusters = {
+                    try await Self.hang(requesting: interrupt)
+                    return []
+                }
+                answers.observe = { identity in
+                    try await Self.hang(requesting: interrupt)
+                    return try await world.observe(identity)
+                }
+            }
+            let context = OperationContext(
+                run: bench.clock.context, store: bench.store,
+                infrastructure: { _ in
+                    Infrastructure(cloud: cloud, hosts: world, assets: { _, _ in world.assets }, connect: { world.connect($0) })
+                }, interrupt: interrupt)
+            await #expect(throws: CancellationError.self) {
+                try await Interrupt.$current.withValue(interrupt) { try await Self.perform(verb, in: context) }
+            }
+            let stored = try? await bench.store.readState("other")
+            #expect(stored == nil)
+        }
+    }
+
+    private static func perform(_ verb: String, in context: OperationContext) async throws {
+        var other = Fixtures.cluster()
+        other.metadata.name = "other"
+        switch verb {
+        case "delete": _ = try await DeleteCluster(context)("demo", lostAt: other.spec.place, yes: true) { _ in }
+        case "get": _ = try await Inspect(context).machines("demo")
+        default: _ = try await CreateCluster(context)(other, yes: verb == "create") { _ in }
+        }
+    }
+
+    @Test func aLookOfAStepComesToItsEnd() async throws {
+        let interrupt = Interrupt()
+        interrupt.request()
+        let cloud = InterruptibleCloud(base: FakeCloud { answers in answers.clusters = { [] } })
+        let found: [ClusterFootprint] = try await Interrupt.$current.withValue(interrupt) {
+            try await InterruptibleCloud.$isApplying.withValue(true) { try await cloud.clusters() }
+        }
+        #expect(found.isEmpty)
+    }
 }
 
 extension Bench {

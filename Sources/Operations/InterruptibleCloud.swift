@@ -1,0 +1,97 @@
+import ClusterModel
+
+/// A cloud whose looks end at an interrupt, as long as no plan is applied. A step decides for itself: its look may be part of an act.
+struct InterruptibleCloud: Cloud {
+    let base: any Cloud
+
+    @TaskLocal static var isApplying = false
+
+    private func looking<Value: Sendable>(_ look: @Sendable () async throws -> Value) async throws -> Value {
+        guard !Self.isApplying else { return try await look() }
+        return try await RunContext.waiting(look)
+    }
+
+    // MARK: Looks
+
+    func preflight(_ spec: Cluster) async throws {
+        // That one also builds the machine image, with programs that would go on by themselves.
+        guard provider != .local else { return try await base.preflight(spec) }
+        try await looking { try await base.preflight(spec) }
+    }
+    func preflight(_ machines: [MachineDesign], of spec: Cluster) async throws {
+        try await looking { try await base.preflight(machines, of: spec) }
+    }
+    func remarks(on spec: Cluster) async throws -> [String] { try await looking { try await base.remarks(on: spec) } }
+    func remarks(onDeleting cluster: ClusterIdentity) async throws -> [String] {
+        try await looking { try await base.remarks(onDeleting: cluster) }
+    }
+    func instanceTypes() async throws -> [InstanceOffer] { try await looking { try await base.instanceTypes() } }
+    func architecture(of instanceType: String) async throws -> Architecture {
+        try await looking { try await base.architecture(of: instanceType) }
+    }
+    func observe(_ cluster: ClusterIdentity) async throws -> CloudObservation { try await looking { try await base.observe(cluster) } }
+    func observe(_ cluster: ClusterIdentity, only machines: Set<String>) async throws -> CloudObservation {
+        try await looking { try await base.observe(cluster, only: machines) }
+    }
+    func tags(_ cluster: ClusterIdentity, machine: String?) async throws -> [String: String]? {
+        try await looking { try await base.tags(cluster, machine: machine) }
+    }
+    func clusters() async throws -> [ClusterFootprint] { try await looking { try await base.clusters() } }
+    func volumes(_ cluster: ClusterIdentity) async throws -> [VolumeRecord] { try await looking { try await base.volumes(cluster) } }
+
+    // MARK: As they are
+
+    var provider: CloudProvider { base.provider }
+    var sharesAPIAddress: Bool { base.sharesAPIAddress }
+    var hostKeysAreSeeds: Bool { base.hostKeysAreSeeds }
+    var isCheckedInPreview: Bool { base.isCheckedInPreview }
+    var calls: [String: Int]? { base.calls }
+    /// Whoever asks would take an interrupt for another account.
+    func account() async throws -> String? { try await base.account() }
+    func obstacleToEgress() async -> String? { await base.obstacleToEgress() }
+    func obstacle(to addon: String) async -> String? { await base.obstacle(to: addon) }
+    func targets(_ cluster: ClusterIdentity) async throws -> [String: TargetState] { try await base.targets(cluster) }
+    func endpointRoutes(_ cluster: ClusterIdentity, to machine: String) async throws -> Bool {
+        try await base.endpointRoutes(cluster, to: machine)
+    }
+    func consoleTail(_ cluster: ClusterIdentity, name: String, lines: Int) async throws -> [String] {
+        try await base.consoleTail(cluster, name: name, lines: lines)
+    }
+    func ensureNetwork(_ request: NetworkRequest) async throws -> NetworkRecord { try await base.ensureNetwork(request) }
+    func tagNetwork(_ cluster: ClusterIdentity, tags: [String: String]) async throws { try await base.tagNetwork(cluster, tags: tags) }
+    func deleteNetwork(_ cluster: ClusterIdentity) async throws { try await base.deleteNetwork(cluster) }
+    func deleteVolume(_ cluster: ClusterIdentity, id: String) async throws { try await base.deleteVolume(cluster, id: id) }
+    func createMachine(_ request: MachineRequest) async throws -> MachineRecord { try await base.createMachine(request) }
+    func startMachine(_ cluster: ClusterIdentity, name: String) async throws -> MachineRecord {
+        try await base.startMachine(cluster, name: name)
+    }
+    func stopMachine(_ cluster: ClusterIdentity, name: String) async throws { try await base.stopMachine(cluster, name: name) }
+    func resizeMachine(_ cluster: ClusterIdentity, name: String, instanceType: String) async throws {
+        try await base.resizeMachine(cluster, name: name, instanceType: instanceType)
+    }
+    func deleteMachine(_ cluster: ClusterIdentity, name: String) async throws { try await base.deleteMachine(cluster, name: name) }
+    func tagMachine(_ cluster: ClusterIdentity, name: String, tags: [String: String]) async throws {
+        try await base.tagMachine(cluster, name: name, tags: tags)
+    }
+    func joinEndpoint(_ cluster: ClusterIdentity, machine: String) async throws { try await base.joinEndpoint(cluster, machine: machine) }
+    func leaveEndpoint(_ cluster: ClusterIdentity, machine: String) async throws { try await base.leaveEndpoint(cluster, machine: machine) }
+    func setRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR, machine: String) async throws {
+        try await base.setRoute(cluster, podCIDR: podCIDR, machine: machine)
+    }
+    func deleteRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR) async throws { try await base.deleteRoute(cluster, podCIDR: podCIDR) }
+}
+
+extension Infrastructure {
+    /// The same ways, where an interrupt ends each look at the cloud.
+    var interruptible: Infrastructure {
+        var infrastructure = self
+        infrastructure.cloud = InterruptibleCloud(base: cloud)
+        return infrastructure
+    }
+
+    /// Nil for a cloud that makes its machines.
+    var hostChecking: (any HostChecking)? {
+        let bare: any Cloud = (cloud as? InterruptibleCloud)?.base ?? cloud
+        return bare as? any HostChecking
+    }
+}
