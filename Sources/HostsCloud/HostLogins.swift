@@ -1,5 +1,4 @@
 public import ClusterModel
-import Glibc
 
 /// Logs in to hosts as the person would, and becomes root there. One serves a whole command, so that nobody is asked anything twice.
 public actor HostLogins {
@@ -23,11 +22,19 @@ public actor HostLogins {
     private var sudo: [Way: Result<PersonalLogin.Sudo?, SlipwayError>] = [:]
     private var sudoTurns: [Way: SerialQueue] = [:]
     private var silences: [Way: (error: SlipwayError, until: ContinuousClock.Instant)] = [:]
+    private let lookup: NameLookup
+    private let lookupTurns = SerialQueue()
+    private var names: [String: (answer: Result<IPv4Address, SlipwayError>, until: ContinuousClock.Instant)] = [:]
     private let asking = SerialQueue()
     private var password: Secret??
 
     public init(ssh: any HostAccess, person: Operator, silenceMemory: Duration = .seconds(30)) {
+        self.init(ssh: ssh, person: person, silenceMemory: silenceMemory, lookup: NameLookup())
+    }
+
+    init(ssh: any HostAccess, person: Operator, silenceMemory: Duration, lookup: NameLookup) {
         self.ssh = ssh
+        self.lookup = lookup
         self.silenceMemory = silenceMemory
         self.person = person
     }
@@ -105,30 +112,29 @@ public actor HostLogins {
         let port = hop.port ?? HostLogin.defaultPort
         let pins =
             if let key = hop.hostKey { [key] } else { await KnownHosts.fingerprints(of: hop.address, port: port, in: person.knownHosts) }
+        // A search that was broken off has found no key, and that must not be kept.
+        try Task.checkCancellation()
         let (key, login) = try person.key(hop.identity)
+        let resolved = try await address(of: hop.address)
         var endpoint = HostEndpoint(
-            machine: hop.address, address: try Self.resolve(hop.address), port: UInt16(clamping: port),
+            machine: hop.address, address: resolved, port: UInt16(clamping: port),
             user: hop.user ?? HostLogin.defaultUser, acceptedFingerprints: pins, identity: key)
         endpoint.personal = login
         return endpoint
     }
 
-    private static func resolve(_ name: String) throws -> IPv4Address {
+    /// All hosts behind a jump host ask for its name at once, and wait for one answer.
+    private func address(of name: String) async throws -> IPv4Address {
         if let address = IPv4Address(name) { return address }
-        var hints = addrinfo()
-        hints.ai_family = AF_INET
-        var found: UnsafeMutablePointer<addrinfo>?
-        let status = getaddrinfo(name, nil, &hints, &found)
-        defer { freeaddrinfo(found) }
-        guard status == 0, let address = found?.pointee.ai_addr else {
-            throw SlipwayError(
-                .unreachable, doing: "finding the jump host",
-                cause: "\(name) has no IPv4 address: \(String(cString: gai_strerror(status)))",
-                hint: "check the name in login.via")
-        }
-        return address.withMemoryRebound(to: sockaddr_in.self, capacity: 1) {
-            IPv4Address(rawValue: UInt32(bigEndian: $0.pointee.sin_addr.s_addr))
-        }
+        await lookupTurns.run { await self.noteAddress(of: name) }
+        guard let known = names[name] else { throw CancellationError() }
+        return try known.answer.get()
+    }
+
+    private func noteAddress(of name: String) async {
+        if let known = names[name], ContinuousClock.now < known.until { return }
+        guard let answer = await lookup.answer(for: name) else { return }
+        names[name] = (answer: answer, until: ContinuousClock.now + silenceMemory)
     }
 
     // MARK: sudo

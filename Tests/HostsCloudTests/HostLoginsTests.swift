@@ -1,5 +1,7 @@
 import ClusterModel
+import Dispatch
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import HostsCloud
@@ -79,6 +81,44 @@ private final class Sudoers: HostAccess {
             try Task.checkCancellation()
             await Task.yield()
         }
+    }
+
+    private static func behindGate(_ number: Int) -> HostSpec {
+        var host = Sample.host(number)
+        host.login.via = [JumpHostSpec(address: "gate.example", hostKey: "SHA256:gate")]
+        return host
+    }
+
+    @Test func aNameWithoutAnAddressIsAskedForOnce() async throws {
+        let questions = CallLog()
+        let lookup = NameLookup(ask: { name in
+            questions.add(name)
+            return .failure(SlipwayError(.unreachable, doing: "finding the jump host", cause: "no such name"))
+        })
+        let logins = HostLogins(ssh: PlayedHosts(), person: Sample.person(), silenceMemory: .seconds(3600), lookup: lookup)
+        let reached: [Bool] = try await Array(1...20).concurrentMap { (number: Int) async -> Bool in
+            let endpoint = try? await logins.endpoint(of: Self.behindGate(number), claimedKey: nil)
+            return endpoint != nil
+        }
+        #expect(!reached.contains(true))
+        #expect(questions.all == ["gate.example"])
+    }
+
+    @Test func aSilentNameServerIsNotWaitedForAfterAnInterrupt() async throws {
+        let (interrupt, end) = (Interrupt(), DispatchSemaphore(value: 0))
+        let lookup = NameLookup(ask: { _ in
+            interrupt.request()
+            _ = end.wait(timeout: .now() + .seconds(60))
+            return .success(Sample.address(9))
+        })
+        let logins = HostLogins(ssh: PlayedHosts(), person: Sample.person(), silenceMemory: .seconds(3600), lookup: lookup)
+        let start = ContinuousClock.now
+        await #expect(throws: CancellationError.self) {
+            try await interrupt.cancelling { _ = try await logins.endpoint(of: Self.behindGate(1), claimedKey: nil) }
+        }
+        let waited: Duration = ContinuousClock.now - start
+        end.signal()
+        #expect(waited < .seconds(60))
     }
 
     @Test func withoutATerminalTheFileIsNamed() async throws {

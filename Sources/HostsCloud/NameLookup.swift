@@ -1,0 +1,33 @@
+import ClusterModel
+import Foundation
+import Glibc
+
+/// Finds the address of a jump host's name.
+struct NameLookup: Sendable {
+    /// Blocks for as long as name servers are silent.
+    var ask: @Sendable (String) -> Result<IPv4Address, SlipwayError> = { NameLookup.askSystem($0) }
+
+    /// Asks on a thread of its own, which nobody waits for after a cancellation.
+    /// - Returns: nil then.
+    func answer(for name: String) async -> Result<IPv4Address, SlipwayError>? {
+        guard !Task.isCancelled else { return nil }
+        let (answers, sink) = AsyncStream<Result<IPv4Address, SlipwayError>>.makeStream()
+        Thread.detachNewThread { [ask] in _ = sink.yield(ask(name)) }
+        for await answer in answers { return answer }
+        return nil
+    }
+
+    static func askSystem(_ name: String) -> Result<IPv4Address, SlipwayError> {
+        var hints = addrinfo()
+        hints.ai_family = AF_INET
+        var found: UnsafeMutablePointer<addrinfo>?
+        let status = getaddrinfo(name, nil, &hints, &found)
+        defer { freeaddrinfo(found) }
+        guard status == 0, let address = found?.pointee.ai_addr else {
+            let cause = "\(name) has no IPv4 address: \(String(cString: gai_strerror(status)))"
+            return .failure(SlipwayError(.unreachable, doing: "finding the jump host", cause: cause, hint: "check the name in login.via"))
+        }
+        let raw: UInt32 = address.withMemoryRebound(to: sockaddr_in.self, capacity: 1) { $0.pointee.sin_addr.s_addr }
+        return .success(IPv4Address(rawValue: UInt32(bigEndian: raw)))
+    }
+}
