@@ -81,10 +81,12 @@ public actor HostLogins {
         sudo[way] = found
     }
 
-    func noteSilence(of host: HostSpec, claimedKey: String?, _ error: SlipwayError) {
+    /// - Parameter hasAnswered: earlier in this command. It may be rebooting, and a step's attempts end before `silenceMemory` does.
+    func noteSilence(of host: HostSpec, claimedKey: String?, hasAnswered: Bool, _ error: SlipwayError) {
         let way = Way(host: host, claimedKey: claimedKey)
         guard silences[way].map({ $0.until <= .now }) ?? true else { return }
-        silences[way] = (error, .now + silenceMemory)
+        let memory: Duration = hasAnswered && error.code == .unreachable ? .zero : silenceMemory
+        silences[way] = (error, ContinuousClock.now + memory)
     }
 
     private func knownSilence(of way: Way, timeout: Duration) -> SlipwayError? {

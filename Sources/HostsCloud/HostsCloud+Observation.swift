@@ -77,7 +77,7 @@ extension HostsCloud {
             return .success(
                 try HostSurvey(await run(HostTemplates.surveyScript, on: host, doing: "asking whose it is", timeout: Self.patience)))
         } catch let error as SlipwayError {
-            await logins.noteSilence(of: host, claimedKey: claimedKey(of: host), error)
+            await logins.noteSilence(of: host, claimedKey: claimedKey(of: host), hasAnswered: heard.contains(host.address), error)
             return .failure(error)
         }
     }

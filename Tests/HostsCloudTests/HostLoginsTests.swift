@@ -72,10 +72,15 @@ private final class Sudoers: HostAccess {
     }
 
     /// The host answers again, so whoever gets the old error has not waited for it.
-    @Test(.timeLimit(.minutes(1))) func aSilentHostIsTriedAgainInTheBackground() async throws {
-        let logins = HostLogins(ssh: PlayedHosts(), person: Sample.person(), silenceMemory: .zero)
-        await logins.noteSilence(of: Sample.host(1), claimedKey: nil, SlipwayError(.unreachable, doing: "connecting", cause: "silent"))
-        let error = await #expect(throws: SlipwayError.self) { try await Self.sudo(logins, 1, as: "root") }
+    @Test(.timeLimit(.minutes(1)), arguments: [false, true])
+    func aSilentHostIsTriedAgainInTheBackground(hasAnswered: Bool) async throws {
+        let memory: Duration = hasAnswered ? .seconds(3600) : .zero
+        let logins = HostLogins(ssh: PlayedHosts(), person: Sample.person(), silenceMemory: memory)
+        let silence = SlipwayError(.unreachable, doing: "connecting", cause: "silent")
+        await logins.noteSilence(of: Sample.host(1), claimedKey: nil, hasAnswered: hasAnswered, silence)
+        let error = await #expect(throws: SlipwayError.self) {
+            try await logins.root(on: Sample.host(1), claimedKey: nil, timeout: .seconds(1))
+        }
         #expect(error?.cause == "silent")
         while (try? await logins.root(on: Sample.host(1), claimedKey: nil, timeout: .seconds(1))) == nil {
             try Task.checkCancellation()
