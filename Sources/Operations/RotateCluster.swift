@@ -250,8 +250,9 @@ extension ClusterSpec {
 }
 
 extension ClusterSecrets {
-    /// For whoever exchanges the login key and has no other: older copies of the store lead to no machine then.
-    fileprivate func warning(onCopiesOf cluster: Cluster) -> String? {
+    /// For whoever exchanges the login key and has no other: older copies of the store lead to no machine then. Hosts never had that key.
+    func warning(onCopiesOf cluster: Cluster) -> String? {
+        guard !cluster.spec.cloud.provider.traits.borrowsHosts else { return nil }
         guard let rotation, rotation.stage == .introduced, rotation.kinds.contains(.loginKey), cluster.spec.access.sshPublicKeys.isEmpty
         else { return nil }
         return "no copy of the store from before opens a machine afterwards, and access.sshPublicKeys is empty: "

@@ -108,6 +108,11 @@ import Testing
             #expect(try await isWarned([.loginKey]))
             #expect(try await !isWarned([.encryptionKey]))
             var cluster = try await bench.state().desired
+            var onHosts = cluster
+            onHosts.spec.cloud = CloudSpec(provider: .hosts, hosts: HostsCloudSpec())
+            let begun = try await secrets(bench).introducing([.loginKey], clusterName: "demo", now: bench.clock.context.now())
+            #expect(begun.warning(onCopiesOf: cluster) != nil)
+            #expect(begun.warning(onCopiesOf: onHosts) == nil)
             cluster.spec.access.sshPublicKeys = [SSHKeyPair().authorizedKey(comment: "ann")]
             _ = try await bench.update(cluster)
             #expect(try await !isWarned([.loginKey]))

@@ -19,8 +19,8 @@ struct RotateClusterCommand: AsyncParsableCommand {
             started with.
 
             Without --yes you see the first plan. If interrupted or killed, resume with slipway rotate cluster <name> --yes. Afterwards, \
-            older kubeconfigs stop working: export each one again. After a new login key, older copies of the store cannot log in to the \
-            machines: copy the store again.
+            older kubeconfigs stop working: export each one again. After a new login key, older copies of the store cannot log in to \
+            machines that Slipway made: copy the store again.
             """)
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
