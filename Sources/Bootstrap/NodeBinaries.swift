@@ -32,10 +32,21 @@ public enum NodeBinaries {
     public static func retirementScript(for role: MachineRole) -> String {
         let services: [NodeService] = (role == .controlPlane ? [.apiserver, .controllerManager, .scheduler] : []) + [.proxy, .kubelet]
         let units = services.map(\.unit).joined(separator: " ")
-        // One that ends badly would else count as sick and not as stopped, and its new files would wait for it.
-        return "systemctl disable --now --quiet \(units) && { systemctl reset-failed \(units) 2>/dev/null || true; }"
-            + " && rm -f \(NodePaths.binariesVersion) && sync"
+        // A machine without room for the new release would stay down; one without the note is down already. A unit that ends badly would
+        // count as sick and not as stopped, and its new files would wait for it.
+        return """
+            free=$(df -Pm \(NodePaths.binaries) | awk 'NR == 2 { print $4 }')
+            if test -e \(NodePaths.binariesVersion) && [ "$free" -lt \(megabytesForUpgrade) ]; then
+                echo "\(NodePaths.binaries) has $free MB free, and the new release needs \(megabytesForUpgrade): nothing was stopped" >&2
+                exit 1
+            fi
+            systemctl disable --now --quiet \(units) && { systemctl reset-failed \(units) 2>/dev/null || true; } &&
+                rm -f \(NodePaths.binariesVersion) && sync
+            """
     }
+
+    /// For the largest binary beside its predecessor, and a second version of the companions.
+    private static let megabytesForUpgrade = 500
 
     /// The lines after the first of a note, as `HostFacts.companions` has them.
     public static func companions(for role: MachineRole, _ version: KubernetesVersion) throws -> [String] {

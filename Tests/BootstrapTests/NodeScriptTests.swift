@@ -21,6 +21,14 @@ import Testing
         #expect(result.status == 0 && result.output == "disable\nreset-failed\nrm\n")
     }
 
+    @Test(arguments: [(499, true, ""), (500, true, "disable\n"), (499, false, "disable\n")])
+    func aReleaseIsOnlyStoppedWithRoomForTheNext(free: Int, isWhole: Bool, done: String) async throws {
+        defer { folder.remove() }
+        let standIns = "df() { printf 'head\\ndisk 1 1 \(free) 1 /\\n'; }\ntest() { \(isWhole); }\nsystemctl() { echo $1; false; }\n"
+        let result = try await Shell.run(standIns + NodeBinaries.retirementScript(for: .worker))
+        #expect(result.output == done)
+    }
+
     // MARK: The gate before kubelet
 
     private func gate(seconds: Int = 0) async throws -> ProgramResult {
