@@ -6,9 +6,10 @@ import Planning
 extension ClusterSession {
     /// Says in a plan what becomes of the cluster's objects: which are deleted with its add-ons, what of others' work is overwritten, and what
     /// cannot be changed. What the API cannot say beforehand, the run will.
-    func foresee(_ plan: inout Plan, desired: Cluster, state: ClusterState, seen: Observation, drain: DrainOverrides) async throws {
+    func foreseeing(_ plan: Plan, desired: Cluster, state: ClusterState, seen: Observation, drain: DrainOverrides) async throws -> Plan {
+        var plan = plan
         let steps = plan.steps.indices.filter { [.applyAddon, .removeAddon].contains(plan.steps[$0].action.name) }
-        guard !steps.isEmpty, seen.cluster.api.status == .ready else { return }
+        guard !steps.isEmpty, seen.cluster.api.status == .ready else { return plan }
         var state = state
         state.keepVersions(before: desired)
         state.desired = desired
@@ -38,6 +39,7 @@ extension ClusterSession {
             let now = objects.filter { ChartHook($0)?.isFor(upgrade: isUpgrade) != false }
             plan.warnings += try await remarks(on: now, of: name, ownership: ownership, access: access)
         }
+        return plan
     }
 
     private func remarks(

@@ -103,8 +103,9 @@ struct ClusterSession: Sendable {
             guard let obstacle = await cloud.obstacle(to: step.address.name) else { continue }
             plan.warnings.append("\(step.address.name): \(obstacle)")
         }
-        try await foresee(&plan, desired: desired, state: state, seen: seen, drain: drain)
-        return plan
+        return try await RunContext.waiting { [plan] in
+            try await foreseeing(plan, desired: desired, state: state, seen: seen, drain: drain)
+        }
     }
 
     func clusterAccess(_ state: ClusterState) async throws -> any ClusterAccess { try await clients.api.access(state) }

@@ -115,7 +115,8 @@ public struct RotateCluster: Sendable {
                 .refused, "all pods of Kubernetes \(release) have tokens that never expire, which a new key would invalidate",
                 "leave --service-account-key out")
         }
-        let found = try await asking(state, secrets) { try await $0.get(path: Self.tokens) }?["items"]?.elements ?? []
+        let list = try await asking(state, secrets) { api in try await RunContext.waiting { try await api.get(path: Self.tokens) } }
+        let found = list?["items"]?.elements ?? []
         guard !found.isEmpty else { return }
         let names = found.map { "\($0["metadata"]?["namespace"]?.text ?? "")/\($0["metadata"]?["name"]?.text ?? "")" }
         context.say("tokens in Secrets will stop working; re-create these afterwards: \(names.sorted().joined(separator: ", "))")

@@ -92,12 +92,15 @@ public struct UpgradeCluster: Sendable {
         let isMixed = state.isBetweenReleases
         let source = try context.infrastructure(state.place).assets(
             options.assets ?? state.desired.spec.assets.source, .host)
+        func newest(ofMinor minor: Int) async throws -> KubernetesVersion? {
+            try await RunContext.waiting { try await source.newestVersion(ofMinor: minor) }
+        }
         if let wanted = options.version {
             guard SupportedVersions.supports(wanted) else { throw refusal(name, "Kubernetes \(wanted) is not supported") }
             var path = isMixed && wanted != now ? [now] : []
             for minor in stride(from: now.minor + 1, to: wanted.minor, by: 1) {
                 guard SupportedVersions.releases.contains(where: { $0.minor == minor }),
-                    let step = try await source.newestVersion(ofMinor: minor)
+                    let step = try await newest(ofMinor: minor)
                 else {
                     throw refusal(
                         name,
@@ -111,7 +114,7 @@ public struct UpgradeCluster: Sendable {
         }
         guard !isMixed else { return [now] }
         for minor in [now.minor + 1, now.minor] where SupportedVersions.releases.contains(where: { $0.minor == minor }) {
-            if let newest = try await source.newestVersion(ofMinor: minor), newest > now { return [newest] }
+            if let found = try await newest(ofMinor: minor), found > now { return [found] }
         }
         return []
     }

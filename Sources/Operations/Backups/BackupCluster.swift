@@ -25,7 +25,7 @@ public struct BackupCluster: Sendable {
         let shelf = BackupShelf(name, in: context.store)
         let record = BackupRecord(
             id: snapshot.id, cluster: state.identity, lineage: state.lineage, machine: snapshot.machine,
-            size: await machines.backups()[snapshot.id]?.first { $0.machine == snapshot.machine }?.size ?? 0,
+            size: try await machines.backups()[snapshot.id]?.first { $0.machine == snapshot.machine }?.size ?? 0,
             partSize: BackupShelf.partSize,
             sha256: try await machines.digest(of: snapshot.id, on: snapshot.machine), desired: state.desired, highWater: state.highWater)
         let key = BackupKey(try ClusterSecrets(decoding: secrets))
@@ -45,7 +45,7 @@ public struct BackupCluster: Sendable {
     /// Of what the leader has. Without one, of the newest that any machine has.
     private func snapshot(_ machines: ControlPlaneMachines) async throws -> ControlPlaneMachines.Snapshot {
         let name = machines.state.name
-        let facts = await machines.facts()
+        let facts = try await machines.facts()
         if let leader = ControlPlaneMachines.leader(facts) {
             return ControlPlaneMachines.Snapshot(id: try await machines.snapshot(on: leader, atRest: false), machine: leader)
         }

@@ -23,14 +23,13 @@ struct ControlPlaneMachines: Sendable {
     }
 
     /// What each prints that answers, by name, all at once.
-    func answers(to script: String) async -> [String: String] {
-        let controlPlane = state.machines.values.filter { $0.role == .controlPlane && $0.address != nil }
-        return await withTaskGroup(of: (String, String?).self) { group in
-            for controlPlaneNode in controlPlane {
-                group.addTask { (controlPlaneNode.name, try? await run(script, on: controlPlaneNode.name, timeout: .seconds(20)).text) }
-            }
-            return await group.reduce(into: [:]) { $0[$1.0] = $1.1 }
+    /// - Throws: only after an interrupt.
+    func answers(to script: String) async throws -> [String: String] {
+        let names = state.machines.values.filter { $0.role == .controlPlane && $0.address != nil }.map(\.name)
+        let texts: [String?] = try await RunContext.waiting {
+            try await names.concurrentMap { try? await run(script, on: $0, timeout: .seconds(20)).text }
         }
+        return Dictionary(uniqueKeysWithValues: zip(names, texts)).compactMapValues(\.self)
     }
 
     /// - Throws: also for any status but zero.
@@ -47,8 +46,8 @@ struct ControlPlaneMachines: Sendable {
     // MARK: Etcd
 
     /// What each says of itself that answers.
-    func facts() async -> [String: HostFacts] {
-        await answers(to: ObservationScript.text).compactMapValues { try? ObservationScript.facts(from: $0) }
+    func facts() async throws -> [String: HostFacts] {
+        try await answers(to: ObservationScript.text).compactMapValues { try? ObservationScript.facts(from: $0) }
     }
 
     /// The member that leads, or another one that follows it: a copy of one that lags behind lacks the newest changes.
@@ -60,9 +59,9 @@ struct ControlPlaneMachines: Sendable {
     // MARK: Copies
 
     /// Copies of etcd's data by name, and the machines that have them with their sizes.
-    func backups() async -> [String: [(machine: String, size: Int)]] {
+    func backups() async throws -> [String: [(machine: String, size: Int)]] {
         var found: [String: [(machine: String, size: Int)]] = [:]
-        for (machine, output) in await answers(to: EtcdBackup.listScript).sorted(by: { $0.key < $1.key }) {
+        for (machine, output) in try await answers(to: EtcdBackup.listScript).sorted(by: { $0.key < $1.key }) {
             for snapshot in EtcdBackup.list(from: output) { found[snapshot.name, default: []].append((machine, snapshot.size)) }
         }
         return found

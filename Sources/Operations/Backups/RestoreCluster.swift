@@ -79,7 +79,7 @@ public struct RestoreCluster: Sendable {
         let shelf = BackupShelf(state.name, in: context.store)
         let records = try await shelf.records(uid: state.uid)
         let sent = await SentBackups.all(of: state, context)
-        var snapshots = await machines.backups()
+        var snapshots = try await machines.backups()
         func known() -> [String] {
             Set(records.map(\.id) + snapshots.keys + sent.sizes.keys).filter { BackupID.date($0) != nil }
                 .sorted { BackupID.isOlder($0, than: $1) }
@@ -93,7 +93,7 @@ public struct RestoreCluster: Sendable {
             chosen = note.backup
         } else if wanted == nil, let created = try await snapshotWhatIsLeft(machines, yes: yes) {
             guard yes else { return created }
-            snapshots = await machines.backups()
+            snapshots = try await machines.backups()
         }
         let all = known()
         guard let id = chosen ?? all.last, snapshots[id] != nil || all.contains(id) else {
@@ -103,7 +103,7 @@ public struct RestoreCluster: Sendable {
         if let holders = snapshots[id]?.map(\.machine), let first = holders.first {
             // An older etcd joins no newer one: the data goes to a machine of the oldest release.
             func release(_ machine: String) -> KubernetesVersion? { state.machines[machine].flatMap { state.version(of: $0) } }
-            let answering = Array(await machines.answers(to: "true").keys)
+            let answering = Array(try await machines.answers(to: "true").keys)
             let oldest = (answering + machines.stopped).compactMap(release).min()
             if let holder = holders.first(where: { release($0) == oldest }) {
                 found = Found(id: id, machine: holder)
@@ -125,7 +125,7 @@ public struct RestoreCluster: Sendable {
     /// Where no member leads, the machines may have what was written after the last backup: it is copied before anything else is done.
     /// - Returns: the newest copy, or without `yes` what stands for it; nil where there is nothing to copy, or no need to.
     private func snapshotWhatIsLeft(_ machines: ControlPlaneMachines, yes: Bool) async throws -> Found? {
-        let facts = await machines.facts()
+        let facts = try await machines.facts()
         guard ControlPlaneMachines.leader(facts) == nil else { return nil }
         let name = machines.state.name
         guard machines.stopped.isEmpty else {

@@ -18,8 +18,8 @@ enum RestoreProgress: Sendable {
             self = .new
             return
         }
-        let holder = await machines.answers(to: EtcdBackup.isInPlaceScript(note.id)).keys.min()
-        let hasLeader = await ControlPlaneMachines.leader(machines.facts()) != nil
+        let holder = try await machines.answers(to: EtcdBackup.isInPlaceScript(note.id)).keys.min()
+        let hasLeader = try await ControlPlaneMachines.leader(machines.facts()) != nil
         self =
             switch (hasLeader, note.isInPlace || holder != nil) {
             case (true, true): .inPlace(note)
