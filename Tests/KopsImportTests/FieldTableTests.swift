@@ -18,9 +18,12 @@ import Testing
         ("clusterAutoscaler: {enabled: true}", .lost), ("clusterAutoscaler: {enabled: false}", .ignored),
         ("nodeTerminationHandler: {enabled: true}", .lost), ("awsLoadBalancerController: {enabled: true}", .lost),
         ("externalDns: {provider: external-dns}", .lost), ("addons: [{manifest: channel.yaml}]", .lost),
-        ("docker: {version: a}", .ignored), ("gossipConfig: {protocol: mesh}", .ignored), ("isolateMasters: true", .ignored),
+        ("docker: {version: a}", .ignored), ("gossipConfig: {protocol: mesh}", .ignored), ("isolateMasters: false", .ignored),
         ("etcdClusters: [{provider: Manager}]", .ignored), ("etcdClusters: [{enableEtcdTLS: true}]", .ignored),
         ("future: null", .lost), ("etcdClusters: [{future: false}]", .lost), ("networking: {cni: {future: 1}}", .lost),
+        ("isolateMasters: true", .lost), ("docker: {registryMirrors: [m]}", .lost), ("cloudLabels: {team: ''}", .lost),
+        ("kubelet: {resolvConf: ''}", .lost), ("kubeAPIServer: {future: null}", .lost), ("sshKeyName: ''", .ignored),
+        ("metricsServer: {enabled: false}", .changed), ("encryptionConfig: true", .changed), ("masterInternalName: a", .changed),
     ]
 
     private static let ofNodes: [Case] = [

@@ -16,7 +16,7 @@ enum FieldTable {
 
         func fits(_ field: KopsField) -> Bool {
             guard let value else { return places.contains { $0.covers(field.path) } }
-            return value == field.value && places.contains { $0.keys.count == field.path.count && $0.covers(field.path) }
+            return value == field.value && places.contains { $0.isPlace(of: field.path) }
         }
     }
 
@@ -24,7 +24,9 @@ enum FieldTable {
         guard let row = rows(of: kind).first(where: { $0.fits(field) }) else { return unknown }
         // An empty mapping is not among them: that is how kops switches things on.
         let nothing: [JSONValue] = [.null, .string(""), .array([])]
-        return nothing.contains(field.value) ? empty : row.verdict
+        // Below a row's place, an empty text says something: it is a tag, a label, or a flag that replaces its default.
+        let isAtPlace = row.places.contains { $0.isPlace(of: field.path) }
+        return isAtPlace && nothing.contains(field.value) ? empty : row.verdict
     }
 
     static func rows(of kind: KopsObject.Kind) -> [Row] {
@@ -79,13 +81,16 @@ enum FieldTable {
             own,
             [
                 "spec.channel", "spec.configBase", "spec.keyStore", "spec.secretStore", "spec.target", "spec.tagSubnets",
-                "spec.DisableSubnetTags", "spec.masterInternalName", "spec.etcdClusters.*.name", "spec.etcdClusters.*.etcdMembers.*.name",
+                "spec.DisableSubnetTags", "spec.configStore", "spec.etcdClusters.*.name", "spec.etcdClusters.*.etcdMembers.*.name",
                 "spec.etcdClusters.*.manager.logLevel",
             ]),
         Row(
+            .lost("Docker's registries are not taken over: name them in registries"),
+            ["spec.docker.registryMirrors", "spec.docker.insecureRegistry", "spec.docker.insecureRegistries"]),
+        Row(
             .ignored("it is of older releases of kops"),
             [
-                "spec.docker", "spec.gossipConfig", "spec.dnsControllerGossipConfig", "spec.isolateMasters", "spec.topology.masters",
+                "spec.docker", "spec.gossipConfig", "spec.dnsControllerGossipConfig", "spec.topology.masters",
                 "spec.topology.nodes", "spec.etcdClusters.*.provider", "spec.etcdClusters.*.enableEtcdTLS",
                 "spec.etcdClusters.*.enableTLSAuth",
             ]),
@@ -100,7 +105,7 @@ enum FieldTable {
             off, when: .bool(false),
             [
                 "spec.iam.legacy", "spec.iam.allowContainerRegistry", "spec.iam.useServiceAccountExternalPermissions",
-                "spec.encryptionConfig", "spec.certManager.enabled", "spec.metricsServer.enabled", "spec.snapshotController.enabled",
+                "spec.encryptionConfig", "spec.certManager.enabled", "spec.isolateMasters",
                 "spec.clusterAutoscaler.enabled", "spec.karpenter.enabled", "spec.nodeTerminationHandler.enabled",
                 "spec.awsLoadBalancerController.enabled", "spec.podIdentityWebhook.enabled", "spec.nodeProblemDetector.enabled",
                 "spec.kubeDNS.nodeLocalDNS.enabled",
@@ -112,13 +117,17 @@ enum FieldTable {
         Row(.carried("the runtime is containerd"), when: .string("containerd"), ["spec.containerRuntime"]),
         Row(.carried("the API is behind a network load balancer"), when: .string("Network"), ["spec.api.loadBalancer.class"]),
         Row(.carried("kube-proxy runs on every node"), when: .bool(true), ["spec.kubeProxy.enabled"]),
-        Row(.carried("Secrets are encrypted in etcd, with a key of the new cluster"), when: .bool(true), ["spec.encryptionConfig"]),
         Row(.carried("the Service domain is cluster.local"), when: .string("cluster.local"), ["spec.clusterDNSDomain"]),
         Row(.carried("the add-on dns, which create installs"), when: .string("CoreDNS"), ["spec.kubeDNS.provider"]),
         Row(.carried("the add-on metrics, which create installs"), when: .bool(true), ["spec.metricsServer.enabled"]),
         Row(.carried("the add-on snapshots, which create installs"), when: .bool(true), ["spec.snapshotController.enabled"]),
         Row(.carried("the add-on storage, which create installs"), when: .bool(true), ["spec.cloudConfig.awsEBSCSIDriver.enabled"]),
         // What it does in another way.
+        Row(.changed("Secrets are encrypted in etcd with the new cluster's key, not yours"), when: .bool(true), ["spec.encryptionConfig"]),
+        Row(
+            .changed("create installs this add-on anyway: to do without it, list the others in addons"), when: .bool(false),
+            ["spec.metricsServer.enabled", "spec.snapshotController.enabled"]),
+        Row(.changed("the API has no internal DNS name: clients in the VPC use a load balancer's name"), ["spec.masterInternalName"]),
         Row(
             .changed("the API is behind a network load balancer, and machines use an internal one"),
             [
@@ -146,6 +155,10 @@ enum FieldTable {
                 "spec.etcdClusters.*.manager.backupRetentionDays",
             ]),
         // What it lacks.
+        Row(.lost("the control plane can reach the pods: check whether you depend on its isolation"), ["spec.isolateMasters"]),
+        Row(
+            .lost("claims are not checked, so every user of the issuer can log in: bind roles only to named users and groups"),
+            ["spec.kubeAPIServer.oidcRequiredClaim"]),
         Row(
             .lost("nodes cannot pull from ECR: give the pods' namespaces an imagePullSecret, and renew it every 12 hours"),
             ["spec.iam.allowContainerRegistry"]),

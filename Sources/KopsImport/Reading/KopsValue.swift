@@ -67,4 +67,6 @@ struct FieldPattern: ExpressibleByStringLiteral {
 
     /// Whether a path is at this place or below it.
     func covers(_ path: [String]) -> Bool { path.count >= keys.count && zip(keys, path).allSatisfy { $0 == "*" || $0 == $1 } }
+
+    func isPlace(of path: [String]) -> Bool { path.count == keys.count && covers(path) }
 }

@@ -5,6 +5,8 @@ enum MovedFields {
         ("api.access", "kubernetesApiAccess"),
         ("api.publicName", "masterPublicName"),
         ("api.additionalSANs", "additionalSans"),
+        ("api.loadBalancer.useForInternalAPI", "api.loadBalancer.useForInternalApi"),
+        ("authentication.oidc.requiredClaims", "kubeAPIServer.oidcRequiredClaim"),
         ("authentication.oidc.issuerURL", "kubeAPIServer.oidcIssuerURL"),
         ("authentication.oidc.clientID", "kubeAPIServer.oidcClientID"),
         ("authentication.oidc.usernameClaim", "kubeAPIServer.oidcUsernameClaim"),
