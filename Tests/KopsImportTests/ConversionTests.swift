@@ -213,6 +213,21 @@ import Testing
         #expect(mixed.list(ofNodes: "spec.image") == .lost)
     }
 
+    @Test func aNamedImageOfYourOwnIsLost() throws {
+        let new = try Sample(nodes: "image: 123456789012/hardened").imported()
+        #expect(new.list(ofNodes: "spec.image") == .lost)
+        #expect(new.report.lost.first?.note.contains("Debian 13") == true)
+        #expect(!new.notes("GovCloud"))
+        let government = try Sample(cluster: "subnets: [{name: a, zone: us-gov-west-1a, type: Public}]").imported()
+        #expect(government.notes("set aws.image"))
+    }
+
+    @Test func aShareOfUnavailableMachinesIsAtLeastOne() throws {
+        let new = try Sample(nodes: "rollingUpdate: {maxSurge: 0, maxUnavailable: '10%'}").imported()
+        #expect(new.spec.pools[0].update == UpdateSpec(maxSurge: .count(0), maxUnavailable: .count(1)))
+        #expect(new.report.lost.isEmpty)
+    }
+
     @Test func aGroupsRollingUpdateGoesBeforeTheClusters() throws {
         let new = try Sample(cluster: "rollingUpdate: {maxSurge: 2, maxUnavailable: 1}", nodes: "rollingUpdate: {maxSurge: '50%'}")
             .imported()

@@ -42,6 +42,7 @@ extension Conversion {
         }
         cluster.spec.controlPlane = ControlPlaneSpec(count: count, zones: zones.sorted(), instanceType: type)
         aws.region = zones.min().flatMap { AWSZone.region(of: $0) } ?? ""
+        notes.append("kops copied etcd's backups to its state store. Here they stay on the machines, until you set backups.store")
     }
 
     private mutating func convertBastion() {
@@ -102,17 +103,27 @@ extension Conversion {
         let images = nodeGroups.map { $0.spec["image"] }
         let names = Set(images.map { $0.text ?? "" })
         if names.count == 1, let name = names.first, name.hasPrefix("ami-") { aws.image = AWSImage(name) }
+        let debian = "Debian \(AWSImage.debianRelease)"
         for image in images {
             guard let name = image.text else { continue }
             if aws.image != nil {
                 ledger.record(image, .carried("aws.image: it needs apt, or all packages that Slipway installs"))
-            } else if name.hasPrefix("ami-") {
-                ledger.record(image, .lost("all machines have one image, Debian 12: name another one in aws.image"))
+            } else if Self.stockImages.contains(where: { name.hasPrefix($0) }) {
+                ledger.record(image, .changed("machines run \(debian): name another image in aws.image"))
             } else {
-                ledger.record(image, .changed("machines run Debian 12: name another image in aws.image"))
+                ledger.record(image, .lost("all machines run \(debian): aws.image can name one image for all, of Debian or Ubuntu"))
             }
         }
+        if aws.image == nil, aws.region.hasPrefix("cn-") || aws.region.hasPrefix("us-gov-") {
+            notes.append("create finds no default image in China and GovCloud: set aws.image")
+        }
     }
+
+    /// Debian and Ubuntu as their makers and kops publish them. Any other image may hold something that people depend on.
+    private static let stockImages = [
+        "099720109477/", "136693071363/", "ubuntu/", "debian10/", "debian11/", "kope.io/", "ssm:/aws/service/canonical/",
+        "ssm:/aws/service/debian/",
+    ]
 
     private mutating func convertVolumeSize() {
         // kops' defaults are far above Slipway's, and the pods' images and files count on the room.

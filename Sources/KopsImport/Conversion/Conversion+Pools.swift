@@ -111,6 +111,10 @@ extension Conversion {
         // As in kops, one machine may be missing where none may be added.
         if update.maxSurge.count(of: 1, roundingUp: true) == 0 { update.maxUnavailable = .count(1) }
         if let gap = gaps.first.flatMap(Self.amount) { update.maxUnavailable = gap }
+        // kops rounds a share down, too, but never below one machine.
+        if case .percent = update.maxUnavailable, update.maxUnavailable.count(of: count, roundingUp: false) == 0 {
+            update.maxUnavailable = .count(1)
+        }
         let objection = Self.objection { trial in
             Self.fit(count, into: &trial)
             trial.spec.pools[0].update = update
