@@ -122,6 +122,21 @@ import Testing
         #expect(new.report.lost.isEmpty)
     }
 
+    @Test func inSharedSubnetsThePodsAvoidTheOldOnes() throws {
+        let shared = "networkID: vpc-0000aaaa, " + Sample.privateSubnets("id: subnet-0000aaaa", "id: subnet-0000bbbb")
+        let small = try Sample(cluster: "\(shared), podCIDR: 10.244.0.0/16").imported()
+        #expect(small.spec.network.podCIDR == IPv4CIDR("100.96.0.0/11"))
+        let large = try Sample(cluster: shared, nodes: "minSize: 300").imported()
+        #expect(large.spec.network.podCIDR == IPv4CIDR("10.224.0.0/11"))
+    }
+
+    @Test func anAPIWithoutAPublicAddressGetsNone() throws {
+        let hidden = try Sample(cluster: "api: {dns: {}}, \(Sample.privateSubnets())").imported()
+        #expect(hidden.aws.apiExposure == .internal)
+        let reachable = try Sample(cluster: "api: {dns: {}}").imported()
+        #expect(reachable.aws.apiExposure == .internetFacing)
+    }
+
     @Test func noSubnetIsSharedWhereOneIsOfKops() throws {
         let subnets = Sample.privateSubnets("id: subnet-0000aaaa, egress: nat-1")
         let new = try Sample(cluster: "networkID: vpc-0000aaaa, \(subnets)").imported()

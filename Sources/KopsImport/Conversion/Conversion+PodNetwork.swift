@@ -12,7 +12,11 @@ extension Conversion {
         for pool in cluster.spec.pools { machines += pool.count + pool.update.maxSurge.count(of: pool.count, roundingUp: true) }
         let room = 1 << (NetworkSpec.machinePodPrefix - SpecDefaults.podCIDR.prefix)
         let usual: [IPv4CIDR] = machines <= room ? [SpecDefaults.podCIDR] : []
-        let pods = Self.first(of: usual + Self.widePodRanges, outside: taken)
+        let candidates = usual + Self.widePodRanges
+        // Shared subnets have shared route tables, which may have routes to the old pods. The last range is kops' default.
+        let oldPods: IPv4CIDR = old["podCIDR"].range ?? old["nonMasqueradeCIDR"].range ?? Self.widePodRanges[0]
+        let apart: [IPv4CIDR] = aws.subnets == nil ? [] : candidates.filter { !$0.overlaps(oldPods) }
+        let pods = Self.first(of: apart + candidates, outside: taken)
         let others = ["100.64.0.0/16", "198.18.0.0/16"].compactMap { IPv4CIDR($0) }
         let services = Self.first(of: [SpecDefaults.serviceCIDR] + others, outside: taken)
         cluster.spec.network.podCIDR = pods

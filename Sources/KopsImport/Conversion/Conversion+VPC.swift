@@ -57,6 +57,12 @@ extension Conversion {
                 ledger.record(field, .lost("machines in public subnets have public addresses: set aws.topology to private"))
             }
         }
+        // Without a load balancer, the API's name pointed to the machines' own addresses.
+        let isHidden = groups(.controlPlane).flatMap { subnets(of: $0) }.allSatisfy { $0.isPrivate }
+        if isPrivate, isHidden, old["api.dns"].exists, !old["api.loadBalancer"].exists {
+            aws.apiExposure = .internal
+            ledger.record(old["api.dns"], .changed("the API is behind an internal load balancer: it had no public address"))
+        }
         let exposure = old["api.loadBalancer.type"]
         if exposure.text == "Internal" { aws.apiExposure = .internal }
         if exposure.text == "Internal" || exposure.text == "Public" { ledger.record(exposure, .carried("aws.apiExposure")) }
