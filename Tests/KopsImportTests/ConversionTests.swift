@@ -271,6 +271,14 @@ import Testing
         #expect(!printed.contains("hunter2"))
     }
 
+    @Test(arguments: ["me:hunter2@m.example.com", "https://m.example.com/?token=hunter2", "https://me:hunter2/x@m.example.com"])
+    func aMirrorThatIsRefusedIsNotRepeated(_ mirror: String) throws {
+        let new = try Sample(cluster: "containerd: {registryMirrors: {docker.io: ['\(mirror)']}}").imported()
+        #expect(new.report.lost.count == 1)
+        let printed = "\(new.yaml) \(new.report)"
+        #expect(!printed.contains("hunter2"))
+    }
+
     @Test func certManagerIsABuiltInManifest() throws {
         #expect(try Sample(cluster: "certManager: {enabled: true}").imported().spec.manifests == [ManifestSpec(name: "cert-manager")])
         #expect(try Sample(cluster: "certManager: {enabled: true, managed: false}").imported().spec.manifests == nil)

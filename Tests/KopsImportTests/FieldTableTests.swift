@@ -24,6 +24,7 @@ import Testing
         ("isolateMasters: true", .lost), ("docker: {registryMirrors: [m]}", .lost), ("cloudLabels: {team: ''}", .lost),
         ("kubelet: {resolvConf: ''}", .lost), ("kubeAPIServer: {future: null}", .lost), ("sshKeyName: ''", .ignored),
         ("metricsServer: {enabled: false}", .changed), ("encryptionConfig: true", .changed), ("masterInternalName: a", .changed),
+        ("kubeDNS: {nodeLocalDNS: {additionalConfig: '{{ .Name }}'}}", .lost),
     ]
 
     private static let ofNodes: [Case] = [

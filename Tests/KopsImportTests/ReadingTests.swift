@@ -88,6 +88,7 @@ import Testing
         (changed("old.example.com", "{{ .name }}"), .refused, "old.yaml:4: this is a template"),
         (changed("us-east-1a", "${zone}"), .refused, "old.yaml:8: this is a template"),
         (changed("  subnets:", "%{ if a }\n  subnets:"), .refused, "old.yaml:6: this is a template"),
+        ("script: echo ${HOME}\na: 1\nb: 2\nc: d: e\n", .invalidSpec, "old.yaml:4: not YAML"),
         (changed("us-east-1a", "us-east-1-bos-1a"), .refused, "the spec would be invalid"),
     ]
 

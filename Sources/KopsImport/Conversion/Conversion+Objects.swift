@@ -49,8 +49,9 @@ extension Conversion {
             for item in registry.children {
                 guard let mirror = item.text else { continue }
                 let entry = RegistrySpec(name: registry.key, mirrors: [mirror])
-                if let objection = Self.objection(to: { $0.spec.registries = [entry] }) {
-                    ledger.record(item, .lost(objection))
+                if Self.objection(to: { $0.spec.registries = [entry] }) != nil {
+                    // Not in the rule's words, which repeat a URL with a token in it.
+                    ledger.record(item, .lost("registries takes a registry's host name, and URLs without login or query: add it there"))
                 } else {
                     mirrors.append(mirror)
                     ledger.record(item, .carried("registries"))

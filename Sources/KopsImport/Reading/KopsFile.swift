@@ -38,8 +38,10 @@ public struct KopsFile: Sendable {
         } catch let problem as YAMLProblem {
             // A dry run of kops prints JSON objects with commas between them and no brackets around them.
             if start.hasPrefix("{"), let list = try? JSONValue.documents(yaml: "[\(text)]") { return list.flatMap(Self.items) }
+            // The parser may notice a line or two later. Marks elsewhere can be those of a script.
             let marked = lines(where: Self.isTemplate)
-            if let line = marked.first(where: { $0 == problem.line }) ?? marked.first { throw template(at: line) }
+            let failed: Int = problem.line ?? marked.first ?? 0
+            if let line = marked.last(where: { $0 <= failed }), failed - line <= 2 { throw template(at: line) }
             throw Stop(.invalidSpec, "\(place(problem.line)): \(problem.message)", hint: problem.suggestion ?? KopsInput.getAll)
         }
     }

@@ -14,6 +14,7 @@ struct KopsInput {
         "metadata.annotations", "spec.hooks", "spec.fileAssets", "spec.additionalUserData", "spec.additionalPolicies",
         "spec.authentication", "spec.iam.serviceAccountExternalPermissions", "spec.containerd.configOverride",
         "spec.containerd.configAdditions", "spec.kubeDNS.externalCoreFile", "spec.nodeTerminationHandler.webhookTemplate",
+        "spec.kubeDNS.nodeLocalDNS.externalCoreFile", "spec.kubeDNS.nodeLocalDNS.additionalConfig", "spec.egressProxy.httpProxy.password",
     ]
 
     init(_ files: [KopsFile]) throws {
