@@ -119,6 +119,7 @@ import Testing
         #expect(new.aws.publicSubnets == ["us-east-1a": "subnet-0000bbbb"])
         #expect(new.aws.vpcCIDR == IPv4CIDR("172.20.0.0/16"))
         #expect(new.aws.bastionType == "t3.nano")
+        #expect(new.notes("kubernetes.io/cluster/old-example-com=shared"))
         #expect(new.report.lost.isEmpty)
     }
 

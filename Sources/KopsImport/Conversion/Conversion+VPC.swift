@@ -122,6 +122,8 @@ extension Conversion {
         aws.vpcCIDR = range
         aws.subnets = machines.compactMapValues(\.id)
         if needsEdge { aws.publicSubnets = edge.compactMapValues(\.id) }
+        // The cloud controller passes over subnets that have only another cluster's tag, and kops tags those that it shares.
+        notes.append("tag the subnets kubernetes.io/cluster/\(cluster.name)=shared, or Services' load balancers may not find them")
         return true
     }
 
