@@ -27,7 +27,7 @@ enum SpecFile {
         guard !KopsFile(name: file, bytes: bytes).looksLikeKops else {
             throw SlipwayError(
                 .invalidSpec, doing: "reading the spec \(file)", cause: "this is a file of kops, not a spec of Slipway",
-                hint: "write a spec from it: slipway import kops \(path) > cluster.yaml")
+                hint: "print a spec from it: slipway import kops \(path)")
         }
         return try check(await decode(bytes, file: file, name: name, folder: folder ?? beside), console: console)
     }
