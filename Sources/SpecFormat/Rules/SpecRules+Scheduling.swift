@@ -83,9 +83,12 @@ enum KubernetesName {
         "node-role.kubernetes.io/control-plane", "node-role.kubernetes.io/master", "node.kubernetes.io/instance-type",
     ]
 
+    /// Workloads that come from kops select nodes by it. A kubelet may not set it, and need not: Slipway labels nodes through the API.
+    private static let groupOfKops = "kops.k8s.io/instancegroup"
+
     /// Users may give nodes roles and the labels that Kubernetes leaves to nodes, but nothing else under its domains or ours.
     static func isReservedLabel(_ key: String) -> Bool {
-        guard isUnderReservedDomain(key) else { return false }
+        guard isUnderReservedDomain(key), key != groupOfKops else { return false }
         return setBySlipway.contains(key) || !prefixesOfNodes.contains { key.hasPrefix($0) }
     }
 

@@ -1,0 +1,30 @@
+import ClusterModel
+import SpecFormat
+import TestSupport
+import Testing
+
+/// What companies ask of clusters on AWS, as `validate spec` checks it.
+struct CompanyRulesTests {
+    private func errors(labels: [String: String] = [:], _ change: (inout AWSCloudSpec) -> Void) -> [String] {
+        var cluster = Fixtures.cluster()
+        var aws = AWSCloudSpec(region: "eu-central-1")
+        change(&aws)
+        cluster.spec.cloud = CloudSpec(provider: .aws, aws: aws)
+        cluster.spec.controlPlane.zones = ["eu-central-1a"]
+        cluster.spec.controlPlane.instanceType = "t3.medium"
+        cluster.spec.pools[0].zones = ["eu-central-1a", "eu-central-1b"]
+        cluster.spec.pools[0].count = 2
+        cluster.spec.pools[0].instanceType = "t3.medium"
+        cluster.spec.pools[0].labels = labels
+        let office = [Fixtures.cidr("203.0.113.0/24")]
+        cluster.spec.access = AccessSpec(api: office, ssh: office)
+        return SpecValidation.diagnostics(for: cluster).filter { $0.severity == .error }.map(\.message)
+    }
+
+    @Test func `Of the labels of kops a pool may have that of its group`() {
+        let group = errors(labels: ["kops.k8s.io/instancegroup": "nodes"]) { _ in }
+        let other = errors(labels: ["kops.k8s.io/cluster": "demo"]) { _ in }
+        #expect(group.isEmpty)
+        #expect(other == ["the label 'kops.k8s.io/cluster' is set by Kubernetes or Slipway"])
+    }
+}
