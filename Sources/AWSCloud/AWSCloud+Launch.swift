@@ -61,8 +61,9 @@ extension AWSCloud {
         let place = try await ids(request.cluster).place(of: role)
         let debian = try await part("security group", of: request.cluster, \.debian)
         let image = try await image(settings.image, debian: debian, for: request.instanceType)
-        let tags = AWSTags.owned(
-            request.tags.merging([AWSTags.machine: request.name]) { _, ours in ours }, cluster: request.cluster, name: request.name)
+        var given = request.tags.merging(settings.tags ?? [:]) { ours, _ in ours }
+        given[AWSTags.machine] = request.name
+        let tags = AWSTags.owned(given, cluster: request.cluster, name: request.name)
         let userData = UserData(
             machine: request.name, hostKey: request.hostKey, authorizedKeys: request.authorizedKeys, toolsCheck: request.toolsCheck)
         let run = EC2.RunInstancesRequest(

@@ -40,8 +40,7 @@ extension AWSCloud {
         }
     }
 
-    /// The network's other tags are up to 17, the long ones in their pieces; the control plane has one as pools do.
-    static let mostPools = AWSTags.mostTags - 18
+    static let mostPools = AWSCloudSpec.spareTags
 
     /// An instance type, and the zones that it has to be had in.
     private typealias InstanceUse = (type: String, zones: [String])

@@ -41,6 +41,7 @@ extension AWSInventory {
             }
         }
         if let dns { parts[AWSNetworkPart.record(dns.record.name)] = condition(of: dns) }
+        for (key, value) in ownTags { parts[AWSNetworkPart.ownTag(key)] = value }
         return parts
     }
 

@@ -17,6 +17,8 @@ enum AWSTags {
     static let permissions = "slipway.dev/permissions"
     /// On the workers' group, as the network has no tag to spare: the release of Debian that machines get if the spec names no image.
     static let debian = "slipway.dev/debian"
+    /// On the workers' group: the keys of the user's own tags (`TagNote`).
+    static let ownKeys = "slipway.dev/own-tags"
     /// Code points of a value.
     static let limit = 256
     /// Of one thing.

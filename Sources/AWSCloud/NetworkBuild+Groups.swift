@@ -27,6 +27,7 @@ extension NetworkBuild {
             tags[ClusterModel.Tag.podCIDR] = "\(request.podCIDR)"
         }
         if role == .worker { tags[AWSTags.debian] = "\(AWSImage.debianRelease)" }
+        if role == .worker, !design.tags.isEmpty { tags[AWSTags.ownKeys] = TagNote(Array(design.tags.keys)).ec2Text }
         let all = tags
         return try await cloud.once(
             find: { try await aws.pages(EC2.DescribeSecurityGroupsRequest(filters: there)).flatMap(\.securityGroups).first?.groupId },

@@ -71,7 +71,7 @@ extension NetworkBuild {
                 _ = try await aws.send(
                     ELBv2.CreateListenerRequest(
                         defaultActions: [ELBv2.Action(targetGroupArn: target, type: "forward")], loadBalancerArn: arn,
-                        port: NodePorts.api, protocol: "TCP"))
+                        port: NodePorts.api, protocol: "TCP", tags: AWSTags.elb(design.tags)))
             }
         }
     }

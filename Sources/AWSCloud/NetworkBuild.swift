@@ -13,10 +13,13 @@ struct NetworkBuild: Sendable {
     var aws: AWSAccount { cloud.aws }
     var names: AWSNames { AWSNames(cluster: request.cluster) }
 
-    func tags(_ name: String) -> [String: String] { AWSTags.owned(request.tags, cluster: request.cluster, name: name) }
+    func tags(_ name: String) -> [String: String] {
+        AWSTags.owned(request.tags.merging(design.tags) { ours, _ in ours }, cluster: request.cluster, name: name)
+    }
 
     /// All of it, as AWS has it afterwards.
     func complete() async throws -> AWSInventory {
+        try await changeOwnTags()
         async let profiles: Void = profiles()
         let vpc = try await vpc()
         async let gateway = design.sharesSubnets ? "" : gateway(vpc)

@@ -790,6 +790,30 @@ extension ELBv2 {
         }
     }
 
+    /// Asks for RemoveTags.
+    public struct RemoveTagsRequest: AWSOperation, Equatable {
+        public var resourceArns: [String]
+        public var tagKeys: [String]
+
+        public init(
+            resourceArns: [String] = [],
+            tagKeys: [String] = []
+        ) {
+            self.resourceArns = resourceArns
+            self.tagKeys = tagKeys
+        }
+
+        public typealias Output = AWSNoOutput
+        public static var service: AWSService { ELBv2.service }
+        public static let name = "RemoveTags"
+        public static let isReadOnly = false
+
+        public func encode(into fields: inout AWSFields) {
+            fields.put("ResourceArns", resourceArns, item: "member")
+            fields.put("TagKeys", tagKeys, item: "member")
+        }
+    }
+
     /// Asks for DescribeTags.
     public struct DescribeTagsRequest: AWSOperation, Equatable {
         public var resourceArns: [String]

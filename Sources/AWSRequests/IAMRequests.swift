@@ -654,4 +654,52 @@ extension IAM {
             fields.put("Tags", tags, item: "member")
         }
     }
+
+    /// Asks for UntagRole.
+    public struct UntagRoleRequest: AWSOperation, Equatable {
+        public var roleName: String?
+        public var tagKeys: [String]
+
+        public init(
+            roleName: String? = nil,
+            tagKeys: [String] = []
+        ) {
+            self.roleName = roleName
+            self.tagKeys = tagKeys
+        }
+
+        public typealias Output = AWSNoOutput
+        public static var service: AWSService { IAM.service }
+        public static let name = "UntagRole"
+        public static let isReadOnly = false
+
+        public func encode(into fields: inout AWSFields) {
+            fields.put("RoleName", roleName)
+            fields.put("TagKeys", tagKeys, item: "member")
+        }
+    }
+
+    /// Asks for UntagInstanceProfile.
+    public struct UntagInstanceProfileRequest: AWSOperation, Equatable {
+        public var instanceProfileName: String?
+        public var tagKeys: [String]
+
+        public init(
+            instanceProfileName: String? = nil,
+            tagKeys: [String] = []
+        ) {
+            self.instanceProfileName = instanceProfileName
+            self.tagKeys = tagKeys
+        }
+
+        public typealias Output = AWSNoOutput
+        public static var service: AWSService { IAM.service }
+        public static let name = "UntagInstanceProfile"
+        public static let isReadOnly = false
+
+        public func encode(into fields: inout AWSFields) {
+            fields.put("InstanceProfileName", instanceProfileName)
+            fields.put("TagKeys", tagKeys, item: "member")
+        }
+    }
 }

@@ -76,6 +76,8 @@ public struct AddonInput: Sendable {
     public var clusterName = ""
     /// Nil on clouds without regions.
     public var region: String?
+    /// The user's own, for what add-ons make in the cloud.
+    public var cloudTags: [String: String] = [:]
     /// These are nil where manifests are only compared: a cloud may choose the range after the plan was made.
     public var machineRange: IPv4CIDR?
     public var clusterUID: String?
@@ -99,6 +101,7 @@ public struct AddonInput: Sendable {
             resolvesOutside: spec.cloud.provider.traits.alwaysHasEgress || spec.network.egress == true)
         clusterName = cluster.name
         region = spec.cloud.place.region
+        cloudTags = spec.cloud.aws?.tags ?? [:]
     }
 }
 

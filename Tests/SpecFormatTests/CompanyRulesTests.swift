@@ -27,4 +27,21 @@ struct CompanyRulesTests {
         #expect(group.isEmpty)
         #expect(other == ["the label 'kops.k8s.io/cluster' is set by Kubernetes or Slipway"])
     }
+
+    @Test func `Tags are such as all of AWS takes, and none that others set`() {
+        let fine = errors { $0.tags = ["Cost Centre": "a=b 42", "example.com/empty": ""] }
+        #expect(fine.isEmpty)
+        for key in ["AWS:team", "slipway.dev/pool", "kubernetes.io/cluster/demo", "name"] {
+            let found = errors { $0.tags = [key: "a"] }
+            #expect(found == ["the tag '\(key)' is set by AWS, Kubernetes or Slipway"])
+        }
+        var many: [String: String] = [:]
+        for number in 0...20 { many["key\(number)"] = "a" }
+        let long = String(repeating: "a", count: 256)
+        let wrong: [[String: String]] = [["a=b": "c"], ["": "a"], ["a": "b,c"], ["a": "b "], ["a": long], ["A": "b", "a": "b"], many]
+        for tags in wrong {
+            let found = errors { $0.tags = tags }
+            #expect(found.count == 1, "\(tags)")
+        }
+    }
 }

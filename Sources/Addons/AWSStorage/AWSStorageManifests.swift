@@ -26,7 +26,14 @@ struct AWSStorageManifests {
     private static let plugin = "/var/lib/kubelet/plugins/\(driver)"
 
     /// Without the uid a volume cannot be told from that of another cluster of this name.
-    private var tags: String { input.clusterUID.map { "\(Tag.clusterUID)=\($0)" } ?? "" }
+    private var tagsArgument: String {
+        var tags = input.cloudTags
+        tags[Tag.clusterUID] = input.clusterUID
+        let pairs: [String] = tags.map { "\($0.key)=\($0.value)" }
+        let argument = "--extra-tags=\(pairs.sorted().joined(separator: ","))"
+        // The user's may hold colons and blanks, but no quotes.
+        return input.cloudTags.isEmpty ? argument : "\"\(argument)\""
+    }
 
     /// Classes of attributes came with 1.34: the controllers wait for what older releases never serve.
     private var hasAttributes: Bool { input.version.minor >= 34 }
@@ -172,7 +179,7 @@ struct AWSStorageManifests {
                     - controller
                     - --endpoint=unix:///csi/csi.sock
                     - --k8s-tag-cluster-id=\(input.clusterName)
-                    - --extra-tags=\(tags)
+                    - \(tagsArgument)
                   env: [{name: AWS_REGION, value: "\(input.region ?? "")"}]
                   resources: {requests: {cpu: 10m, memory: 40Mi}}
                   livenessProbe:

@@ -45,6 +45,7 @@ extension AWSCloudSpec {
         SpecField(
             "hostedZone", \.hostedZone, .text(like: "^Z[A-Z0-9]+$"),
             "The id of the zone that dnsName is in. Absent: the one with the longest name."),
+        SpecField("tags", \.tags, .labels, "Your own tags, on everything that is created for the cluster."),
     ]
 }
 
@@ -65,4 +66,5 @@ extension FieldPath {
     static let apiExposure = aws.field("apiExposure")
     static let dnsName = aws.field("dnsName")
     static let hostedZone = aws.field("hostedZone")
+    static let awsTags = aws.field("tags")
 }

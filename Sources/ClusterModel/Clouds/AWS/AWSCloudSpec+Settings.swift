@@ -54,6 +54,7 @@ extension CloudTraits {
         hasSpotInstances: true, machinesHaveRoles: true,
         cloudController: "aws", accessNote: nil,
         changesNetworkPart: { name, desired, observed in
+            if AWSNetworkPart.isOwn(name) { return true }
             // A record that is left over misleads users. A subnet that is left over does no harm, and machines may still be in it.
             guard AWSNetworkPart.isRule(name) else { return desired != nil || AWSNetworkPart.isRecord(name) }
             // A rule lets in whatever it is there for; and what others have let in is theirs.

@@ -25,6 +25,8 @@ public struct AWSCloudSpec: Codable, Sendable, Equatable {
     public var dnsName: String?
     /// The id of the hosted zone that the record is in. Nil: the one with the longest name that holds it.
     public var hostedZone: String?
+    /// The user's own, on all that is made for the cluster.
+    public var tags: [String: String]?
 
     public init(
         region: String, vpcID: String? = nil, vpcCIDR: IPv4CIDR = SpecDefaults.vpcCIDR, subnets: [String: String]? = nil,
@@ -49,6 +51,10 @@ public struct AWSCloudSpec: Codable, Sendable, Equatable {
     }
 
     public var isPrivate: Bool { topology == .private }
+
+    /// AWS lets the network have 50 tags. Slipway's are up to 17, the long ones in their pieces, and one for the control plane. Each
+    /// pool takes one of the rest, and so does each of `tags`.
+    public static let spareTags = 32
 }
 
 /// Where machines are.

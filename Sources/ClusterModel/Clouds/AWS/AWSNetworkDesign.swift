@@ -62,6 +62,8 @@ public struct AWSNetworkDesign: Sendable, Equatable {
     public let dnsName: String?
     /// The hosted zone that it is to be in; nil for the one with the longest name.
     public let hostedZone: String?
+    /// The user's own, on all that is made.
+    public let tags: [String: String]
     public static let askingAddons = ["load-balancer", "snapshots", "storage"]
     public static let backups = "backups"
     private static func backups(to folder: S3Folder) -> String { "\(backups):\(folder.path)" }
@@ -109,6 +111,7 @@ public struct AWSNetworkDesign: Sendable, Equatable {
             + (spec.backups?.folder.map { [Self.backups(to: $0)] } ?? [])
         dnsName = aws.dnsName
         hostedZone = aws.hostedZone
+        tags = aws.tags ?? [:]
         loadBalancers =
             aws.apiExposure == .internal
             ? [LoadBalancer(exposure: .internal)] : [LoadBalancer(exposure: .internal), LoadBalancer(exposure: .internetFacing)]
@@ -156,6 +159,7 @@ public struct AWSNetworkDesign: Sendable, Equatable {
             parts[AWSNetworkPart.listener(loadBalancer.suffix)] = "tcp \(NodePorts.api)"
         }
         if let dnsName { parts[AWSNetworkPart.record(dnsName)] = AWSNetworkPart.pointsToAPI }
+        for (key, value) in tags { parts[AWSNetworkPart.ownTag(key)] = value }
         return parts
     }
 
@@ -258,6 +262,9 @@ public enum AWSNetworkPart {
     public static func permitted(_ addons: [String]) -> String { addons.isEmpty ? "none" : "for \(addons.joined(separator: ", "))" }
     public static func loadBalancer(_ suffix: String) -> String { "load balancer \(suffix)" }
     public static func listener(_ suffix: String) -> String { "listener \(suffix)" }
+    /// What the user has added by the spec: it goes when the spec no longer has it.
+    public static func isOwn(_ part: String) -> Bool { part.hasPrefix("own ") }
+    public static func ownTag(_ key: String) -> String { "own tag \(key)" }
 }
 
 extension MachineRole {

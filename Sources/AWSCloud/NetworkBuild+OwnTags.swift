@@ -1,0 +1,89 @@
+import AWSAPI
+import AWSRequests
+import ClusterModel
+
+/// Brings a change of the user's own tags to what is there. What is made gets them in the request that makes it.
+extension NetworkBuild {
+    func changeOwnTags() async throws {
+        let note = found.note(AWSTags.ownKeys)
+        let keys = Array(design.tags.keys)
+        guard note != TagNote(keys) || found.ownTags != design.tags else { return }
+        let gone = note.items.filter { design.tags[$0] == nil }
+        // Each takes away first: tags are limited in number, and IAM takes keys for the same that differ in case.
+        try await noting(AWSTags.ownKeys, keys) {
+            try await retagEC2(without: gone)
+            try await retagLoadBalancers(without: gone)
+            try await retagRoles(without: gone)
+        }
+    }
+
+    private func retagEC2(without gone: [String]) async throws {
+        var ids = found.resources(of: request.cluster)
+        // No machine was ever made without it.
+        if found.groups[.worker] != nil {
+            let owned = [AWSInventory.owned(request.cluster)]
+            let volumes: [EC2.Volume] = try await aws.pages(EC2.DescribeVolumesRequest(filters: owned)).flatMap(\.volumes)
+            ids += volumes.filter { $0.state != "deleting" && $0.state != "deleted" }.compactMap(\.volumeId)
+            let interfaces = try await aws.pages(EC2.DescribeNetworkInterfacesRequest(filters: owned)).flatMap(\.networkInterfaces)
+            ids += interfaces.compactMap(\.networkInterfaceId)
+        }
+        for batch in ids.batches(of: 200) {
+            // Without keys EC2 would delete all tags.
+            if !gone.isEmpty { _ = try await aws.send(EC2.DeleteTagsRequest(resources: batch, tags: gone.map { EC2.Tag(key: $0) })) }
+            if !design.tags.isEmpty { _ = try await aws.send(EC2.CreateTagsRequest(resources: batch, tags: AWSTags.ec2(design.tags))) }
+        }
+    }
+
+    /// One at a time, as AWS takes them.
+    private func retagLoadBalancers(without gone: [String]) async throws {
+        for its in found.loadBalancers.values {
+            let arns: [String?] = [its.loadBalancer?.loadBalancerArn, its.group?.targetGroupArn, its.listener?.listenerArn]
+            for case let arn? in arns {
+                if !gone.isEmpty { _ = try await aws.send(ELBv2.RemoveTagsRequest(resourceArns: [arn], tagKeys: gone)) }
+                if !design.tags.isEmpty {
+                    _ = try await aws.send(ELBv2.AddTagsRequest(resourceArns: [arn], tags: AWSTags.elb(design.tags)))
+                }
+            }
+        }
+    }
+
+    private func retagRoles(without gone: [String]) async throws {
+        let tags = AWSTags.iam(design.tags)
+        for (role, profile) in found.profiles {
+            let name = names.profile(role)
+            if !gone.isEmpty { _ = try await aws.send(IAM.UntagInstanceProfileRequest(instanceProfileName: name, tagKeys: gone)) }
+            if !tags.isEmpty { _ = try await aws.send(IAM.TagInstanceProfileRequest(instanceProfileName: name, tags: tags)) }
+            guard !profile.roles.isEmpty else { continue }
+            if !gone.isEmpty { _ = try await aws.send(IAM.UntagRoleRequest(roleName: name, tagKeys: gone)) }
+            if !tags.isEmpty { _ = try await aws.send(IAM.TagRoleRequest(roleName: name, tags: tags)) }
+        }
+    }
+}
+
+extension AWSInventory {
+    /// The user's own, as the workers' group has them: it stands for all.
+    var ownTags: [String: String] {
+        let noted = note(AWSTags.ownKeys)
+        let tags = AWSTags.read(groups[.worker]?.tags ?? [])
+        var own: [String: String] = [:]
+        for key in noted.items { own[key] = noted.isSettled ? tags[key] : TagNote.changing }
+        return own
+    }
+
+    /// Of what EC2 has that was made for the cluster: not of what it shares.
+    fileprivate func resources(of cluster: ClusterIdentity) -> [String] {
+        var ids: [String] = []
+        func add(_ id: String?, _ tags: [EC2.Tag]) {
+            if let id, AWSTags.read(tags)[Tag.clusterUID] == cluster.uid { ids.append(id) }
+        }
+        if let vpc { add(vpc.vpcId, vpc.tags) }
+        if let gateway { add(gateway.internetGatewayId, gateway.tags) }
+        for subnet in subnets { add(subnet.subnetId, subnet.tags) }
+        for table in routeTables.values { add(table.routeTableId, table.tags) }
+        for nat in natGateways where nat.works { add(nat.natGatewayId, nat.tags) }
+        for address in addresses { add(address.allocationId, address.tags) }
+        for group in groups.values { add(group.groupId, group.tags) }
+        for instance in instances where instance.status != .terminated { add(instance.instanceId, instance.tags) }
+        return ids
+    }
+}

@@ -1,0 +1,54 @@
+import ClusterModel
+
+/// Rules for the settings that companies ask for.
+extension SpecRules {
+    /// Machines have some twenty of Slipway's, and the workers' group notes the keys in further ones.
+    private static let mostTags = 20
+    /// In lower case. By these AWS, Slipway, the cloud controller and the driver of volumes know what is theirs.
+    private static let reservedTags = ["name", "kubernetescluster", "csivolumename", "csivolumesnapshotname"]
+    private static let reservedTagPrefixes = ["aws:", "slipway.dev/", "kubernetes.io", "ebs.csi.aws.com/", "elbv2.k8s.aws/"]
+
+    mutating func checkCompanyRules(_ aws: AWSCloudSpec) {
+        checkTags(aws.tags ?? [:])
+    }
+
+    private mutating func checkTags(_ tags: [String: String]) {
+        let most = max(0, min(Self.mostTags, AWSCloudSpec.spareTags - spec.pools.count))
+        if tags.count > most {
+            error(.awsTags, "there is no room for \(TerminalText.counted(tags.count, "tag")) beside Slipway's own", "at most \(most)")
+        }
+        var seen: Set<String> = []
+        for (key, value) in tags.sorted(by: { $0.key < $1.key }) {
+            let isFirst = seen.insert(key.lowercased()).inserted
+            let twice = SpecTextProblem("the tag \(TerminalText.quoted(key)) is given twice: IAM ignores case", "keep one of them")
+            let problem: SpecTextProblem? = isFirst ? Self.tagKeyProblem(key) : twice
+            error(FieldPath.awsTags.key(key), problem, isAboutKey: true)
+            // One of 256 characters would be read as the first piece of a longer one.
+            if !Self.isTagText(value, marks: "_.:/=+-@", most: 255) {
+                error(
+                    FieldPath.awsTags.key(key), "\(TerminalText.quoted(value)) is not a valid tag value",
+                    "at most 255 letters, digits, inner blanks and _.:/=+-@")
+            }
+        }
+    }
+
+    private static func tagKeyProblem(_ key: String) -> SpecTextProblem? {
+        let quoted = TerminalText.quoted(key)
+        // The driver of volumes takes the first equals sign for the key's end.
+        guard !key.isEmpty, isTagText(key, marks: "_.:/+-@", most: 127) else {
+            return SpecTextProblem("\(quoted) is not a valid tag key", "1 to 127 letters, digits, inner blanks and _.:/+-@")
+        }
+        let folded = key.lowercased()
+        guard reservedTags.contains(folded) || reservedTagPrefixes.contains(where: { folded.hasPrefix($0) }) else { return nil }
+        return SpecTextProblem("the tag \(quoted) is set by AWS, Kubernetes or Slipway", "a key of your own, for example team")
+    }
+
+    /// As IAM and load balancers take it.
+    private static func isTagText(_ text: String, marks: String, most: Int) -> Bool {
+        guard text.unicodeScalars.count <= most, text.first != " ", text.last != " " else { return false }
+        return text.unicodeScalars.allSatisfy { scalar in
+            let character = Character(scalar)
+            return character.isLetter || character.isNumber || character == " " || marks.contains(character)
+        }
+    }
+}
