@@ -42,6 +42,7 @@ extension AWSInventory {
         }
         if let dns { parts[AWSNetworkPart.record(dns.record.name)] = condition(of: dns) }
         for (key, value) in ownTags { parts[AWSNetworkPart.ownTag(key)] = value }
+        for (role, profile) in profiles { parts[AWSNetworkPart.ownBoundary(role)] = profile.boundary }
         return parts
     }
 

@@ -19,6 +19,8 @@ enum AWSTags {
     static let debian = "slipway.dev/debian"
     /// On the workers' group: the keys of the user's own tags (`TagNote`).
     static let ownKeys = "slipway.dev/own-tags"
+    /// On instance profiles, which do not show it themselves: the permissions boundary that Slipway has given the role.
+    static let boundary = "slipway.dev/boundary"
     /// Code points of a value.
     static let limit = 256
     /// Of one thing.

@@ -111,6 +111,7 @@ struct NetworkBuild: Sendable {
     /// the control plane, and what people install, may be given more.
     private func profiles() async throws {
         try await roles()
+        try await changeBoundaries()
         guard found.permitted != design.permitted else { return }
         let name = names.profile(.controlPlane)
         for permission in design.permitted where !found.permitted.contains(permission) {
@@ -134,13 +135,19 @@ struct NetworkBuild: Sendable {
     private func roles() async throws {
         try await each(MachineRole.ofNodes.filter { found.profiles[$0]?.roles.isEmpty != false }) { role in
             let name = names.profile(role)
-            let tags = AWSTags.iam(self.tags(name))
-            try await cloud.unlessDone("EntityAlreadyExists") {
+            var noted = self.tags(name)
+            do {
                 _ = try await aws.send(
                     IAM.CreateRoleRequest(
                         assumeRolePolicyDocument: trustPolicy, description: "Machines of the cluster \(request.cluster.name)",
-                        roleName: name, tags: tags))
+                        permissionsBoundary: design.boundary, roleName: name, tags: AWSTags.iam(noted)))
+            } catch let error as AWSError where error.code == "EntityAlreadyExists" {
+                // A run that was killed has made it, perhaps by another spec.
+                if design.boundary != nil { try await setBoundary(of: name) }
+                if !design.tags.isEmpty { _ = try await aws.send(IAM.TagRoleRequest(roleName: name, tags: AWSTags.iam(design.tags))) }
             }
+            noted[AWSTags.boundary] = design.boundary
+            let tags = AWSTags.iam(noted)
             try await cloud.unlessDone("EntityAlreadyExists") {
                 _ = try await aws.send(IAM.CreateInstanceProfileRequest(instanceProfileName: name, tags: tags))
             }

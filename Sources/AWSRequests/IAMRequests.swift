@@ -702,4 +702,48 @@ extension IAM {
             fields.put("TagKeys", tagKeys, item: "member")
         }
     }
+
+    /// Asks for PutRolePermissionsBoundary.
+    public struct PutRolePermissionsBoundaryRequest: AWSOperation, Equatable {
+        public var permissionsBoundary: String?
+        public var roleName: String?
+
+        public init(
+            permissionsBoundary: String? = nil,
+            roleName: String? = nil
+        ) {
+            self.permissionsBoundary = permissionsBoundary
+            self.roleName = roleName
+        }
+
+        public typealias Output = AWSNoOutput
+        public static var service: AWSService { IAM.service }
+        public static let name = "PutRolePermissionsBoundary"
+        public static let isReadOnly = false
+
+        public func encode(into fields: inout AWSFields) {
+            fields.put("PermissionsBoundary", permissionsBoundary)
+            fields.put("RoleName", roleName)
+        }
+    }
+
+    /// Asks for DeleteRolePermissionsBoundary.
+    public struct DeleteRolePermissionsBoundaryRequest: AWSOperation, Equatable {
+        public var roleName: String?
+
+        public init(
+            roleName: String? = nil
+        ) {
+            self.roleName = roleName
+        }
+
+        public typealias Output = AWSNoOutput
+        public static var service: AWSService { IAM.service }
+        public static let name = "DeleteRolePermissionsBoundary"
+        public static let isReadOnly = false
+
+        public func encode(into fields: inout AWSFields) {
+            fields.put("RoleName", roleName)
+        }
+    }
 }

@@ -44,4 +44,13 @@ struct CompanyRulesTests {
             #expect(found.count == 1, "\(tags)")
         }
     }
+
+    @Test func `A boundary is a policy's ARN`() {
+        let fine = errors { $0.permissionsBoundary = "arn:aws:iam::123456789012:policy/company/limit" }
+        #expect(fine.isEmpty)
+        for arn in ["limit", "arn:aws:iam::123456789012:role/limit", "arn:aws:iam::123456789012:policy/a,b"] {
+            let found = errors { $0.permissionsBoundary = arn }
+            #expect(found.count == 1, "\(arn)")
+        }
+    }
 }

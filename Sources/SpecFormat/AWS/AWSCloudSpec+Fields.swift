@@ -46,6 +46,9 @@ extension AWSCloudSpec {
             "hostedZone", \.hostedZone, .text(like: "^Z[A-Z0-9]+$"),
             "The id of the zone that dnsName is in. Absent: the one with the longest name."),
         SpecField("tags", \.tags, .labels, "Your own tags, on everything that is created for the cluster."),
+        SpecField(
+            "permissionsBoundary", \.permissionsBoundary, .text,
+            "The ARN of a policy: the permissions boundary of the machines' roles."),
     ]
 }
 
@@ -67,4 +70,5 @@ extension FieldPath {
     static let dnsName = aws.field("dnsName")
     static let hostedZone = aws.field("hostedZone")
     static let awsTags = aws.field("tags")
+    static let permissionsBoundary = aws.field("permissionsBoundary")
 }

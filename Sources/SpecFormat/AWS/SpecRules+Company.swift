@@ -10,6 +10,7 @@ extension SpecRules {
 
     mutating func checkCompanyRules(_ aws: AWSCloudSpec) {
         checkTags(aws.tags ?? [:])
+        if let boundary = aws.permissionsBoundary { error(.permissionsBoundary, Self.policyProblem(boundary)) }
     }
 
     private mutating func checkTags(_ tags: [String: String]) {
@@ -50,5 +51,15 @@ extension SpecRules {
             let character = Character(scalar)
             return character.isLetter || character.isNumber || character == " " || marks.contains(character)
         }
+    }
+
+    /// It is noted in a tag of IAM's, which takes no comma.
+    private static func policyProblem(_ arn: String) -> SpecTextProblem? {
+        let parts = arn.split(separator: ":", omittingEmptySubsequences: false)
+        let isPolicy = parts.count == 6 && parts[0] == "arn" && parts[2] == "iam" && parts[5].hasPrefix("policy/")
+        if isPolicy, !arn.hasSuffix("/"), !arn.contains(" "), isTagText(arn, marks: "_.:/=+-@", most: 700) { return nil }
+        return SpecTextProblem(
+            "\(TerminalText.quoted(arn)) is not a policy's ARN of letters, digits and _.:/=+-@",
+            "for example arn:aws:iam::123456789012:policy/NAME")
     }
 }

@@ -27,6 +27,8 @@ public struct AWSCloudSpec: Codable, Sendable, Equatable {
     public var hostedZone: String?
     /// The user's own, on all that is made for the cluster.
     public var tags: [String: String]?
+    /// The ARN of the policy that limits what machines' roles can be permitted.
+    public var permissionsBoundary: String?
 
     public init(
         region: String, vpcID: String? = nil, vpcCIDR: IPv4CIDR = SpecDefaults.vpcCIDR, subnets: [String: String]? = nil,

@@ -64,6 +64,8 @@ public struct AWSNetworkDesign: Sendable, Equatable {
     public let hostedZone: String?
     /// The user's own, on all that is made.
     public let tags: [String: String]
+    /// Of machines' roles: a policy's ARN.
+    public let boundary: String?
     public static let askingAddons = ["load-balancer", "snapshots", "storage"]
     public static let backups = "backups"
     private static func backups(to folder: S3Folder) -> String { "\(backups):\(folder.path)" }
@@ -112,6 +114,7 @@ public struct AWSNetworkDesign: Sendable, Equatable {
         dnsName = aws.dnsName
         hostedZone = aws.hostedZone
         tags = aws.tags ?? [:]
+        boundary = aws.permissionsBoundary
         loadBalancers =
             aws.apiExposure == .internal
             ? [LoadBalancer(exposure: .internal)] : [LoadBalancer(exposure: .internal), LoadBalancer(exposure: .internetFacing)]
@@ -160,6 +163,7 @@ public struct AWSNetworkDesign: Sendable, Equatable {
         }
         if let dnsName { parts[AWSNetworkPart.record(dnsName)] = AWSNetworkPart.pointsToAPI }
         for (key, value) in tags { parts[AWSNetworkPart.ownTag(key)] = value }
+        for role in MachineRole.ofNodes { parts[AWSNetworkPart.ownBoundary(role)] = boundary }
         return parts
     }
 
@@ -265,6 +269,7 @@ public enum AWSNetworkPart {
     /// What the user has added by the spec: it goes when the spec no longer has it.
     public static func isOwn(_ part: String) -> Bool { part.hasPrefix("own ") }
     public static func ownTag(_ key: String) -> String { "own tag \(key)" }
+    public static func ownBoundary(_ role: MachineRole) -> String { "own permissions boundary \(role.groupName)" }
 }
 
 extension MachineRole {
