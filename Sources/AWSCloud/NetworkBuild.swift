@@ -140,7 +140,7 @@ struct NetworkBuild: Sendable {
                 _ = try await aws.send(
                     IAM.CreateRoleRequest(
                         assumeRolePolicyDocument: trustPolicy, description: "Machines of the cluster \(request.cluster.name)",
-                        permissionsBoundary: design.boundary, roleName: name, tags: AWSTags.iam(noted)))
+                        path: design.rolePath, permissionsBoundary: design.boundary, roleName: name, tags: AWSTags.iam(noted)))
             } catch let error as AWSError where error.code == "EntityAlreadyExists" {
                 // A run that was killed has made it, perhaps by another spec.
                 if design.boundary != nil { try await setBoundary(of: name) }
@@ -149,7 +149,7 @@ struct NetworkBuild: Sendable {
             noted[AWSTags.boundary] = design.boundary
             let tags = AWSTags.iam(noted)
             try await cloud.unlessDone("EntityAlreadyExists") {
-                _ = try await aws.send(IAM.CreateInstanceProfileRequest(instanceProfileName: name, tags: tags))
+                _ = try await aws.send(IAM.CreateInstanceProfileRequest(instanceProfileName: name, path: design.rolePath, tags: tags))
             }
             try await cloud.unlessDone("LimitExceeded") {
                 _ = try await aws.send(IAM.AddRoleToInstanceProfileRequest(instanceProfileName: name, roleName: name))

@@ -53,4 +53,16 @@ struct CompanyRulesTests {
             #expect(found.count == 1, "\(arn)")
         }
     }
+
+    @Test func `A path has a slash at both ends, and stays`() {
+        let fine = errors { $0.rolePath = "/teams/shop/" }
+        let unended = errors { $0.rolePath = "/teams" }
+        #expect(fine.isEmpty && unended == ["'/teams' is not a valid path in IAM"])
+        let old = CloudSpec(provider: .aws, aws: AWSCloudSpec(region: "eu-central-1"))
+        var new = AWSCloudSpec(region: "eu-central-1")
+        new.rolePath = "/"
+        #expect(new.fixedChange(since: old, network: nil) == nil)
+        new.rolePath = "/teams/"
+        #expect(new.fixedChange(since: old, network: nil)?.field == "spec.cloud.aws.rolePath")
+    }
 }

@@ -69,7 +69,7 @@ def needs(call):
     resource = "*"
     if call.service == "iam":
         kind, name = ("instance-profile", "InstanceProfileName") if "InstanceProfile" in call.operation else ("role", "RoleName")
-        resource = f"arn:aws:iam::{call.account}:{kind}/{call.params.get(name, '')}"
+        resource = f"arn:aws:iam::{call.account}:{kind}{path(call, kind, call.params.get(name))}{call.params.get(name, '')}"
     if call.service == "route53" and "HostedZoneId" in call.params:
         resource = f"arn:aws:route53:::hostedzone/{call.params['HostedZoneId'].split('/')[-1]}"
     for context in tags(call) or [{}]:
@@ -81,11 +81,17 @@ def needs(call):
     if call.params.get("TagSpecifications"):
         yield "ec2:CreateTags", "*", {}
     for role in passed_roles(call):
-        yield "iam:PassRole", f"arn:aws:iam::{call.account}:role/{role}", {}
+        yield "iam:PassRole", f"arn:aws:iam::{call.account}:role{path(call, 'role', role)}{role}", {}
     service = linked_service(call)
     if service:
         role = f"arn:aws:iam::{call.account}:role/aws-service-role/{service}/AWSServiceRole"
         yield "iam:CreateServiceLinkedRole", role, {"iam:AWSServiceName": service}
+
+
+def path(call, kind, name):
+    """An ARN holds it. What is not there, and is not being made, has none."""
+    there = (call.iam.roles if kind == "role" else call.iam.instance_profiles).values()
+    return next((one.path for one in there if one.name == name), None) or call.params.get("Path") or "/"
 
 
 def tags(call):

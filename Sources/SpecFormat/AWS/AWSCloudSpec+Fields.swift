@@ -49,6 +49,7 @@ extension AWSCloudSpec {
         SpecField(
             "permissionsBoundary", \.permissionsBoundary, .text,
             "The ARN of a policy: the permissions boundary of the machines' roles."),
+        SpecField("rolePath", \.rolePath, .text, "The path of the machines' roles and instance profiles. Default: /."),
     ]
 }
 
@@ -71,4 +72,5 @@ extension FieldPath {
     static let hostedZone = aws.field("hostedZone")
     static let awsTags = aws.field("tags")
     static let permissionsBoundary = aws.field("permissionsBoundary")
+    static let rolePath = aws.field("rolePath")
 }

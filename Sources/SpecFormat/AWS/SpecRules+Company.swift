@@ -11,6 +11,7 @@ extension SpecRules {
     mutating func checkCompanyRules(_ aws: AWSCloudSpec) {
         checkTags(aws.tags ?? [:])
         if let boundary = aws.permissionsBoundary { error(.permissionsBoundary, Self.policyProblem(boundary)) }
+        if let path = aws.rolePath { error(.rolePath, Self.pathProblem(path)) }
     }
 
     private mutating func checkTags(_ tags: [String: String]) {
@@ -61,5 +62,12 @@ extension SpecRules {
         return SpecTextProblem(
             "\(TerminalText.quoted(arn)) is not a policy's ARN of letters, digits and _.:/=+-@",
             "for example arn:aws:iam::123456789012:policy/NAME")
+    }
+
+    private static func pathProblem(_ path: String) -> SpecTextProblem? {
+        let isPrintable = path.utf8.allSatisfy { $0 > 32 && $0 < 127 }
+        if isPrintable, path.utf8.count <= 512, path.hasPrefix("/"), path.hasSuffix("/"), path != "//" { return nil }
+        return SpecTextProblem(
+            "\(TerminalText.quoted(path)) is not a valid path in IAM", "at most 512 characters with a slash at both ends, as /teams/shop/")
     }
 }

@@ -22,6 +22,8 @@ extension AWSCloudSpec: CloudSettings {
             Self.change("topology", (old.topology ?? .public).rawValue, (topology ?? .public).rawValue),
             old.isPrivate ? Self.change("natGateways", (old.natGateways ?? .perZone).rawValue, (natGateways ?? .perZone).rawValue) : nil,
             Self.change("apiExposure", old.apiExposure.rawValue, apiExposure.rawValue),
+            // IAM moves no role.
+            Self.change("rolePath", old.rolePath ?? "/", rolePath ?? "/"),
             // Of one name nobody could say in which of two zones it is to be looked for.
             old.dnsName != nil && old.dnsName == dnsName ? Self.change("hostedZone", old.hostedZone ?? "none", hostedZone ?? "none") : nil,
         ]

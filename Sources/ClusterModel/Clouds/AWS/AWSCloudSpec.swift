@@ -29,6 +29,8 @@ public struct AWSCloudSpec: Codable, Sendable, Equatable {
     public var tags: [String: String]?
     /// The ARN of the policy that limits what machines' roles can be permitted.
     public var permissionsBoundary: String?
+    /// Of machines' roles and instance profiles in IAM. Nil: `/`.
+    public var rolePath: String?
 
     public init(
         region: String, vpcID: String? = nil, vpcCIDR: IPv4CIDR = SpecDefaults.vpcCIDR, subnets: [String: String]? = nil,

@@ -66,6 +66,8 @@ public struct AWSNetworkDesign: Sendable, Equatable {
     public let tags: [String: String]
     /// Of machines' roles: a policy's ARN.
     public let boundary: String?
+    /// Of machines' roles and instance profiles; nil for IAM's default.
+    public let rolePath: String?
     public static let askingAddons = ["load-balancer", "snapshots", "storage"]
     public static let backups = "backups"
     private static func backups(to folder: S3Folder) -> String { "\(backups):\(folder.path)" }
@@ -115,6 +117,7 @@ public struct AWSNetworkDesign: Sendable, Equatable {
         hostedZone = aws.hostedZone
         tags = aws.tags ?? [:]
         boundary = aws.permissionsBoundary
+        rolePath = aws.rolePath
         loadBalancers =
             aws.apiExposure == .internal
             ? [LoadBalancer(exposure: .internal)] : [LoadBalancer(exposure: .internal), LoadBalancer(exposure: .internetFacing)]
