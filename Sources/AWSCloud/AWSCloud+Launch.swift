@@ -71,8 +71,8 @@ extension AWSCloud {
                 EC2.BlockDeviceMapping(
                     deviceName: image.rootDevice,
                     ebs: EC2.EbsBlockDevice(
-                        deleteOnTermination: true, encrypted: true, volumeSize: max(settings.volumeSize, image.smallestVolume),
-                        volumeType: "gp3"))
+                        deleteOnTermination: true, encrypted: true, kmsKeyId: settings.volumeKey,
+                        volumeSize: max(settings.volumeSize, image.smallestVolume), volumeType: "gp3"))
             ],
             clientToken: token,
             iamInstanceProfile: request.role.isOfNodes ? EC2.IamInstanceProfileSpecification(name: names.profile(request.role)) : nil,

@@ -110,7 +110,7 @@ extension AWSCloud {
                 + ", \(gateways) and \(gibibytes) GiB of volumes"
         ]
         remarks += Self.bill(spec.spec, design, gibibytes: gibibytes) + spotRemarks(spec.spec)
-        remarks += await volumeKeyRemarks()
+        remarks += await volumeKeyRemarks(spec.spec)
         remarks += await quotaRemarks(spec.spec)
         return remarks
     }

@@ -78,6 +78,8 @@ public struct AddonInput: Sendable {
     public var region: String?
     /// The user's own, for what add-ons make in the cloud.
     public var cloudTags: [String: String] = [:]
+    /// What volumes of claims are encrypted with; nil for the cloud's default.
+    public var volumeKey: String?
     /// These are nil where manifests are only compared: a cloud may choose the range after the plan was made.
     public var machineRange: IPv4CIDR?
     public var clusterUID: String?
@@ -102,6 +104,7 @@ public struct AddonInput: Sendable {
         clusterName = cluster.name
         region = spec.cloud.place.region
         cloudTags = spec.cloud.aws?.tags ?? [:]
+        volumeKey = spec.cloud.aws?.volumeKey
     }
 }
 

@@ -23,4 +23,10 @@ struct AWSStorageTests {
         let text = try objects { $0.tags = ["team": "shop: web", "cost centre": "42"] }
         #expect(text.contains(#""--extra-tags=cost centre=42,slipway.dev/cluster-uid=0011aabb,team=shop: web""#))
     }
+
+    @Test func `The storage class names the user's key`() throws {
+        let key = "arn:aws:kms:eu-central-1:123456789012:key/1"
+        let text = try objects { $0.volumeKey = key }
+        #expect(text.contains(#""parameters":{"encrypted":"true","kmsKeyId":"\#(key)","type":"gp3"}"#))
+    }
 }

@@ -65,4 +65,17 @@ struct CompanyRulesTests {
         new.rolePath = "/teams/"
         #expect(new.fixedChange(since: old, network: nil)?.field == "spec.cloud.aws.rolePath")
     }
+
+    @Test func `A key for volumes is one of the region, and stays`() {
+        let key = "arn:aws:kms:eu-central-1:123456789012:key/11111111-2222-3333-4444-555555555555"
+        let fine = errors { $0.volumeKey = key }
+        let alias = errors { $0.volumeKey = "alias/disks" }
+        let far = errors { $0.volumeKey = "arn:aws:kms:us-east-1:123456789012:key/1" }
+        #expect(fine.isEmpty && alias == ["'alias/disks' is not a KMS key's ARN"])
+        #expect(far == ["the key is not in the region eu-central-1"])
+        var new = AWSCloudSpec(region: "eu-central-1")
+        let old = CloudSpec(provider: .aws, aws: new)
+        new.volumeKey = key
+        #expect(new.fixedChange(since: old, network: nil)?.field == "spec.cloud.aws.volumeKey")
+    }
 }

@@ -35,6 +35,8 @@ struct AWSStorageManifests {
         return input.cloudTags.isEmpty ? argument : "\"\(argument)\""
     }
 
+    private var keyParameter: String { input.volumeKey.map { ", kmsKeyId: \"\($0)\"" } ?? "" }
+
     /// Classes of attributes came with 1.34: the controllers wait for what older releases never serve.
     private var hasAttributes: Bool { input.version.minor >= 34 }
 
@@ -92,7 +94,7 @@ struct AWSStorageManifests {
           name: gp3
           annotations: {storageclass.kubernetes.io/is-default-class: "true"}
         provisioner: \(Self.driver)
-        parameters: {type: gp3, encrypted: "true"}
+        parameters: {type: gp3, encrypted: "true"\(keyParameter)}
         reclaimPolicy: Delete
         allowVolumeExpansion: true
         volumeBindingMode: WaitForFirstConsumer

@@ -50,6 +50,7 @@ extension AWSCloudSpec {
             "permissionsBoundary", \.permissionsBoundary, .text,
             "The ARN of a policy: the permissions boundary of the machines' roles."),
         SpecField("rolePath", \.rolePath, .text, "The path of the machines' roles and instance profiles. Default: /."),
+        SpecField("volumeKey", \.volumeKey, .text, "The ARN of the KMS key for volumes. Absent: the account's default key for EBS."),
     ]
 }
 
@@ -73,4 +74,5 @@ extension FieldPath {
     static let awsTags = aws.field("tags")
     static let permissionsBoundary = aws.field("permissionsBoundary")
     static let rolePath = aws.field("rolePath")
+    static let volumeKey = aws.field("volumeKey")
 }

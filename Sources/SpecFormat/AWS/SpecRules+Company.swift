@@ -12,6 +12,7 @@ extension SpecRules {
         checkTags(aws.tags ?? [:])
         if let boundary = aws.permissionsBoundary { error(.permissionsBoundary, Self.policyProblem(boundary)) }
         if let path = aws.rolePath { error(.rolePath, Self.pathProblem(path)) }
+        if let key = aws.volumeKey { error(.volumeKey, Self.volumeKeyProblem(key, region: aws.region)) }
     }
 
     private mutating func checkTags(_ tags: [String: String]) {
@@ -69,5 +70,16 @@ extension SpecRules {
         if isPrintable, path.utf8.count <= 512, path.hasPrefix("/"), path.hasSuffix("/"), path != "//" { return nil }
         return SpecTextProblem(
             "\(TerminalText.quoted(path)) is not a valid path in IAM", "at most 512 characters with a slash at both ends, as /teams/shop/")
+    }
+
+    /// No alias: that may come to stand for another key.
+    private static func volumeKeyProblem(_ arn: String, region: String) -> SpecTextProblem? {
+        let parts = arn.split(separator: ":", omittingEmptySubsequences: false)
+        let isKey = parts.count == 6 && parts[0] == "arn" && parts[2] == "kms" && parts[5].hasPrefix("key/")
+        guard isKey, !arn.hasSuffix("/"), isTagText(arn, marks: ":/-", most: 255) else {
+            return SpecTextProblem("\(TerminalText.quoted(arn)) is not a KMS key's ARN", "for example arn:aws:kms:REGION:ACCOUNT:key/ID")
+        }
+        guard AWSZone.isRegion(region), String(parts[3]) != region else { return nil }
+        return SpecTextProblem("the key is not in the region \(region)", "a key of the cluster's region")
     }
 }

@@ -24,6 +24,8 @@ extension AWSCloudSpec: CloudSettings {
             Self.change("apiExposure", old.apiExposure.rawValue, apiExposure.rawValue),
             // IAM moves no role.
             Self.change("rolePath", old.rolePath ?? "/", rolePath ?? "/"),
+            // Neither a volume nor a storage class can be given another.
+            Self.change("volumeKey", old.volumeKey ?? "the default", volumeKey ?? "the default"),
             // Of one name nobody could say in which of two zones it is to be looked for.
             old.dnsName != nil && old.dnsName == dnsName ? Self.change("hostedZone", old.hostedZone ?? "none", hostedZone ?? "none") : nil,
         ]

@@ -31,6 +31,8 @@ public struct AWSCloudSpec: Codable, Sendable, Equatable {
     public var permissionsBoundary: String?
     /// Of machines' roles and instance profiles in IAM. Nil: `/`.
     public var rolePath: String?
+    /// The ARN of the KMS key of machines' and claims' volumes. Nil: the account's default key.
+    public var volumeKey: String?
 
     public init(
         region: String, vpcID: String? = nil, vpcCIDR: IPv4CIDR = SpecDefaults.vpcCIDR, subnets: [String: String]? = nil,
