@@ -86,8 +86,8 @@ extension AWSCloud {
             minCount: 1,
             networkInterfaces: [
                 EC2.InstanceNetworkInterfaceSpecification(
-                    associatePublicIpAddress: place.isPublic, deleteOnTermination: true, deviceIndex: 0, groups: [group], subnetId: subnet
-                )
+                    associatePublicIpAddress: place.isPublic, deleteOnTermination: true, deviceIndex: 0,
+                    groups: [group] + settings.securityGroups(of: role), subnetId: subnet)
             ],
             tagSpecifications: [
                 AWSTags.spec("instance", tags), AWSTags.spec("volume", tags), AWSTags.spec("network-interface", tags),

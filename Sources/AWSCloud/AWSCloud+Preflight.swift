@@ -17,6 +17,7 @@ extension AWSCloud {
             let types = Set(uses.map(\.type)).sorted()
             problems += try await typeProblems(uses, types, usable: usable)
             problems += try await sharedVPCProblems(spec)
+            problems += try await ownGroupProblems(spec)
             if spec.spec.pools.count > Self.mostPools {
                 problems.append(
                     "the cluster has \(spec.spec.pools.count) pools: each has a tag on the network, "

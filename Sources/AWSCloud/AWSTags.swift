@@ -21,6 +21,8 @@ enum AWSTags {
     static let ownKeys = "slipway.dev/own-tags"
     /// On instance profiles, which do not show it themselves: the permissions boundary that Slipway has given the role.
     static let boundary = "slipway.dev/boundary"
+    /// On the workers' group: the user's security groups that machines of a role are in (`TagNote`).
+    static func ownGroups(_ role: MachineRole) -> String { "slipway.dev/own-groups-\(role.groupName)" }
     /// Code points of a value.
     static let limit = 256
     /// Of one thing.

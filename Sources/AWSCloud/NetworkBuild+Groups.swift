@@ -28,6 +28,7 @@ extension NetworkBuild {
         }
         if role == .worker { tags[AWSTags.debian] = "\(AWSImage.debianRelease)" }
         if role == .worker, !design.tags.isEmpty { tags[AWSTags.ownKeys] = TagNote(Array(design.tags.keys)).ec2Text }
+        for (kind, ids) in design.ownGroups where role == .worker { tags[AWSTags.ownGroups(kind)] = TagNote(ids).ec2Text }
         let all = tags
         return try await cloud.once(
             find: { try await aws.pages(EC2.DescribeSecurityGroupsRequest(filters: there)).flatMap(\.securityGroups).first?.groupId },

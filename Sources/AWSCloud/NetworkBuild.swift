@@ -20,6 +20,7 @@ struct NetworkBuild: Sendable {
     /// All of it, as AWS has it afterwards.
     func complete() async throws -> AWSInventory {
         try await changeOwnTags()
+        try await changeOwnGroups()
         async let profiles: Void = profiles()
         let vpc = try await vpc()
         async let gateway = design.sharesSubnets ? "" : gateway(vpc)

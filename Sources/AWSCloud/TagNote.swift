@@ -26,6 +26,12 @@ struct TagNote: Sendable, Equatable {
 
     var ec2Text: String { words.joined(separator: ",") }
 
+    /// As a part of the network; nil for nothing.
+    var part: String? {
+        guard isSettled else { return Self.changing }
+        return items.isEmpty ? nil : items.joined(separator: ", ")
+    }
+
     private var words: [String] { isSettled ? items : items + [Self.unsettled] }
 
     func onTheWay(to wanted: [String]) -> TagNote { TagNote(items + wanted + [Self.unsettled]) }

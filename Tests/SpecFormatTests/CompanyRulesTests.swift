@@ -78,4 +78,13 @@ struct CompanyRulesTests {
         new.volumeKey = key
         #expect(new.fixedChange(since: old, network: nil)?.field == "spec.cloud.aws.volumeKey")
     }
+
+    @Test func `Further groups are up to four ids in an existing VPC`() {
+        let fine = errors { ($0.vpcID, $0.nodeSecurityGroups) = ("vpc-0a1b2c3d", ["sg-0a1b2c3d"]) }
+        let homeless = errors { $0.controlPlaneSecurityGroups = ["sg-0a1b2c3d"] }
+        let five: [String] = ["web", "sg-0a1b2c31", "sg-0a1b2c32", "sg-0a1b2c33", "sg-0a1b2c34"]
+        let wrong = errors { ($0.vpcID, $0.nodeSecurityGroups) = ("vpc-0a1b2c3d", five) }
+        #expect(fine.isEmpty && homeless == ["existing security groups are in an existing VPC"])
+        #expect(wrong.count == 2 && wrong.contains("'web' is not a valid security group id"))
+    }
 }

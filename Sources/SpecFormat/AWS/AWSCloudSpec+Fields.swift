@@ -51,6 +51,10 @@ extension AWSCloudSpec {
             "The ARN of a policy: the permissions boundary of the machines' roles."),
         SpecField("rolePath", \.rolePath, .text, "The path of the machines' roles and instance profiles. Default: /."),
         SpecField("volumeKey", \.volumeKey, .text, "The ARN of the KMS key for volumes. Absent: the account's default key for EBS."),
+        SpecField(
+            "controlPlaneSecurityGroups", \.controlPlaneSecurityGroups, .lines,
+            "The id of an existing security group for the control plane's machines."),
+        SpecField("nodeSecurityGroups", \.nodeSecurityGroups, .lines, "The id of an existing security group for the workers."),
     ]
 }
 
@@ -75,4 +79,6 @@ extension FieldPath {
     static let permissionsBoundary = aws.field("permissionsBoundary")
     static let rolePath = aws.field("rolePath")
     static let volumeKey = aws.field("volumeKey")
+    static let controlPlaneSecurityGroups = aws.field("controlPlaneSecurityGroups")
+    static let nodeSecurityGroups = aws.field("nodeSecurityGroups")
 }

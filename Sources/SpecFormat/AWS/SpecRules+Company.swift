@@ -13,6 +13,8 @@ extension SpecRules {
         if let boundary = aws.permissionsBoundary { error(.permissionsBoundary, Self.policyProblem(boundary)) }
         if let path = aws.rolePath { error(.rolePath, Self.pathProblem(path)) }
         if let key = aws.volumeKey { error(.volumeKey, Self.volumeKeyProblem(key, region: aws.region)) }
+        checkGroups(aws.controlPlaneSecurityGroups ?? [], at: .controlPlaneSecurityGroups, in: aws.vpcID)
+        checkGroups(aws.nodeSecurityGroups ?? [], at: .nodeSecurityGroups, in: aws.vpcID)
     }
 
     private mutating func checkTags(_ tags: [String: String]) {
@@ -81,5 +83,15 @@ extension SpecRules {
         }
         guard AWSZone.isRegion(region), String(parts[3]) != region else { return nil }
         return SpecTextProblem("the key is not in the region \(region)", "a key of the cluster's region")
+    }
+
+    private mutating func checkGroups(_ ids: [String], at path: FieldPath, in vpc: String?) {
+        for (index, id) in ids.enumerated() where !AWSID.isSecurityGroup(id) {
+            error(path.index(index), "\(TerminalText.quoted(id)) is not a valid security group id", "for example sg-0123456789abcdef0")
+        }
+        if ids.count > 4 { error(path, "a machine can be in five security groups, and one is Slipway's", "at most 4") }
+        if vpc == nil, !ids.isEmpty {
+            error(path, "existing security groups are in an existing VPC", "vpcID: the one that they are in", related: [.vpcID])
+        }
     }
 }

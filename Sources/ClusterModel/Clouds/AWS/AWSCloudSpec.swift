@@ -33,6 +33,10 @@ public struct AWSCloudSpec: Codable, Sendable, Equatable {
     public var rolePath: String?
     /// The ARN of the KMS key of machines' and claims' volumes. Nil: the account's default key.
     public var volumeKey: String?
+    /// Ids of security groups that are there and stay: the control plane's machines are in them besides their own.
+    public var controlPlaneSecurityGroups: [String]?
+    /// The same for workers.
+    public var nodeSecurityGroups: [String]?
 
     public init(
         region: String, vpcID: String? = nil, vpcCIDR: IPv4CIDR = SpecDefaults.vpcCIDR, subnets: [String: String]? = nil,
@@ -57,6 +61,13 @@ public struct AWSCloudSpec: Codable, Sendable, Equatable {
     }
 
     public var isPrivate: Bool { topology == .private }
+
+    /// Those that machines of a role are in besides their own, sorted.
+    public func securityGroups(of role: MachineRole) -> [String] {
+        guard role.isOfNodes else { return [] }
+        let given: [String]? = role == .controlPlane ? controlPlaneSecurityGroups : nodeSecurityGroups
+        return Set(given ?? []).sorted()
+    }
 
     /// AWS lets the network have 50 tags. Slipway's are up to 17, the long ones in their pieces, and one for the control plane. Each
     /// pool takes one of the rest, and so does each of `tags`.
@@ -83,6 +94,7 @@ public enum AWSNATGateways: String, Codable, Sendable, CaseIterable {
 public enum AWSID {
     public static func isVPC(_ text: String) -> Bool { isID(text, of: "vpc-") }
     public static func isSubnet(_ text: String) -> Bool { isID(text, of: "subnet-") }
+    public static func isSecurityGroup(_ text: String) -> Bool { isID(text, of: "sg-") }
 
     /// The kind and hexadecimal digits, of which there were eight once and are seventeen now.
     private static func isID(_ text: String, of kind: String) -> Bool {

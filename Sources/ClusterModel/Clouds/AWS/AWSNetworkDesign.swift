@@ -68,6 +68,8 @@ public struct AWSNetworkDesign: Sendable, Equatable {
     public let boundary: String?
     /// Of machines' roles and instance profiles; nil for IAM's default.
     public let rolePath: String?
+    /// The user's, which machines are in besides their own: ids, sorted. A role without any is left out.
+    public let ownGroups: [MachineRole: [String]]
     public static let askingAddons = ["load-balancer", "snapshots", "storage"]
     public static let backups = "backups"
     private static func backups(to folder: S3Folder) -> String { "\(backups):\(folder.path)" }
@@ -118,9 +120,16 @@ public struct AWSNetworkDesign: Sendable, Equatable {
         tags = aws.tags ?? [:]
         boundary = aws.permissionsBoundary
         rolePath = aws.rolePath
+        ownGroups = Self.byRole { aws.securityGroups(of: $0) }
         loadBalancers =
             aws.apiExposure == .internal
             ? [LoadBalancer(exposure: .internal)] : [LoadBalancer(exposure: .internal), LoadBalancer(exposure: .internetFacing)]
+    }
+
+    private static func byRole(_ items: (MachineRole) -> [String]) -> [MachineRole: [String]] {
+        var all: [MachineRole: [String]] = [:]
+        for role in MachineRole.ofNodes { all[role] = items(role) }
+        return all.filter { !$0.value.isEmpty }
     }
 
     /// A zone's share is fixed by its letter: zones that come or go move no other's.
@@ -167,6 +176,7 @@ public struct AWSNetworkDesign: Sendable, Equatable {
         if let dnsName { parts[AWSNetworkPart.record(dnsName)] = AWSNetworkPart.pointsToAPI }
         for (key, value) in tags { parts[AWSNetworkPart.ownTag(key)] = value }
         for role in MachineRole.ofNodes { parts[AWSNetworkPart.ownBoundary(role)] = boundary }
+        for (role, ids) in ownGroups { parts[AWSNetworkPart.ownGroups(role)] = ids.joined(separator: ", ") }
         return parts
     }
 
@@ -272,6 +282,7 @@ public enum AWSNetworkPart {
     /// What the user has added by the spec: it goes when the spec no longer has it.
     public static func isOwn(_ part: String) -> Bool { part.hasPrefix("own ") }
     public static func ownTag(_ key: String) -> String { "own tag \(key)" }
+    public static func ownGroups(_ role: MachineRole) -> String { "own security groups \(role.groupName)" }
     public static func ownBoundary(_ role: MachineRole) -> String { "own permissions boundary \(role.groupName)" }
 }
 
