@@ -23,6 +23,8 @@ enum AWSTags {
     static let boundary = "slipway.dev/boundary"
     /// On the workers' group: the user's security groups that machines of a role are in (`TagNote`).
     static func ownGroups(_ role: MachineRole) -> String { "slipway.dev/own-groups-\(role.groupName)" }
+    /// On instance profiles: the user's managed policies that are attached to the role (`TagNote`).
+    static let ownPolicies = "slipway.dev/own-policies"
     /// Code points of a value.
     static let limit = 256
     /// Of one thing.

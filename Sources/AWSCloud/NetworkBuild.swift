@@ -113,6 +113,7 @@ struct NetworkBuild: Sendable {
     private func profiles() async throws {
         try await roles()
         try await changeBoundaries()
+        try await changeOwnPolicies()
         guard found.permitted != design.permitted else { return }
         let name = names.profile(.controlPlane)
         for permission in design.permitted where !found.permitted.contains(permission) {

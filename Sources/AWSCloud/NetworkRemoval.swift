@@ -159,6 +159,9 @@ struct NetworkRemoval: Sendable {
         try await each(MachineRole.ofNodes) { role in
             let name = names.profile(role)
             if let profile = found.profiles[role] {
+                // Before the profile, whose tags tell of them.
+                let policies = profile.ownPolicies.items
+                if !policies.isEmpty { try await cloud.unlessDone("NoSuchEntity") { _ = try await cloud.detach(policies, from: name) } }
                 for its in profile.roles {
                     try await cloud.unlessDone("NoSuchEntity") {
                         _ = try await aws.send(

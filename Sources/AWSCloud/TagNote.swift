@@ -24,7 +24,14 @@ struct TagNote: Sendable, Equatable {
         self.init(text.split(separator: ",").map { String($0) })
     }
 
+    /// IAM takes no comma, and ARNs hold no blank.
+    init(_ key: String, iam tags: [IAM.Tag]) {
+        let text: String = AWSTags.read(iam: tags)[key] ?? ""
+        self.init(text.split(separator: " ").map { String($0) })
+    }
+
     var ec2Text: String { words.joined(separator: ",") }
+    var iamText: String { words.joined(separator: " ") }
 
     /// As a part of the network; nil for nothing.
     var part: String? {

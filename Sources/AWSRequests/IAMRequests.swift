@@ -746,4 +746,115 @@ extension IAM {
             fields.put("RoleName", roleName)
         }
     }
+
+    /// Asks for AttachRolePolicy.
+    public struct AttachRolePolicyRequest: AWSOperation, Equatable {
+        public var policyArn: String?
+        public var roleName: String?
+
+        public init(
+            policyArn: String? = nil,
+            roleName: String? = nil
+        ) {
+            self.policyArn = policyArn
+            self.roleName = roleName
+        }
+
+        public typealias Output = AWSNoOutput
+        public static var service: AWSService { IAM.service }
+        public static let name = "AttachRolePolicy"
+        public static let isReadOnly = false
+
+        public func encode(into fields: inout AWSFields) {
+            fields.put("PolicyArn", policyArn)
+            fields.put("RoleName", roleName)
+        }
+    }
+
+    /// Asks for DetachRolePolicy.
+    public struct DetachRolePolicyRequest: AWSOperation, Equatable {
+        public var policyArn: String?
+        public var roleName: String?
+
+        public init(
+            policyArn: String? = nil,
+            roleName: String? = nil
+        ) {
+            self.policyArn = policyArn
+            self.roleName = roleName
+        }
+
+        public typealias Output = AWSNoOutput
+        public static var service: AWSService { IAM.service }
+        public static let name = "DetachRolePolicy"
+        public static let isReadOnly = false
+
+        public func encode(into fields: inout AWSFields) {
+            fields.put("PolicyArn", policyArn)
+            fields.put("RoleName", roleName)
+        }
+    }
+
+    /// Asks for ListAttachedRolePolicies.
+    public struct ListAttachedRolePoliciesRequest: AWSPagedOperation, Equatable {
+        public var marker: String?
+        public var maxItems: Int?
+        public var pathPrefix: String?
+        public var roleName: String?
+
+        public init(
+            marker: String? = nil,
+            maxItems: Int? = nil,
+            pathPrefix: String? = nil,
+            roleName: String? = nil
+        ) {
+            self.marker = marker
+            self.maxItems = maxItems
+            self.pathPrefix = pathPrefix
+            self.roleName = roleName
+        }
+
+        public typealias Output = ListAttachedRolePoliciesResponse
+        public static var service: AWSService { IAM.service }
+        public static let name = "ListAttachedRolePolicies"
+        public static let isReadOnly = true
+
+        public func encode(into fields: inout AWSFields) {
+            fields.put("Marker", marker)
+            fields.put("MaxItems", maxItems)
+            fields.put("PathPrefix", pathPrefix)
+            fields.put("RoleName", roleName)
+        }
+
+        public func next(after output: ListAttachedRolePoliciesResponse) -> Self? {
+            guard output.isTruncated == true else { return nil }
+            guard let token = output.marker, !token.isEmpty else { return nil }
+            var next = self
+            next.marker = token
+            return next
+        }
+    }
+
+    /// The answer to ListAttachedRolePolicies.
+    public struct ListAttachedRolePoliciesResponse: Equatable, AWSDecodableShape {
+        public var attachedPolicies: [AttachedPolicy]
+        public var isTruncated: Bool?
+        public var marker: String?
+
+        public init(
+            attachedPolicies: [AttachedPolicy] = [],
+            isTruncated: Bool? = nil,
+            marker: String? = nil
+        ) {
+            self.attachedPolicies = attachedPolicies
+            self.isTruncated = isTruncated
+            self.marker = marker
+        }
+
+        public init(_ node: AWSNode) {
+            attachedPolicies = node.list("AttachedPolicies", item: "member")
+            isTruncated = node.read("IsTruncated")
+            marker = node.read("Marker")
+        }
+    }
 }

@@ -9,6 +9,25 @@ public import struct Foundation.Date
 
 extension IAM {
     /// A part of answers.
+    public struct AttachedPolicy: Equatable, AWSDecodableShape {
+        public var policyArn: String?
+        public var policyName: String?
+
+        public init(
+            policyArn: String? = nil,
+            policyName: String? = nil
+        ) {
+            self.policyArn = policyArn
+            self.policyName = policyName
+        }
+
+        public init(_ node: AWSNode) {
+            policyArn = node.read("PolicyArn")
+            policyName = node.read("PolicyName")
+        }
+    }
+
+    /// A part of answers.
     public struct InstanceProfile: Equatable, AWSDecodableShape {
         public var arn: String?
         public var createDate: Date?

@@ -87,4 +87,9 @@ struct CompanyRulesTests {
         #expect(fine.isEmpty && homeless == ["existing security groups are in an existing VPC"])
         #expect(wrong.count == 2 && wrong.contains("'web' is not a valid security group id"))
     }
+
+    @Test func `Further policies are ARNs`() {
+        let found = errors { $0.nodePolicies = ["arn:aws:iam::aws:policy/AmazonSSMManagedInstanceCore", "ReadOnlyAccess"] }
+        #expect(found.count == 1 && found[0].hasPrefix("'ReadOnlyAccess' is not"))
+    }
 }

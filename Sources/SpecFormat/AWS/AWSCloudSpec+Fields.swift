@@ -55,6 +55,10 @@ extension AWSCloudSpec {
             "controlPlaneSecurityGroups", \.controlPlaneSecurityGroups, .lines,
             "The id of an existing security group for the control plane's machines."),
         SpecField("nodeSecurityGroups", \.nodeSecurityGroups, .lines, "The id of an existing security group for the workers."),
+        SpecField(
+            "controlPlanePolicies", \.controlPlanePolicies, .lines,
+            "The ARN of a managed policy for the role of the control plane's machines."),
+        SpecField("nodePolicies", \.nodePolicies, .lines, "The ARN of a managed policy for the workers' role."),
     ]
 }
 
@@ -81,4 +85,6 @@ extension FieldPath {
     static let volumeKey = aws.field("volumeKey")
     static let controlPlaneSecurityGroups = aws.field("controlPlaneSecurityGroups")
     static let nodeSecurityGroups = aws.field("nodeSecurityGroups")
+    static let controlPlanePolicies = aws.field("controlPlanePolicies")
+    static let nodePolicies = aws.field("nodePolicies")
 }

@@ -15,6 +15,8 @@ extension SpecRules {
         if let key = aws.volumeKey { error(.volumeKey, Self.volumeKeyProblem(key, region: aws.region)) }
         checkGroups(aws.controlPlaneSecurityGroups ?? [], at: .controlPlaneSecurityGroups, in: aws.vpcID)
         checkGroups(aws.nodeSecurityGroups ?? [], at: .nodeSecurityGroups, in: aws.vpcID)
+        checkPolicies(aws.controlPlanePolicies ?? [], at: .controlPlanePolicies)
+        checkPolicies(aws.nodePolicies ?? [], at: .nodePolicies)
     }
 
     private mutating func checkTags(_ tags: [String: String]) {
@@ -93,5 +95,10 @@ extension SpecRules {
         if vpc == nil, !ids.isEmpty {
             error(path, "existing security groups are in an existing VPC", "vpcID: the one that they are in", related: [.vpcID])
         }
+    }
+
+    private mutating func checkPolicies(_ arns: [String], at path: FieldPath) {
+        for (index, arn) in arns.enumerated() { error(path.index(index), Self.policyProblem(arn)) }
+        if arns.count > 20 { error(path, "\(arns.count) managed policies are too many for a role", "at most 20") }
     }
 }

@@ -37,6 +37,10 @@ public struct AWSCloudSpec: Codable, Sendable, Equatable {
     public var controlPlaneSecurityGroups: [String]?
     /// The same for workers.
     public var nodeSecurityGroups: [String]?
+    /// ARNs of managed policies that are there and stay, attached to the role of the control plane's machines.
+    public var controlPlanePolicies: [String]?
+    /// The same for workers.
+    public var nodePolicies: [String]?
 
     public init(
         region: String, vpcID: String? = nil, vpcCIDR: IPv4CIDR = SpecDefaults.vpcCIDR, subnets: [String: String]? = nil,
@@ -61,6 +65,13 @@ public struct AWSCloudSpec: Codable, Sendable, Equatable {
     }
 
     public var isPrivate: Bool { topology == .private }
+
+    /// Those that are attached to the role of such machines, sorted.
+    public func policies(of role: MachineRole) -> [String] {
+        guard role.isOfNodes else { return [] }
+        let given: [String]? = role == .controlPlane ? controlPlanePolicies : nodePolicies
+        return Set(given ?? []).sorted()
+    }
 
     /// Those that machines of a role are in besides their own, sorted.
     public func securityGroups(of role: MachineRole) -> [String] {

@@ -70,6 +70,8 @@ public struct AWSNetworkDesign: Sendable, Equatable {
     public let rolePath: String?
     /// The user's, which machines are in besides their own: ids, sorted. A role without any is left out.
     public let ownGroups: [MachineRole: [String]]
+    /// The same for managed policies of machines' roles: ARNs.
+    public let ownPolicies: [MachineRole: [String]]
     public static let askingAddons = ["load-balancer", "snapshots", "storage"]
     public static let backups = "backups"
     private static func backups(to folder: S3Folder) -> String { "\(backups):\(folder.path)" }
@@ -121,6 +123,7 @@ public struct AWSNetworkDesign: Sendable, Equatable {
         boundary = aws.permissionsBoundary
         rolePath = aws.rolePath
         ownGroups = Self.byRole { aws.securityGroups(of: $0) }
+        ownPolicies = Self.byRole { aws.policies(of: $0) }
         loadBalancers =
             aws.apiExposure == .internal
             ? [LoadBalancer(exposure: .internal)] : [LoadBalancer(exposure: .internal), LoadBalancer(exposure: .internetFacing)]
@@ -177,6 +180,7 @@ public struct AWSNetworkDesign: Sendable, Equatable {
         for (key, value) in tags { parts[AWSNetworkPart.ownTag(key)] = value }
         for role in MachineRole.ofNodes { parts[AWSNetworkPart.ownBoundary(role)] = boundary }
         for (role, ids) in ownGroups { parts[AWSNetworkPart.ownGroups(role)] = ids.joined(separator: ", ") }
+        for (role, arns) in ownPolicies { parts[AWSNetworkPart.ownPolicies(role)] = arns.joined(separator: ", ") }
         return parts
     }
 
@@ -282,6 +286,7 @@ public enum AWSNetworkPart {
     /// What the user has added by the spec: it goes when the spec no longer has it.
     public static func isOwn(_ part: String) -> Bool { part.hasPrefix("own ") }
     public static func ownTag(_ key: String) -> String { "own tag \(key)" }
+    public static func ownPolicies(_ role: MachineRole) -> String { "own policies \(role.groupName)" }
     public static func ownGroups(_ role: MachineRole) -> String { "own security groups \(role.groupName)" }
     public static func ownBoundary(_ role: MachineRole) -> String { "own permissions boundary \(role.groupName)" }
 }

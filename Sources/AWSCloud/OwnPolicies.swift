@@ -1,0 +1,44 @@
+import AWSAPI
+import AWSRequests
+import ClusterModel
+
+extension NetworkBuild {
+    /// Attaches the user's managed policies to machines' roles, and detaches those that the spec no longer names.
+    func changeOwnPolicies() async throws {
+        for role in MachineRole.ofNodes {
+            let name = names.profile(role)
+            let wanted: [String] = design.ownPolicies[role] ?? []
+            let noted = found.profiles[role]?.ownPolicies ?? TagNote([])
+            guard noted != TagNote(wanted) else { continue }
+            try await write(noted.onTheWay(to: wanted), on: name)
+            // First, as a role has room for only so many.
+            let attached = try await cloud.detach(noted.items.filter { !wanted.contains($0) }, from: name)
+            for arn in wanted where !attached.contains(arn) {
+                _ = try await aws.send(IAM.AttachRolePolicyRequest(policyArn: arn, roleName: name))
+            }
+            try await write(TagNote(wanted), on: name)
+        }
+    }
+
+    private func write(_ note: TagNote, on profile: String) async throws {
+        let tags = AWSTags.iam([AWSTags.ownPolicies: note.iamText])
+        _ = try await aws.send(IAM.TagInstanceProfileRequest(instanceProfileName: profile, tags: tags))
+    }
+}
+
+extension AWSCloud {
+    /// Only those that are attached: one that might not be attached might not be detached either.
+    /// - Returns: all that were attached before.
+    func detach(_ policies: [String], from role: String) async throws -> [String] {
+        let pages = try await aws.pages(IAM.ListAttachedRolePoliciesRequest(roleName: role))
+        let attached: [String] = pages.flatMap(\.attachedPolicies).compactMap(\.policyArn)
+        for arn in policies where attached.contains(arn) {
+            try await unlessDone("NoSuchEntity") { _ = try await aws.send(IAM.DetachRolePolicyRequest(policyArn: arn, roleName: role)) }
+        }
+        return attached
+    }
+}
+
+extension IAM.InstanceProfile {
+    var ownPolicies: TagNote { TagNote(AWSTags.ownPolicies, iam: tags) }
+}
