@@ -31,6 +31,7 @@ extension AWSCloud {
             try await noteArchitectures(of: types)
             problems += try await imageProblems(spec, types)
             problems += try await recordProblems(spec)
+            problems += try await prefixListProblems(spec.spec)
             // What cannot be had has no size to compare.
             if problems.isEmpty { problems = try await quotaProblems(spec) }
             guard problems.isEmpty else {

@@ -60,10 +60,10 @@ extension AWSCloud {
         async let addresses = aws.send(EC2.DescribeAddressesRequest()).addresses
         async let loadBalancers = aws.pages(ELBv2.DescribeLoadBalancersRequest()).flatMap(\.loadBalancers)
         let ownVPCs = Set(try await vpcs.filter { isOwn($0.tags) }.compactMap(\.vpcId))
-        let inbound = Dictionary(grouping: design.rules.filter { $0.direction == .ingress }, by: { $0.group })
+        let inbound = try await mostInboundRules(design)
         let ofNetwork: [Quota: Int] = [
             .addresses: design.natZones.count, .networks: design.sharedVPC == nil ? 1 : 0, .loadBalancers: design.loadBalancers.count,
-            .routes: Self.routes(of: cluster.spec), .rules: inbound.values.map(\.count).max() ?? 0,
+            .routes: Self.routes(of: cluster.spec), .rules: inbound,
         ]
         let needs = counted(wanted).merging(ofNetwork) { $1 }
         let uses = counted(others).merging([

@@ -111,6 +111,9 @@ extension EC2.IpPermission {
         let pairs = userIdGroupPairs.compactMap { pair in
             pair.groupId.flatMap { groups[$0] }.map { rule(.group($0), pair.description) }
         }
-        return ranges + pairs
+        let lists = prefixListIds.compactMap { list in
+            list.prefixListId.map { rule(.prefixList($0), list.description) }
+        }
+        return ranges + pairs + lists
     }
 }

@@ -94,6 +94,7 @@ extension SecurityRule {
         if ipProtocol == "icmp" { (permission.fromPort, permission.toPort) = (port ?? -1, code ?? -1) }
         switch peer {
         case .range(let range): permission.ipRanges = [EC2.IpRange(cidrIp: "\(range)", description: description)]
+        case .prefixList(let id): permission.prefixListIds = [EC2.PrefixListId(description: description, prefixListId: id)]
         case .group(let role):
             guard let id = groups[role] else { return nil }
             permission.userIdGroupPairs = [EC2.UserIdGroupPair(description: description, groupId: id)]

@@ -64,6 +64,7 @@ struct NetworkRemoval: Sendable {
                     var only = permission
                     only.ipRanges = []
                     only.ipv6Ranges = []
+                    only.prefixListIds = []
                     // Outside of a default VPC a group is known by its id alone.
                     only.userIdGroupPairs = [EC2.UserIdGroupPair(description: pair.description, groupId: pair.groupId)]
                     return only

@@ -1916,6 +1916,68 @@ extension EC2 {
         }
     }
 
+    /// Asks for DescribeManagedPrefixLists.
+    public struct DescribeManagedPrefixListsRequest: AWSPagedOperation, Equatable {
+        public var dryRun: Bool?
+        public var filters: [Filter]
+        public var maxResults: Int?
+        public var nextToken: String?
+        public var prefixListIds: [String]
+
+        public init(
+            dryRun: Bool? = nil,
+            filters: [Filter] = [],
+            maxResults: Int? = nil,
+            nextToken: String? = nil,
+            prefixListIds: [String] = []
+        ) {
+            self.dryRun = dryRun
+            self.filters = filters
+            self.maxResults = maxResults
+            self.nextToken = nextToken
+            self.prefixListIds = prefixListIds
+        }
+
+        public typealias Output = DescribeManagedPrefixListsResponse
+        public static var service: AWSService { EC2.service }
+        public static let name = "DescribeManagedPrefixLists"
+        public static let isReadOnly = true
+
+        public func encode(into fields: inout AWSFields) {
+            fields.put("DryRun", dryRun)
+            fields.put("Filter", filters, item: nil)
+            fields.put("MaxResults", maxResults)
+            fields.put("NextToken", nextToken)
+            fields.put("PrefixListId", prefixListIds, item: nil)
+        }
+
+        public func next(after output: DescribeManagedPrefixListsResponse) -> Self? {
+            guard let token = output.nextToken, !token.isEmpty else { return nil }
+            var next = self
+            next.nextToken = token
+            return next
+        }
+    }
+
+    /// The answer to DescribeManagedPrefixLists.
+    public struct DescribeManagedPrefixListsResponse: Equatable, AWSDecodableShape {
+        public var nextToken: String?
+        public var prefixLists: [ManagedPrefixList]
+
+        public init(
+            nextToken: String? = nil,
+            prefixLists: [ManagedPrefixList] = []
+        ) {
+            self.nextToken = nextToken
+            self.prefixLists = prefixLists
+        }
+
+        public init(_ node: AWSNode) {
+            nextToken = node.read("nextToken")
+            prefixLists = node.list("prefixListSet", item: "item")
+        }
+    }
+
     /// Asks for RunInstances. 23 of its 42 members.
     public struct RunInstancesRequest: AWSOperation, Equatable {
         public var blockDeviceMappings: [BlockDeviceMapping]

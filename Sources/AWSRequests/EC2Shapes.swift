@@ -1005,12 +1005,13 @@ extension EC2 {
         }
     }
 
-    /// A part of requests and answers. 6 of its 7 members.
+    /// A part of requests and answers.
     public struct IpPermission: Equatable, AWSEncodableShape, AWSDecodableShape {
         public var fromPort: Int?
         public var ipProtocol: String?
         public var ipRanges: [IpRange]
         public var ipv6Ranges: [Ipv6Range]
+        public var prefixListIds: [PrefixListId]
         public var toPort: Int?
         public var userIdGroupPairs: [UserIdGroupPair]
 
@@ -1019,6 +1020,7 @@ extension EC2 {
             ipProtocol: String? = nil,
             ipRanges: [IpRange] = [],
             ipv6Ranges: [Ipv6Range] = [],
+            prefixListIds: [PrefixListId] = [],
             toPort: Int? = nil,
             userIdGroupPairs: [UserIdGroupPair] = []
         ) {
@@ -1026,6 +1028,7 @@ extension EC2 {
             self.ipProtocol = ipProtocol
             self.ipRanges = ipRanges
             self.ipv6Ranges = ipv6Ranges
+            self.prefixListIds = prefixListIds
             self.toPort = toPort
             self.userIdGroupPairs = userIdGroupPairs
         }
@@ -1035,6 +1038,7 @@ extension EC2 {
             fields.put("IpProtocol", ipProtocol)
             fields.put("IpRanges", ipRanges, item: nil)
             fields.put("Ipv6Ranges", ipv6Ranges, item: nil)
+            fields.put("PrefixListIds", prefixListIds, item: nil)
             fields.put("ToPort", toPort)
             fields.put("Groups", userIdGroupPairs, item: nil)
         }
@@ -1044,6 +1048,7 @@ extension EC2 {
             ipProtocol = node.read("ipProtocol")
             ipRanges = node.list("ipRanges", item: "item")
             ipv6Ranges = node.list("ipv6Ranges", item: "item")
+            prefixListIds = node.list("prefixListIds", item: "item")
             toPort = node.read("toPort")
             userIdGroupPairs = node.list("groups", item: "item")
         }
@@ -1094,6 +1099,29 @@ extension EC2 {
         public init(_ node: AWSNode) {
             cidrIpv6 = node.read("cidrIpv6")
             description = node.read("description")
+        }
+    }
+
+    /// A part of answers. 3 of its 12 members.
+    public struct ManagedPrefixList: Equatable, AWSDecodableShape {
+        public var addressFamily: String?
+        public var maxEntries: Int?
+        public var prefixListId: String?
+
+        public init(
+            addressFamily: String? = nil,
+            maxEntries: Int? = nil,
+            prefixListId: String? = nil
+        ) {
+            self.addressFamily = addressFamily
+            self.maxEntries = maxEntries
+            self.prefixListId = prefixListId
+        }
+
+        public init(_ node: AWSNode) {
+            addressFamily = node.read("addressFamily")
+            maxEntries = node.read("maxEntries")
+            prefixListId = node.read("prefixListId")
         }
     }
 
@@ -1413,6 +1441,30 @@ extension EC2 {
             availabilityZoneId = node.read("availabilityZoneId")
             groupName = node.read("groupName")
             tenancy = node.read("tenancy")
+        }
+    }
+
+    /// A part of requests and answers.
+    public struct PrefixListId: Equatable, AWSEncodableShape, AWSDecodableShape {
+        public var description: String?
+        public var prefixListId: String?
+
+        public init(
+            description: String? = nil,
+            prefixListId: String? = nil
+        ) {
+            self.description = description
+            self.prefixListId = prefixListId
+        }
+
+        public func encode(into fields: inout AWSFields) {
+            fields.put("Description", description)
+            fields.put("PrefixListId", prefixListId)
+        }
+
+        public init(_ node: AWSNode) {
+            description = node.read("description")
+            prefixListId = node.read("prefixListId")
         }
     }
 

@@ -5,7 +5,7 @@ import Testing
 
 /// What companies ask of clusters on AWS, as `validate spec` checks it.
 struct CompanyRulesTests {
-    private func errors(labels: [String: String] = [:], _ change: (inout AWSCloudSpec) -> Void) -> [String] {
+    private func errors(labels: [String: String] = [:], hasRanges: Bool = true, _ change: (inout AWSCloudSpec) -> Void) -> [String] {
         var cluster = Fixtures.cluster()
         var aws = AWSCloudSpec(region: "eu-central-1")
         change(&aws)
@@ -16,7 +16,7 @@ struct CompanyRulesTests {
         cluster.spec.pools[0].count = 2
         cluster.spec.pools[0].instanceType = "t3.medium"
         cluster.spec.pools[0].labels = labels
-        let office = [Fixtures.cidr("203.0.113.0/24")]
+        let office: [IPv4CIDR] = hasRanges ? [Fixtures.cidr("203.0.113.0/24")] : []
         cluster.spec.access = AccessSpec(api: office, ssh: office)
         return SpecValidation.diagnostics(for: cluster).filter { $0.severity == .error }.map(\.message)
     }
@@ -91,5 +91,12 @@ struct CompanyRulesTests {
     @Test func `Further policies are ARNs`() {
         let found = errors { $0.nodePolicies = ["arn:aws:iam::aws:policy/AmazonSSMManagedInstanceCore", "ReadOnlyAccess"] }
         #expect(found.count == 1 && found[0].hasPrefix("'ReadOnlyAccess' is not"))
+    }
+
+    @Test func `Prefix lists are named by id, and can stand for ranges`() {
+        let found = errors { ($0.apiPrefixLists, $0.sshPrefixLists) = (["pl-0a1b2c3d"], ["office"]) }
+        #expect(found == ["'office' is not a valid prefix list id"])
+        let closed = errors(hasRanges: false) { $0.apiPrefixLists = ["pl-0a1b2c3d"] }
+        #expect(closed.count == 1 && closed[0].hasPrefix("nobody may reach the machines over SSH"))
     }
 }

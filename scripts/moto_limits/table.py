@@ -65,6 +65,7 @@ def rules_that_stand_twice(call):
         peers = [r.get("CidrIp") for r in permission.get("IpRanges", [])]
         peers += [r.get("CidrIpv6") for r in permission.get("Ipv6Ranges", [])]
         peers += [p.get("GroupId") for p in permission.get("UserIdGroupPairs", [])]
+        peers += [p.get("PrefixListId") for p in permission.get("PrefixListIds", [])]
         for peer in peers:
             rule = (permission.get("IpProtocol"), permission.get("FromPort"), permission.get("ToPort"), peer)
             if rule in seen:

@@ -59,6 +59,8 @@ extension AWSCloudSpec {
             "controlPlanePolicies", \.controlPlanePolicies, .lines,
             "The ARN of a managed policy for the role of the control plane's machines."),
         SpecField("nodePolicies", \.nodePolicies, .lines, "The ARN of a managed policy for the workers' role."),
+        SpecField("apiPrefixLists", \.apiPrefixLists, .lines, "The id of a managed prefix list that may reach the API."),
+        SpecField("sshPrefixLists", \.sshPrefixLists, .lines, "The id of a managed prefix list that may reach SSH."),
     ]
 }
 
@@ -87,4 +89,6 @@ extension FieldPath {
     static let nodeSecurityGroups = aws.field("nodeSecurityGroups")
     static let controlPlanePolicies = aws.field("controlPlanePolicies")
     static let nodePolicies = aws.field("nodePolicies")
+    static let apiPrefixLists = aws.field("apiPrefixLists")
+    static let sshPrefixLists = aws.field("sshPrefixLists")
 }

@@ -17,6 +17,8 @@ extension SpecRules {
         checkGroups(aws.nodeSecurityGroups ?? [], at: .nodeSecurityGroups, in: aws.vpcID)
         checkPolicies(aws.controlPlanePolicies ?? [], at: .controlPlanePolicies)
         checkPolicies(aws.nodePolicies ?? [], at: .nodePolicies)
+        checkPrefixLists(aws.apiPrefixLists ?? [], at: .apiPrefixLists)
+        checkPrefixLists(aws.sshPrefixLists ?? [], at: .sshPrefixLists)
     }
 
     private mutating func checkTags(_ tags: [String: String]) {
@@ -100,5 +102,11 @@ extension SpecRules {
     private mutating func checkPolicies(_ arns: [String], at path: FieldPath) {
         for (index, arn) in arns.enumerated() { error(path.index(index), Self.policyProblem(arn)) }
         if arns.count > 20 { error(path, "\(arns.count) managed policies are too many for a role", "at most 20") }
+    }
+
+    private mutating func checkPrefixLists(_ ids: [String], at path: FieldPath) {
+        for (index, id) in ids.enumerated() where !AWSID.isPrefixList(id) {
+            error(path.index(index), "\(TerminalText.quoted(id)) is not a valid prefix list id", "for example pl-0123456789abcdef0")
+        }
     }
 }

@@ -4,10 +4,10 @@ public import ClusterModel
 extension SpecRules {
     /// Where the cloud enforces `access`, it lets nobody in who was not named.
     mutating func checkRequiredAccess() {
-        for (path, ranges, what) in [
-            (FieldPath.accessAPI, spec.access.api, "the API"), (.accessSSH, spec.access.ssh, "the machines over SSH"),
-        ]
-        where cloud.enforcesAccess && ranges.isEmpty {
+        let api: Int = spec.access.api.count + (spec.cloud.aws?.apiPrefixLists?.count ?? 0)
+        let ssh: Int = spec.access.ssh.count + (spec.cloud.aws?.sshPrefixLists?.count ?? 0)
+        for (path, sources, what) in [(FieldPath.accessAPI, api, "the API"), (FieldPath.accessSSH, ssh, "the machines over SSH")]
+        where cloud.enforcesAccess && sources == 0 {
             error(
                 isWritten(path) ? path : .access, "nobody may reach \(what): on this cloud 'access' has to say who",
                 "the range you come from, for example 203.0.113.7/32; --access on the command line", related: [.access])

@@ -41,6 +41,10 @@ public struct AWSCloudSpec: Codable, Sendable, Equatable {
     public var controlPlanePolicies: [String]?
     /// The same for workers.
     public var nodePolicies: [String]?
+    /// Ids of managed prefix lists whose ranges reach the API, besides those of `access`.
+    public var apiPrefixLists: [String]?
+    /// The same for SSH.
+    public var sshPrefixLists: [String]?
 
     public init(
         region: String, vpcID: String? = nil, vpcCIDR: IPv4CIDR = SpecDefaults.vpcCIDR, subnets: [String: String]? = nil,
@@ -105,6 +109,7 @@ public enum AWSNATGateways: String, Codable, Sendable, CaseIterable {
 public enum AWSID {
     public static func isVPC(_ text: String) -> Bool { isID(text, of: "vpc-") }
     public static func isSubnet(_ text: String) -> Bool { isID(text, of: "subnet-") }
+    public static func isPrefixList(_ text: String) -> Bool { isID(text, of: "pl-") }
     public static func isSecurityGroup(_ text: String) -> Bool { isID(text, of: "sg-") }
 
     /// The kind and hexadecimal digits, of which there were eight once and are seventeen now.

@@ -8,11 +8,14 @@ public struct SecurityRule: Sendable, Hashable {
     public enum Peer: Sendable, Hashable {
         case range(IPv4CIDR)
         case group(MachineRole)
+        /// A managed prefix list, by its id.
+        case prefixList(String)
 
         public var words: String {
             switch self {
             case .range(let range): "\(range)"
             case .group(let role): role.groupName
+            case .prefixList(let id): id
             }
         }
     }
@@ -68,11 +71,14 @@ public struct SecurityRule: Sendable, Hashable {
         let api = NodePorts.api
         var rules: [SecurityRule] = []
         let hasBastion = spec.hasBastion
+        let sshLists: [String] = spec.cloud.aws?.sshPrefixLists ?? []
+        let apiLists: [String] = spec.cloud.aws?.apiPrefixLists ?? []
         for role in MachineRole.ofNodes + (hasBastion ? [.bastion] : []) {
             if hasBastion, role.isOfNodes {
                 rules.append(allow(role, "tcp", 22, from: .group(.bastion), "SSH through the bastion"))
             } else {
                 rules += spec.access.ssh.map { allow(role, "tcp", 22, from: .range($0), "SSH") }
+                rules += sshLists.map { allow(role, "tcp", 22, from: .prefixList($0), "SSH") }
             }
             rules.append(
                 SecurityRule(
@@ -85,6 +91,7 @@ public struct SecurityRule: Sendable, Hashable {
                     purpose: "fragmentation needed"))
         }
         rules += spec.access.api.map { allow(.controlPlane, "tcp", api, from: .range($0), "API") }
+        rules += apiLists.map { allow(.controlPlane, "tcp", api, from: .prefixList($0), "API") }
         rules += [
             // A load balancer keeps its clients' addresses; its health checks come from its own, in the VPC.
             allow(.controlPlane, "tcp", api, from: .range(vpcCIDR), "API for machines, and health checks"),

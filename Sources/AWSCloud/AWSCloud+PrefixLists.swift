@@ -1,0 +1,39 @@
+import AWSAPI
+import AWSRequests
+import ClusterModel
+
+extension AWSCloud {
+    func prefixListProblems(_ spec: ClusterSpec) async throws -> [String] {
+        let rules = try AWSNetworkDesign(spec).rules
+        let sizes = try await prefixListSizes(rules)
+        let missing = Set(rules.compactMap(\.prefixList)).subtracting(sizes.keys)
+        return missing.sorted().map { "\(aws.region) has no prefix list \($0) of IPv4 ranges" }
+    }
+
+    /// Of the group that has the most. A prefix list counts as many rules as it may have entries.
+    func mostInboundRules(_ design: AWSNetworkDesign) async throws -> Int {
+        let sizes = try await prefixListSizes(design.rules)
+        var counts: [MachineRole: Int] = [:]
+        for rule in design.rules where rule.direction == .ingress {
+            let size: Int? = rule.prefixList.flatMap { sizes[$0] }
+            counts[rule.group, default: 0] += size ?? 1
+        }
+        return counts.values.max() ?? 0
+    }
+
+    /// By id, of those that there are. AWS does not say it of its own.
+    private func prefixListSizes(_ rules: [SecurityRule]) async throws -> [String: Int] {
+        let ids = Set(rules.compactMap(\.prefixList)).sorted()
+        guard !ids.isEmpty else { return [:] }
+        let pages = try await aws.pages(EC2.DescribeManagedPrefixListsRequest(filters: [EC2.Filter(name: "prefix-list-id", values: ids)]))
+        var sizes: [String: Int] = [:]
+        for list in pages.flatMap(\.prefixLists) where list.addressFamily == "IPv4" {
+            if let id = list.prefixListId { sizes[id] = list.maxEntries ?? 1 }
+        }
+        return sizes
+    }
+}
+
+extension SecurityRule {
+    fileprivate var prefixList: String? { if case .prefixList(let id) = peer { id } else { nil } }
+}
