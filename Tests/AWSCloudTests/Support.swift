@@ -22,6 +22,11 @@ struct Account: Sendable {
     /// Of somebody who may do everything.
     func owner() throws -> AWSAccount { try AWSAccount(settings: try settings(key: "AKIDEXAMPLE"), region: "us-east-1") }
 
+    /// Slipway in the hands of such a one.
+    func ownersCloud() throws -> AWSCloud {
+        try AWSCloud(settings: try settings(key: "AKIDEXAMPLE"), region: "us-east-1", context: .hurried, say: { _ in })
+    }
+
     private func settings(key: String) throws -> AWSSettings {
         try AWSSettings(server.environment.merging(["AWS_ENDPOINT_URL": server.url, "AWS_ACCESS_KEY_ID": key]) { $1 })
     }
@@ -49,6 +54,11 @@ struct Account: Sendable {
     func zones(_ arguments: String...) async throws -> String {
         let text = try await script("zones.py", arguments)
         return text.hasSuffix("\n") ? String(text.dropLast()) : text
+    }
+
+    /// The lines that `company.py` prints.
+    func company(_ arguments: String...) async throws -> [String] {
+        try await script("company.py", arguments).split(separator: "\n").map { String($0) }
     }
 
     /// Makes a volume, as a driver of the cluster does.

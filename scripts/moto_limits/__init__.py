@@ -13,11 +13,12 @@ before moto, for every request of every service but S3:
 | `switches.py` | how a test chooses what kind of account it has |
 | `accounts.py` | what only some accounts meet: switches of launches, images and zones |
 | `networks.py` | what holds a network, who owns it, and gateways that are not there yet |
+| `company.py` | what a company refuses: things without its tag, roles without a boundary |
 """
 
 from moto.core.responses import BaseResponse
 
-from . import accounts, images, launches, models, networks, policy, quotas, switches, table  # noqa: F401 (some only add hooks)
+from . import accounts, company, images, launches, models, networks, policy, quotas, switches, table  # noqa: F401 (some only add hooks)
 from .call import Call, Refusal
 
 OPERATOR = policy.OPERATOR
@@ -30,6 +31,7 @@ def enforce():
     launches.remember()
     quotas.answer()
     networks.share()
+    company.describe_lists()
 
     def call_action(self):
         call = Call(self)
