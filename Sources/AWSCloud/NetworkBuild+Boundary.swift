@@ -14,7 +14,17 @@ extension NetworkBuild {
         }
     }
 
-    func setBoundary(of role: String) async throws {
+    /// For a role that never got its profile, so that no machine has it. Who may not set a boundary may still make it again with one.
+    func bound(leftOver role: String, by creation: IAM.CreateRoleRequest) async throws {
+        do {
+            try await setBoundary(of: role)
+        } catch let error as AWSError where error.denial != nil {
+            try await cloud.unlessDone("NoSuchEntity") { _ = try await aws.send(IAM.DeleteRoleRequest(roleName: role)) }
+            try await cloud.unlessDone("EntityAlreadyExists") { _ = try await aws.send(creation) }
+        }
+    }
+
+    private func setBoundary(of role: String) async throws {
         if let boundary = design.boundary {
             _ = try await aws.send(IAM.PutRolePermissionsBoundaryRequest(permissionsBoundary: boundary, roleName: role))
         } else {

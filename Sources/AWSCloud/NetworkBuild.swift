@@ -138,14 +138,14 @@ struct NetworkBuild: Sendable {
         try await each(MachineRole.ofNodes.filter { found.profiles[$0]?.roles.isEmpty != false }) { role in
             let name = names.profile(role)
             var noted = self.tags(name)
+            let creation = IAM.CreateRoleRequest(
+                assumeRolePolicyDocument: trustPolicy, description: "Machines of the cluster \(request.cluster.name)",
+                path: design.rolePath, permissionsBoundary: design.boundary, roleName: name, tags: AWSTags.iam(noted))
             do {
-                _ = try await aws.send(
-                    IAM.CreateRoleRequest(
-                        assumeRolePolicyDocument: trustPolicy, description: "Machines of the cluster \(request.cluster.name)",
-                        path: design.rolePath, permissionsBoundary: design.boundary, roleName: name, tags: AWSTags.iam(noted)))
+                _ = try await aws.send(creation)
             } catch let error as AWSError where error.code == "EntityAlreadyExists" {
-                // A run that was killed has made it, perhaps by another spec.
-                if design.boundary != nil { try await setBoundary(of: name) }
+                // A run that was killed has made it, perhaps by another spec. Only a profile tells which boundary it has.
+                if design.boundary != nil, found.profiles[role] == nil { try await bound(leftOver: name, by: creation) }
                 if !design.tags.isEmpty { _ = try await aws.send(IAM.TagRoleRequest(roleName: name, tags: AWSTags.iam(design.tags))) }
             }
             noted[AWSTags.boundary] = design.boundary

@@ -61,7 +61,11 @@ struct CompanyTests {
 
         let first = try sample(company)
         try await cloud.preflight(Cluster(name: "demo", spec: first))
-        _ = try await cloud.ensureNetwork(Sample.network(first))
+        // A role is left without its profile, and the operator may not set its boundary.
+        let network = Sample.network(first)
+        let interrupted = try account.cloud(lacking: "CreateInstanceProfile")
+        await #expect(throws: SlipwayError.self) { try await interrupted.ensureNetwork(network) }
+        _ = try await cloud.ensureNetwork(network)
         var machine = Sample.machine(Sample.worker, .worker)
         machine.cloud = first.cloud
         _ = try await cloud.createMachine(machine)
