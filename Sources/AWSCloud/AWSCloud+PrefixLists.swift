@@ -35,5 +35,5 @@ extension AWSCloud {
 }
 
 extension SecurityRule {
-    fileprivate var prefixList: String? { if case .prefixList(let id) = peer { id } else { nil } }
+    var prefixList: String? { if case .prefixList(let id) = peer { id } else { nil } }
 }

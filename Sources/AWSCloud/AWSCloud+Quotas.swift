@@ -47,8 +47,8 @@ extension AWSCloud {
             }
         }
         let (own, wanted) = (machines { isOwn($0.tags) }, Self.machines(of: cluster.spec))
-        // What is there already fits.
-        guard wanted.contains(where: { $0.value > own[$0.key] ?? 0 }) else { return [] }
+        // What is there already fits, but for a prefix list that is added to it.
+        guard wanted.contains(where: { $0.value > own[$0.key] ?? 0 }) else { return try await listQuotaProblems(cluster.spec) }
         let others = machines { !isOwn($0.tags) }
         let processors = try await self.processors(of: Set(wanted.keys.map(\.type) + others.keys.map(\.type)))
         func counted(_ machines: [InstanceKind: Int]) -> [Quota: Int] {
@@ -72,17 +72,27 @@ extension AWSCloud {
         ]) { $1 }
         return try await withThrowingTaskGroup(of: String?.self) { tasks in
             for (quota, count) in needs where count > 0 {
-                tasks.addTask { [self] in
-                    let there = uses[quota] ?? 0
-                    guard let most = await most(quota), there + count > most else { return nil }
-                    return
-                        "the cluster needs \(count) \(quota.title), "
-                        + "and of \(most) that the account may have in \(aws.region) \(there) are in use"
-                        + " (quota \(quota.code))"
-                }
+                let there: Int = uses[quota] ?? 0
+                tasks.addTask { [self] in await self.problem(needing: count, of: quota, beside: there) }
             }
             return try await tasks.reduce(into: []) { if let problem = $1 { $0.append(problem) } }.sorted()
         }
+    }
+
+    private func listQuotaProblems(_ spec: ClusterSpec) async throws -> [String] {
+        let design = try AWSNetworkDesign(spec)
+        guard design.rules.contains(where: { $0.prefixList != nil }) else { return [] }
+        let inbound = try await mostInboundRules(design)
+        guard let found = await problem(needing: inbound, of: .rules, beside: 0) else { return [] }
+        return [found]
+    }
+
+    private func problem(needing count: Int, of quota: Quota, beside there: Int) async -> String? {
+        guard let limit = await most(quota), there + count > limit else { return nil }
+        return
+            "the cluster needs \(count) \(quota.title), "
+            + "and of \(limit) that the account may have in \(aws.region) \(there) are in use"
+            + " (quota \(quota.code))"
     }
 
     /// Whoever may not ask is told by the first thing that is too much.

@@ -80,6 +80,13 @@ struct CompanyTests {
         _ = try await again.ensureNetwork(Sample.network(first))
         #expect(AWSCalls.changing(again.calls ?? [:]).isEmpty)
 
+        // A list is weighed also where no machine is to be added.
+        var crowded = first
+        crowded.pools[0].count = 0
+        crowded.cloud.aws?.apiPrefixLists = [company.list]
+        let problems: [String] = try await cloud.quotaProblems(Cluster(name: "demo", spec: crowded))
+        #expect(problems.joined().contains("inbound rules in a security group"))
+
         // A change that ends half way, and is then given up for another.
         var spec = first
         spec.cloud.aws?.tags = ["team": "a", "stage": "test"]
