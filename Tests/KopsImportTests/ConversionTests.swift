@@ -61,6 +61,15 @@ import Testing
         #expect(new.notes("--open-to-world"))
     }
 
+    @Test func prefixListsLetInNobodyElse() throws {
+        let new = try Sample(cluster: "kubernetesApiAccess: [pl-0000aaaa, 10.1.0.0/16, pl-0000aaaa], sshAccess: [pl-0000bbbb]").imported()
+        #expect(new.aws.apiPrefixLists == ["pl-0000aaaa"])
+        #expect(new.aws.sshPrefixLists == ["pl-0000bbbb"])
+        #expect(new.spec.access.api.count == 1)
+        #expect(new.spec.access.ssh.isEmpty)
+        #expect(new.report.lost.isEmpty)
+    }
+
     @Test func rangesBeyondASecurityGroupAreLost() throws {
         let ranges = (0..<50).map { "10.9.\($0).0/24" }.joined(separator: ", ")
         #expect(try Sample(cluster: "kubernetesApiAccess: [\(ranges)]").imported().report.lost.count == 3)
@@ -213,9 +222,9 @@ import Testing
     @Test func labelsAndTaintsAreTakenOneByOne() throws {
         let labels = "nodeLabels: {tier: web, kops.k8s.io/instancegroup: nodes, kubernetes.io/os: linux}"
         let new = try Sample(nodes: "\(labels), taints: ['a=b:NoSchedule', 'c:NoExecute', 'a=b:c', 'a=d:NoSchedule']").imported()
-        #expect(new.spec.pools[0].labels == ["tier": "web"])
+        #expect(new.spec.pools[0].labels == ["tier": "web", "kops.k8s.io/instancegroup": "nodes"])
         #expect(new.spec.pools[0].taints == [Taint(key: "a", value: "b", effect: .noSchedule), Taint(key: "c", effect: .noExecute)])
-        let lost = ["spec.nodeLabels[kops.k8s.io/instancegroup]", "spec.nodeLabels[kubernetes.io/os]", "spec.taints[2]", "spec.taints[3]"]
+        let lost = ["spec.nodeLabels[kubernetes.io/os]", "spec.taints[2]", "spec.taints[3]"]
         #expect(new.report.lost.map(\.field) == lost)
     }
 

@@ -8,8 +8,10 @@ extension Conversion {
 
     mutating func convertAccess() {
         let forSSH = min(max(old["sshAccess"].children.count, 1), Self.mostRanges / 2)
-        let api = convertSources(of: "kubernetesApiAccess", to: "access.api", limit: Self.mostRanges - forSSH)
-        let ssh = convertSources(of: "sshAccess", to: "access.ssh", limit: Self.mostRanges - api.count)
+        aws.apiPrefixLists = convertPrefixLists(of: "kubernetesApiAccess", to: "aws.apiPrefixLists")
+        aws.sshPrefixLists = convertPrefixLists(of: "sshAccess", to: "aws.sshPrefixLists")
+        let api = convertSources(of: "kubernetesApiAccess", to: "access.api", limit: Self.mostRanges - forSSH, beside: aws.apiPrefixLists)
+        let ssh = convertSources(of: "sshAccess", to: "access.ssh", limit: Self.mostRanges - api.count, beside: aws.sshPrefixLists)
         cluster.spec.access = AccessSpec(api: api, ssh: ssh)
         if (api + ssh).contains(IPv4CIDR.everywhere) {
             notes.append("access lets in 0.0.0.0/0, as the old cluster did: name your own ranges, or give create --open-to-world")
@@ -19,10 +21,20 @@ extension Conversion {
         convertAPIName()
     }
 
-    private mutating func convertSources(of key: String, to place: String, limit: Int) -> [IPv4CIDR] {
+    private mutating func convertPrefixLists(of key: String, to place: String) -> [String]? {
+        var ids: [String] = []
+        for item in old[key].children {
+            guard let id = item.text, AWSID.isPrefixList(id) else { continue }
+            if !ids.contains(id) { ids.append(id) }
+            ledger.record(item, .carried(place))
+        }
+        return ids.isEmpty ? nil : ids
+    }
+
+    private mutating func convertSources(of key: String, to place: String, limit: Int, beside prefixLists: [String]?) -> [IPv4CIDR] {
         var ranges: [IPv4CIDR] = []
         for item in old[key].children {
-            guard let text = item.text else { continue }
+            guard let text = item.text, !AWSID.isPrefixList(text) else { continue }
             if text == "::/0" {
                 ledger.record(item, .changed("dropped: the cluster has no IPv6 addresses"))
             } else if let range = item.range {
@@ -30,10 +42,10 @@ extension Conversion {
                 let full = Verdict.lost("a security group has no room for more ranges: name fewer, wider ones in \(place)")
                 ledger.record(item, ranges.contains(range) ? .carried(place) : full)
             } else {
-                ledger.record(item, .lost("only IPv4 ranges are taken, no prefix lists: name its ranges in \(place)"))
+                ledger.record(item, .lost("this is neither an IPv4 range nor the id of a prefix list: name ranges in \(place)"))
             }
         }
-        guard ranges.isEmpty else { return ranges }
+        guard ranges.isEmpty, prefixLists == nil else { return ranges }
         notes.append("\(place) needs a range and has only the cluster's own, \(aws.vpcCIDR): add the one that you run Slipway from")
         return [aws.vpcCIDR]
     }

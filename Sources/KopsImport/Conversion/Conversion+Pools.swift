@@ -12,7 +12,7 @@ extension Conversion {
         ledger.record(group.spec["role"], .carried("pools"))
         convertType(of: group, to: type, at: "pools[].instanceType")
         pool.spot = convertSpot(of: group)
-        pool.labels = convertLabels(of: group, pool: name)
+        pool.labels = convertLabels(of: group)
         pool.taints = convertTaints(of: group)
         pool.update = convertUpdate(of: group, count: count)
         cluster.spec.pools.append(pool)
@@ -59,13 +59,11 @@ extension Conversion {
         return isSpot
     }
 
-    private mutating func convertLabels(of group: KopsObject, pool: String) -> [String: String] {
+    private mutating func convertLabels(of group: KopsObject) -> [String: String] {
         var labels: [String: String] = [:]
         for label in group.spec["nodeLabels"].children where label.field != nil {
             let value = label.text ?? ""
-            if label.key == "kops.k8s.io/instancegroup" {
-                ledger.record(label, .lost("nodes cannot have this label: change selectors to slipway.dev/pool: \(pool)"))
-            } else if let objection = Self.objection(to: { $0.spec.pools[0].labels = [label.key: value] }) {
+            if let objection = Self.objection(to: { $0.spec.pools[0].labels = [label.key: value] }) {
                 ledger.record(label, .lost(objection))
             } else {
                 labels[label.key] = value

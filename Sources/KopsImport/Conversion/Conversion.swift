@@ -22,6 +22,8 @@ struct Conversion {
         convertRanges()
         convertPodNetwork()
         convertAccess()
+        convertTags()
+        convertCompanyRules()
         convertManifests()
         convertRegistries()
         cluster.spec.cloud.aws = aws

@@ -41,7 +41,8 @@ enum FieldTable {
     static let scaling = Verdict.lost("pools do not scale: set each count to the most that you need")
     private static let unread = Verdict.lost("the value cannot be used: check what the spec has in its place")
     private static let flags = Verdict.lost("Kubernetes' components have Slipway's settings: check whether you depend on this one")
-    private static let policies = Verdict.lost("machines have only Slipway's IAM roles: give pods credentials in a Secret")
+    private static let policies = Verdict.lost(
+        "machines have Slipway's IAM roles: name managed policies for them in aws.nodePolicies and aws.controlPlanePolicies")
     private static let own = Verdict.ignored("it only concerns kops")
     private static let empty = Verdict.ignored("it is empty")
     private static let off = Verdict.ignored("it is switched off")
@@ -63,7 +64,7 @@ enum FieldTable {
         Row(
             .lost("machines get no files, units or packages of yours: put them into an image of your own, or use a DaemonSet"),
             ["spec.fileAssets", "spec.hooks", "spec.packages", "spec.additionalUserData", "spec.sysctlParameters", "spec.ntp"]),
-        Row(.lost("resources get no tags of yours: for billing, use the tags that Slipway sets"), ["spec.cloudLabels"]),
+        Row(unread, ["spec.cloudLabels"]),
         Row(.lost("pools have no warm instances: give them a count with room to spare"), ["spec.warmPool"]),
         Row(
             .lost("containerd is installed and configured by Slipway: of its settings, only registries can be chosen"),
@@ -100,6 +101,7 @@ enum FieldTable {
                 "spec.iam", "spec.api", "spec.api.loadBalancer", "spec.authorization", "spec.networking", "spec.topology",
                 "spec.topology.dns", "spec.topology.bastion", "spec.cloudConfig", "spec.cloudControllerManager", "spec.kubeAPIServer",
                 "spec.kubeControllerManager", "spec.kubeScheduler", "spec.kubeProxy", "spec.kubeDNS", "spec.masterKubelet",
+                "spec.externalPolicies",
             ]),
         Row(
             off, when: .bool(false),
@@ -168,7 +170,8 @@ enum FieldTable {
                 "spec.iam.serviceAccountExternalPermissions", "spec.iam.useServiceAccountExternalPermissions",
                 "spec.serviceAccountIssuerDiscovery", "spec.podIdentityWebhook",
             ]),
-        Row(policies, ["spec.additionalPolicies", "spec.externalPolicies", "spec.iam.legacy", "spec.iam.permissionsBoundary"]),
+        Row(policies, ["spec.additionalPolicies", "spec.iam.legacy"]),
+        Row(.lost("only the roles of the control plane and of nodes take policies: check whether you need it"), ["spec.externalPolicies"]),
         Row(scaling, ["spec.clusterAutoscaler", "spec.karpenter"]),
         Row(
             .lost("nothing drains nodes that AWS takes back: run the handler yourself, on the host's network"),
@@ -205,12 +208,10 @@ enum FieldTable {
         Row(.lost("routes of yours are not created: add them to the new route tables"), ["spec.subnets.*.additionalRoutes"]),
         Row(.lost("machines use no proxy: name mirrors in registries and assets.source"), ["spec.egressProxy", "spec.assets"]),
         Row(.lost("the Service domain is cluster.local: change names that use another one"), ["spec.clusterDNSDomain"]),
+        Row(.lost("etcd has no settings: check whether you need them"), ["spec.etcdClusters.*.manager.env"]),
         Row(
-            .lost("etcd has no settings, and its volumes no key of yours: check whether you need them"),
-            [
-                "spec.etcdClusters.*.manager.env", "spec.etcdClusters.*.etcdMembers.*.kmsKeyId",
-                "spec.etcdClusters.*.etcdMembers.*.kmsKeyID",
-            ]),
+            .lost("etcd is on the root volumes, and has no key of its own: aws.volumeKey names one for all volumes"),
+            ["spec.etcdClusters.*.etcdMembers.*.kmsKeyId", "spec.etcdClusters.*.etcdMembers.*.kmsKeyID"]),
         Row(
             flags,
             [
@@ -223,6 +224,7 @@ enum FieldTable {
                 "spec.kubernetesVersion", "spec.kubernetesApiAccess", "spec.sshAccess", "spec.masterPublicName", "spec.networkID",
                 "spec.networkCIDR", "spec.additionalNetworkCIDRs", "spec.nonMasqueradeCIDR", "spec.podCIDR", "spec.serviceClusterIPRange",
                 "spec.api.loadBalancer.type", "spec.subnets.*.cidr", "spec.subnets.*.id", "spec.subnets.*.egress", "spec.subnets.*.zone",
+                "spec.iam.permissionsBoundary",
             ]),
     ]
 
@@ -241,14 +243,14 @@ enum FieldTable {
             .changed("root volumes are encrypted, and of type gp3"),
             ["spec.rootVolumeEncryption", "spec.rootVolumeType", "spec.rootVolumeOptimization"]),
         Row(
-            .lost("root volumes have gp3's base performance and the account's default key: use claims for data that needs more"),
-            ["spec.rootVolumeIops", "spec.rootVolumeThroughput", "spec.rootVolumeEncryptionKey"]),
+            .lost("root volumes have gp3's base performance: use claims for data that needs more"),
+            ["spec.rootVolumeIops", "spec.rootVolumeThroughput"]),
         Row(.lost("machines have only a root volume: raise aws.volumeSize, or use claims"), ["spec.volumes", "spec.volumeMounts"]),
         Row(.lost("pods cannot reach the metadata service: give them credentials in a Secret"), ["spec.instanceMetadata"]),
         Row(policies, ["spec.iam"]),
         Row(scaling, ["spec.autoscale", "spec.autoscalePriority", "spec.manager"]),
         Row(
-            .lost("machines have only Slipway's security groups: let these into what they must reach"),
+            .lost("machines are in Slipway's security groups, and only nodes can be in further ones: see aws.nodeSecurityGroups"),
             ["spec.additionalSecurityGroups", "spec.securityGroupOverride"]),
         Row(
             .lost("machines are not registered with load balancers of yours: use a Service of type LoadBalancer"),
@@ -269,7 +271,7 @@ enum FieldTable {
             unread,
             [
                 "spec.machineType", "spec.image", "spec.minSize", "spec.maxSize", "spec.rootVolumeSize", "spec.subnets", "spec.zones",
-                "spec.associatePublicIp",
+                "spec.associatePublicIp", "spec.rootVolumeEncryptionKey",
             ]),
     ]
 }
