@@ -25,6 +25,9 @@ import Testing
         ("kubelet: {resolvConf: ''}", .lost), ("kubeAPIServer: {future: null}", .lost), ("sshKeyName: ''", .ignored),
         ("metricsServer: {enabled: false}", .changed), ("encryptionConfig: true", .changed), ("masterInternalName: a", .changed),
         ("kubeDNS: {nodeLocalDNS: {additionalConfig: '{{ .Name }}'}}", .lost),
+        ("docker: {future: 1}", .lost), ("docker: {}", .ignored), ("gossipConfig: {secondary: {future: 1}}", .lost),
+        ("dnsControllerGossipConfig: {future: 1}", .lost), ("target: {terraform: {future: 1}}", .lost), ("configStore: {future: 1}", .lost),
+        ("target: {terraform: {providerExtraConfig: {alias: a}}}", .ignored),
     ]
 
     private static let ofNodes: [Case] = [

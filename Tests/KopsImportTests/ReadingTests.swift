@@ -73,6 +73,16 @@ import Testing
         #expect(new.list("spec.api.access[0]") == .carried)
     }
 
+    private static func labelled(_ kind: String, _ labels: String) -> String {
+        "\(all){apiVersion: kops/v1alpha2, kind: \(kind), metadata: {name: a, labels: {\(labels)}}, spec: {role: Node}}"
+    }
+
+    @Test func ofLabelsOnlyTheClustersNameIsIgnored() throws {
+        let new = try Self.read(Self.labelled("InstanceGroup", "kops.k8s.io/cluster: old.example.com, spotinst.io/hybrid: a, team: b"))
+        #expect(new.report.lost.map(\.field) == ["metadata.labels[spotinst.io/hybrid]", "metadata.labels.team"])
+        #expect(new.report.lost.first?.note.contains("Spotinst") == true)
+    }
+
     private typealias Case = (text: String, code: SlipwayError.Code, cause: String)
 
     private static let stops: [Case] = [
@@ -83,6 +93,8 @@ import Testing
         (Sample.group("master", "role: Master"), .refused, "no Cluster"),
         (all + cluster, .refused, "2 clusters"),
         (all + Sample.group("master", "role: Node"), .refused, "twice"),
+        (labelled("InstanceGroup", "kops.k8s.io/cluster: other"), .refused, "InstanceGroup/a is of the cluster 'other'"),
+        (labelled("SSHCredential", "kops.k8s.io/cluster: other"), .refused, "SSHCredential/a is of the cluster 'other'"),
         ("//\n//   WARNING\n//\n\(all)", .refused, "defaults"),
         (changed("kops/v1alpha2", "kops/v1alpha1"), .refused, "v1alpha3"),
         (changed("old.example.com", "{{ .name }}"), .refused, "old.yaml:4: this is a template"),

@@ -11,6 +11,9 @@ extension Conversion {
         for group in input.all(.group) where group.role == nil {
             ledger.lose(all: group.root, "there are no machines of this role: the control plane runs all of its components")
         }
+        for label in input.all(.group).flatMap({ $0.root["metadata.labels"].children }) where label.key.hasPrefix("spotinst.io/") {
+            ledger.record(label, .lost("Spotinst does not manage the machines: set each pool's count, instanceType and spot"))
+        }
         convertTopology()
         convertControlPlane()
         cluster.spec.pools = []

@@ -52,9 +52,11 @@ enum FieldTable {
             own,
             [
                 "apiVersion", "kind", "metadata.name", "metadata.creationTimestamp", "metadata.generation", "metadata.resourceVersion",
-                "metadata.uid", "metadata.labels", "metadata.annotations",
+                "metadata.uid", "metadata.annotations",
             ]),
-        Row(empty, when: .object([:]), ["spec.kubelet", "spec.containerd", "spec.rollingUpdate", "spec.cloudLabels"]),
+        Row(own, [FieldPattern(keys: ["metadata", "labels", KopsInput.ownerLabel])]),
+        Row(empty, when: .object([:]), ["metadata.labels", "spec.kubelet", "spec.containerd", "spec.rollingUpdate", "spec.cloudLabels"]),
+        Row(.lost("labels of kops' objects are not taken over: check whether a tool of yours reads this one"), ["metadata.labels"]),
         Row(
             .carried("kubelets refuse anonymous requests"), when: .bool(false),
             ["spec.kubelet.anonymousAuth", "spec.masterKubelet.anonymousAuth"]),
@@ -81,9 +83,9 @@ enum FieldTable {
         Row(
             own,
             [
-                "spec.channel", "spec.configBase", "spec.keyStore", "spec.secretStore", "spec.target", "spec.tagSubnets",
-                "spec.DisableSubnetTags", "spec.configStore", "spec.etcdClusters.*.name", "spec.etcdClusters.*.etcdMembers.*.name",
-                "spec.etcdClusters.*.manager.logLevel",
+                "spec.channel", "spec.configBase", "spec.keyStore", "spec.secretStore", "spec.tagSubnets", "spec.DisableSubnetTags",
+                "spec.target.terraform.providerExtraConfig", "spec.target.terraform.filesProviderExtraConfig", "spec.etcdClusters.*.name",
+                "spec.etcdClusters.*.etcdMembers.*.name", "spec.etcdClusters.*.manager.logLevel",
             ]),
         Row(
             .lost("Docker's registries are not taken over: name them in registries"),
@@ -91,9 +93,14 @@ enum FieldTable {
         Row(
             .ignored("it is of older releases of kops"),
             [
-                "spec.docker", "spec.gossipConfig", "spec.dnsControllerGossipConfig", "spec.topology.masters",
-                "spec.topology.nodes", "spec.etcdClusters.*.provider", "spec.etcdClusters.*.enableEtcdTLS",
-                "spec.etcdClusters.*.enableTLSAuth",
+                "spec.docker.version", "spec.docker.skipInstall", "spec.topology.masters", "spec.topology.nodes",
+                "spec.etcdClusters.*.provider", "spec.etcdClusters.*.enableEtcdTLS", "spec.etcdClusters.*.enableTLSAuth",
+                "spec.gossipConfig.protocol", "spec.gossipConfig.listen", "spec.gossipConfig.secret",
+                "spec.gossipConfig.secondary.protocol", "spec.gossipConfig.secondary.listen", "spec.gossipConfig.secondary.secret",
+                "spec.dnsControllerGossipConfig.protocol", "spec.dnsControllerGossipConfig.listen", "spec.dnsControllerGossipConfig.secret",
+                "spec.dnsControllerGossipConfig.seed", "spec.dnsControllerGossipConfig.secondary.protocol",
+                "spec.dnsControllerGossipConfig.secondary.listen", "spec.dnsControllerGossipConfig.secondary.secret",
+                "spec.dnsControllerGossipConfig.secondary.seed",
             ]),
         Row(
             empty, when: .object([:]),
@@ -101,7 +108,8 @@ enum FieldTable {
                 "spec.iam", "spec.api", "spec.api.loadBalancer", "spec.authorization", "spec.networking", "spec.topology",
                 "spec.topology.dns", "spec.topology.bastion", "spec.cloudConfig", "spec.cloudControllerManager", "spec.kubeAPIServer",
                 "spec.kubeControllerManager", "spec.kubeScheduler", "spec.kubeProxy", "spec.kubeDNS", "spec.masterKubelet",
-                "spec.externalPolicies",
+                "spec.externalPolicies", "spec.docker", "spec.target", "spec.target.terraform", "spec.configStore", "spec.gossipConfig",
+                "spec.gossipConfig.secondary", "spec.dnsControllerGossipConfig", "spec.dnsControllerGossipConfig.secondary",
             ]),
         Row(
             off, when: .bool(false),
@@ -157,6 +165,7 @@ enum FieldTable {
                 "spec.etcdClusters.*.manager.backupRetentionDays",
             ]),
         // What it lacks.
+        Row(.lost("the runtime is containerd, without Docker's settings: check whether you depend on this one"), ["spec.docker"]),
         Row(.lost("the control plane can reach the pods: check whether you depend on its isolation"), ["spec.isolateMasters"]),
         Row(
             .lost("claims are not checked, so every user of the issuer can log in: bind roles only to named users and groups"),

@@ -6,6 +6,8 @@ struct KopsInput {
     let objects: [KopsObject]
     let cluster: KopsObject
 
+    /// Says which cluster a group or a key is of.
+    static let ownerLabel = "kops.k8s.io/cluster"
     static let getAll = "import what this prints: kops get all NAME -o yaml"
     static let completed = Stop(.refused, "the spec has all of kops' defaults, which hide what you chose", hint: getAll)
 
@@ -37,6 +39,7 @@ struct KopsInput {
         self.objects = objects
         self.cluster = cluster
         try checkObjects()
+        try checkOwners()
         try checkCluster()
     }
 
@@ -58,6 +61,16 @@ struct KopsInput {
             }
             guard !object.name.isEmpty else { throw Stop(.invalidSpec, "\(object.title) has no metadata.name", hint: Self.getAll) }
             guard seen.insert(object.title).inserted else { throw Stop(.refused, "\(object.title) is there twice", hint: Self.getAll) }
+        }
+    }
+
+    private func checkOwners() throws {
+        for object in all(.group) + all(.sshKey) {
+            let label = object.root["metadata.labels"].children.first { $0.key == Self.ownerLabel }
+            guard let owner = label?.text, owner != cluster.name else { continue }
+            throw Stop(
+                .refused, "\(object.title) is of the cluster \(TerminalText.quoted(owner)), not of \(TerminalText.quoted(cluster.name))",
+                hint: "leave it out, or correct its label \(Self.ownerLabel)")
         }
     }
 

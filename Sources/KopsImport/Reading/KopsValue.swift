@@ -63,6 +63,9 @@ struct KopsValue {
 struct FieldPattern: ExpressibleByStringLiteral {
     let keys: [String]
 
+    /// For keys with dots in them.
+    init(keys: [String]) { self.keys = keys }
+
     init(stringLiteral text: String) { keys = text.split(separator: ".").map { String($0) } }
 
     /// Whether a path is at this place or below it.
