@@ -44,6 +44,7 @@ import Testing
             named(ELBv2.AddTagsRequest()), named(ELBv2.ModifyLoadBalancerAttributesRequest()), named(ELBv2.CreateLoadBalancerRequest()),
             named(ELBv2.DeleteTargetGroupRequest()), named(ELBv2.DeleteLoadBalancerRequest()), named(IAM.PutRolePolicyRequest()),
             named(IAM.TagRoleRequest()), named(IAM.AddRoleToInstanceProfileRequest()), named(IAM.DeleteRoleRequest()),
+            named(IAM.TagInstanceProfileRequest()), named(IAM.ListAttachedRolePoliciesRequest()), named(IAM.AttachRolePolicyRequest()),
             named(IAM.DeleteInstanceProfileRequest()), named(IAM.CreateRoleRequest()), named(IAM.DeleteRolePolicyRequest()),
             named(IAM.CreateInstanceProfileRequest()), named(IAM.RemoveRoleFromInstanceProfileRequest()),
             named(Route53.ChangeResourceRecordSetsRequest()),

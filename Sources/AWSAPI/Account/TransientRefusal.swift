@@ -133,7 +133,9 @@ struct TransientRefusal: Sendable, Equatable {
             "a listener's end takes a moment to be known everywhere"),
         // MARK: IAM
         TransientRefusal(
-            "IAM", ["PutRolePolicy", "TagRole", "AddRoleToInstanceProfile"], ["NoSuchEntity"], for: .seconds(30),
+            "IAM",
+            ["PutRolePolicy", "TagRole", "AddRoleToInstanceProfile", "TagInstanceProfile", "ListAttachedRolePolicies", "AttachRolePolicy"],
+            ["NoSuchEntity"], for: .seconds(30),
             "new roles and instance profiles are not known everywhere at once"),
         TransientRefusal(
             "IAM", ["DeleteRole", "DeleteInstanceProfile"], ["DeleteConflict"], for: .seconds(60),
