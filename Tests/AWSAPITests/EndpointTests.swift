@@ -98,7 +98,7 @@ import Testing
     }
 
     @Test func theProfileAsksForFIPSAndDualStack() async throws {
-        try await Sample.withFiles(config: "[default]\nuse_fips_endpoint = True\nuse_dualstack_endpoint = true\n") { home in
+        try await Sample.withFiles(config: "[default]\nuse_fips_endpoint = True\nuse_dualstack_endpoint = true\n") { home throws in
             func url(_ more: [String: String], region: String = "us-east-1") throws -> String {
                 try AWSEndpoint(Self.ec2, region: region, settings: AWSSettings(home.merging(more) { $1 })).url.absoluteString
             }

@@ -1,6 +1,7 @@
 import AWSRequests
 import ClusterModel
 import TestSupport
+import Synchronization
 import Testing
 
 @testable import AWSAPI

@@ -38,7 +38,7 @@ public struct RestoreCluster: Sendable {
                 operation: "restore",
                 planners: [{ open, desired, _ in try await open.plan(desired, intent: .restore) }],
                 acceptingLosses: "slipway update cluster \(name) --yes", finishesRestore: true)
-            let progress = await RestoreProgress(state.restoring, asked: original?.record.id ?? brought?.id ?? wanted, machines)
+            let progress = try await RestoreProgress(state.restoring, asked: original?.record.id ?? brought?.id ?? wanted, machines)
             var found: Found?
             if case .inPlace(let note) = progress {
                 context.say("backup \(note.backup) is in place already: what is left of its restore follows")

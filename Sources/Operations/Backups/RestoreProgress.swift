@@ -13,7 +13,7 @@ enum RestoreProgress: Sendable {
     /// - Parameters:
     ///   - note: of the restore that was begun last.
     ///   - asked: the id of the backup that is to be restored now; nil where none was named.
-    init(_ note: RestoreNote?, asked: String?, _ machines: ControlPlaneMachines) async {
+    init(_ note: RestoreNote?, asked: String?, _ machines: ControlPlaneMachines) async throws {
         guard let note, asked == nil || asked == note.backup else {
             self = .new
             return
