@@ -31,8 +31,8 @@ extension AWSCloud {
             try await noteArchitectures(of: types)
             problems += try await imageProblems(spec, types)
             problems += try await recordProblems(spec)
-            problems += try await prefixListProblems(spec.spec)
-            // What cannot be had has no size to compare.
+            // What cannot be had has no design, and no size to compare.
+            if problems.isEmpty { problems = try await prefixListProblems(spec.spec) }
             if problems.isEmpty { problems = try await quotaProblems(spec) }
             guard problems.isEmpty else {
                 throw SlipwayError(

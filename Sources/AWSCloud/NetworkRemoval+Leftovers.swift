@@ -19,7 +19,10 @@ extension NetworkRemoval {
                 _ = try await aws.send(ELB.DeleteLoadBalancerRequest(loadBalancerName: loadBalancer.name))
                 continue
             }
-            let groups = try await aws.pages(ELBv2.DescribeTargetGroupsRequest(loadBalancerArn: arn)).flatMap(\.targetGroups)
+            var groups: [ELBv2.TargetGroup] = []
+            try await cloud.unlessDone("TargetGroupNotFound") {
+                groups = try await aws.pages(ELBv2.DescribeTargetGroupsRequest(loadBalancerArn: arn)).flatMap(\.targetGroups)
+            }
             _ = try await aws.send(ELBv2.DeleteLoadBalancerRequest(loadBalancerArn: arn))
             for group in groups.compactMap(\.targetGroupArn) { try await remove(targetGroup: group) }
         }
