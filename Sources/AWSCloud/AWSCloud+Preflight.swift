@@ -31,8 +31,9 @@ extension AWSCloud {
             try await noteArchitectures(of: types)
             problems += try await imageProblems(spec, types)
             problems += try await recordProblems(spec)
-            // What cannot be had has no design, and no size to compare.
-            if problems.isEmpty { problems = try await prefixListProblems(spec.spec) }
+            // A zone that does not exist may have no place in the network's design.
+            if usable.isSuperset(of: zones) { problems += try await prefixListProblems(spec.spec) }
+            // What cannot be had has no size to compare.
             if problems.isEmpty { problems = try await quotaProblems(spec) }
             guard problems.isEmpty else {
                 throw SlipwayError(
