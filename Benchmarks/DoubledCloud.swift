@@ -9,12 +9,16 @@ struct DoubledCloud: Cloud {
     let world: SimulatedWorld
 
     var provider: CloudProvider { aws.provider }
+    var isCheckedInPreview: Bool { aws.isCheckedInPreview }
     var calls: [String: Int]? { aws.calls }
 
     // MARK: What only AWS is asked for
 
     func preflight(_ spec: Cluster) async throws { try await aws.preflight(spec) }
+    func preflight(_ machines: [MachineDesign], of spec: Cluster) async throws { try await aws.preflight(machines, of: spec) }
     func remarks(on spec: Cluster) async throws -> [String] { try await aws.remarks(on: spec) }
+    func remarks(onDeleting cluster: ClusterIdentity) async throws -> [String] { try await aws.remarks(onDeleting: cluster) }
+    func volumes(_ cluster: ClusterIdentity) async throws -> [VolumeRecord] { try await aws.volumes(cluster) }
     func instanceTypes() async throws -> [InstanceOffer] { try await aws.instanceTypes() }
     func observe(_ cluster: ClusterIdentity) async throws -> CloudObservation { try await aws.observe(cluster) }
     func clusters() async throws -> [ClusterFootprint] { try await aws.clusters() }
