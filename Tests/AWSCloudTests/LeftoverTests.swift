@@ -1,7 +1,7 @@
 import AWSRequests
 import ClusterModel
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import AWSAPI
