@@ -478,6 +478,13 @@ import Testing
         var onAWS = try Self.stateOnAWS()
         for name in onAWS.machines.keys { onAWS.machines[name]?.make = onAWS.desired.spec.cloud.settings.make }
         // What the first formats did not have yet.
+        var company = try #require(onAWS.desired.spec.cloud.aws)
+        company.tags = ["team": "web"]
+        (company.permissionsBoundary, company.rolePath, company.volumeKey) = ("boundary", "/path/", "key")
+        (company.controlPlaneSecurityGroups, company.nodeSecurityGroups) = (["sg-1"], ["sg-2"])
+        (company.controlPlanePolicies, company.nodePolicies) = (["one"], ["another"])
+        (company.apiPrefixLists, company.sshPrefixLists) = (["pl-1"], ["pl-2"])
+        onAWS.desired.spec.cloud.aws = company
         var newer = state
         newer.desired.spec.addons = [AddonSpec(name: AddonSpec.dns)]
         // The files are read before anything is stored.
