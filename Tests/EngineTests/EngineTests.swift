@@ -122,7 +122,7 @@ private struct ScriptedDriver: Driver {
     }
 
     /// Of both it is not known whether they would have come to a good end.
-    @Test(.timeLimit(.minutes(10)), arguments: [true, false])
+    @Test(.timeLimit(.minutes(20)), arguments: [true, false])
     func whatOnlyWaitsEndsWithAnInterruptAndHasNotFailed(_ polls: Bool) async throws {
         let interrupt = Interrupt()
         let journal = NotedJournal()

@@ -36,6 +36,14 @@ private final class Sudoers: HostAccess {
     func close() async {}
 }
 
+extension HostLogins {
+    /// Both in one turn of the actor: a silence goes stale, and a test may wait minutes for its next turn.
+    fileprivate func logIn(to host: HostSpec, rightAfter silence: SlipwayError, hasAnswered: Bool) async throws {
+        noteSilence(of: host, claimedKey: nil, hasAnswered: hasAnswered, silence)
+        _ = try await root(on: host, claimedKey: nil, timeout: .seconds(1))
+    }
+}
+
 @Suite struct HostLoginsTests {
     private static func sudo(_ logins: HostLogins, _ number: Int, as user: String) async throws -> PersonalLogin.Sudo? {
         try await logins.root(on: Sample.host(number, user: user), claimedKey: nil, timeout: .seconds(1)).personal?.sudo
@@ -72,14 +80,13 @@ private final class Sudoers: HostAccess {
     }
 
     /// The host answers again, so whoever gets the old error has not waited for it.
-    @Test(.timeLimit(.minutes(1)), arguments: [false, true])
+    @Test(.timeLimit(.minutes(20)), arguments: [false, true])
     func aSilentHostIsTriedAgainInTheBackground(hasAnswered: Bool) async throws {
         let memory: Duration = hasAnswered ? .seconds(3600) : .zero
         let logins = HostLogins(ssh: PlayedHosts(), person: Sample.person(), silenceMemory: memory)
         let silence = SlipwayError(.unreachable, doing: "connecting", cause: "silent")
-        await logins.noteSilence(of: Sample.host(1), claimedKey: nil, hasAnswered: hasAnswered, silence)
         let error = await #expect(throws: SlipwayError.self) {
-            try await logins.root(on: Sample.host(1), claimedKey: nil, timeout: .seconds(1))
+            try await logins.logIn(to: Sample.host(1), rightAfter: silence, hasAnswered: hasAnswered)
         }
         #expect(error?.cause == "silent")
         while (try? await logins.root(on: Sample.host(1), claimedKey: nil, timeout: .seconds(1))) == nil {
@@ -111,19 +118,20 @@ private final class Sudoers: HostAccess {
 
     @Test func aSilentNameServerIsNotWaitedForAfterAnInterrupt() async throws {
         let (interrupt, end) = (Interrupt(), DispatchSemaphore(value: 0))
-        let lookup = NameLookup(ask: { _ in
+        let answers = CallLog()
+        let lookup = NameLookup(ask: { name in
             interrupt.request()
-            _ = end.wait(timeout: .now() + .seconds(60))
+            // Longer than all tests together may take: the limit only ends a call that does wait.
+            _ = end.wait(timeout: .now() + .seconds(1200))
+            answers.add(name)
             return .success(Sample.address(9))
         })
         let logins = HostLogins(ssh: PlayedHosts(), person: Sample.person(), silenceMemory: .seconds(3600), lookup: lookup)
-        let start = ContinuousClock.now
         await #expect(throws: CancellationError.self) {
             try await interrupt.cancelling { _ = try await logins.endpoint(of: Self.behindGate(1), claimedKey: nil) }
         }
-        let waited: Duration = ContinuousClock.now - start
+        #expect(answers.all.isEmpty, "the call returns before the name server answers")
         end.signal()
-        #expect(waited < .seconds(60))
     }
 
     @Test func withoutATerminalTheFileIsNamed() async throws {

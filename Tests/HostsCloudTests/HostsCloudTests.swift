@@ -51,6 +51,14 @@ private final class Site: Sendable {
     }
 }
 
+extension HostsCloud {
+    /// The actor keeps its turn between the two: the preflight's answers last seconds, and a test may wait minutes for its next turn.
+    fileprivate func observeRightAfterPreflight(of spec: Cluster) async throws -> CloudObservation {
+        try await preflight(spec)
+        return try await observe(Sample.identity)
+    }
+}
+
 @Suite struct HostsCloudTests {
     private let controlPlane = Sample.design(1, .controlPlane).name
     private let worker = Sample.design(2, .worker).name
@@ -99,8 +107,7 @@ private final class Site: Sendable {
         let site = try await Site.standing()
         let cloud = try site.cloud()
         let before = site.hosts.asked(.survey).count
-        try await cloud.preflight(Sample.cluster())
-        let seen = try await cloud.observe(Sample.identity)
+        let seen = try await cloud.observeRightAfterPreflight(of: Sample.cluster())
         #expect(seen.machines.map(\.name) == [controlPlane, worker])
         #expect(site.hosts.asked(.survey).count == before + 2)
         _ = try await cloud.observe(Sample.identity)

@@ -104,7 +104,8 @@ import Testing
     }
 
     @Test func answersHaveALimit() async throws {
-        let limits = KubernetesClient.Limits(call: .seconds(60), answerSize: 10_000)
+        var limits = KubernetesClient.Limits.patient
+        limits.answerSize = 10_000
         let padding = String(repeating: " ", count: 10_001)
         let error = try await nodesFailure([.json(Recorded.list([]) + padding)], limits: limits)
         #expect(error.retry == .permanent)

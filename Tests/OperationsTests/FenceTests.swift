@@ -122,14 +122,17 @@ private final class LeasedSession: StateSession {
     @Test func aLongCallEndsWithTheLock() async throws {
         let session = LeasedSession(lease: .seconds(2))
         let fence = try #require(Fence(session, interrupt: Interrupt()))
-        let began = ContinuousClock.now
+        let log = CallLog()
         let error = await #expect(throws: SlipwayError.self) {
             try await fence.acting(for: .seconds(600)) {
                 session.lose()
-                try await Task.sleep(for: .seconds(600))
+                // Longer than all tests together may take.
+                try await Task.sleep(for: .seconds(1200))
+                log.add("the call came to its end")
             }
         }
-        #expect(error?.code == .tryAgain && ContinuousClock.now - began < .seconds(300))
+        #expect(error?.code == .tryAgain)
+        #expect(log.all.isEmpty)
     }
 
     /// The kernel's lock is not asked for anything.

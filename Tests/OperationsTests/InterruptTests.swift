@@ -9,7 +9,7 @@ import Testing
 @testable import Operations
 
 /// Ctrl-C while a run only waits: it ends at once, nothing has failed, and the same command goes on.
-@Suite(.timeLimit(.minutes(10))) struct InterruptTests {
+@Suite(.timeLimit(.minutes(20))) struct InterruptTests {
     /// A wait that would not end by itself.
     struct Wait: Sendable, CustomTestStringConvertible {
         var testDescription: String

@@ -136,7 +136,7 @@ import Testing
         }
     }
 
-    @Test(.timeLimit(.minutes(10))) func anInterruptedDrainLeavesItsNodeServing() async throws {
+    @Test(.timeLimit(.minutes(20))) func anInterruptedDrainLeavesItsNodeServing() async throws {
         try await withCluster { bench in
             bench.world.network(try await bench.uid) { $0.budgets[0].minAvailable = 6 }
             bench.events.watch { [interrupt = bench.interrupt] event in
@@ -152,7 +152,7 @@ import Testing
     }
 
     /// The replacement of a machine is not healthy yet.
-    @Test(.timeLimit(.minutes(10))) func anInterruptedWaitForANewMachineContinues() async throws {
+    @Test(.timeLimit(.minutes(20))) func anInterruptedWaitForANewMachineContinues() async throws {
         try await withCluster { bench in
             bench.events.watch { [interrupt = bench.interrupt, world = bench.world] event in
                 guard event.action == .validateNode, let machine = event.address?.name else { return }

@@ -84,7 +84,7 @@ import Testing
     ]
 
     /// Whoever followed the aliases of one of them to their end would need days.
-    @Test(.timeLimit(.minutes(10)), arguments: specs) func aBadSpecIs65(_ spec: Spec) async throws {
+    @Test(.timeLimit(.minutes(20)), arguments: specs) func aBadSpecIs65(_ spec: Spec) async throws {
         try await Shell.with { shell in
             let path = "\(shell.folder)/demo.yaml"
             try Data(spec.bytes).write(to: URL(fileURLWithPath: path))

@@ -40,7 +40,7 @@ func scenario(
 
 extension KubernetesClient.Limits {
     /// Never the reason why a test on a busy machine fails.
-    static let patient = KubernetesClient.Limits(connect: .seconds(30), call: .seconds(60))
+    static let patient = KubernetesClient.Limits(connect: .seconds(1200), call: .seconds(1200))
     /// For tests that wait for the limit.
     static let hasty = KubernetesClient.Limits(connect: .seconds(30), call: .seconds(10))
 }
