@@ -25,6 +25,8 @@ enum AWSTags {
     static func ownGroups(_ role: MachineRole) -> String { "slipway.dev/own-groups-\(role.groupName)" }
     /// On instance profiles: the user's managed policies that are attached to the role (`TagNote`).
     static let ownPolicies = "slipway.dev/own-policies"
+    /// On instance profiles: those of `AWSNetworkDesign.nodeRights` that the role has (`TagNote`).
+    static let nodeRights = "slipway.dev/node-rights"
     /// Code points of a value.
     static let limit = 256
     /// Of one thing.

@@ -3,7 +3,7 @@ import ClusterModel
 import Foundation
 
 /// What the machines of a control plane may ask AWS for (`AWSNetworkDesign.permitted`). What add-ons change belongs to the cluster by its
-/// tag, and backups have a folder of the cluster's own.
+/// tag, and backups have a folder of the cluster's own. Workers share with them what is in `AWSNetworkDesign.nodeRights`.
 enum ControlPlanePermissions {
     /// Of a policy in the role of the control plane's machines.
     static func name(_ permission: String) -> String { "slipway-\(permission.prefix { $0 != ":" })" }
@@ -49,6 +49,9 @@ enum ControlPlanePermissions {
                 allow(["ec2:CreateTags"], where: ["StringEquals": ["ec2:CreateAction": "CreateSnapshot"]]),
                 allow(["ec2:CreateVolume", "ec2:DeleteSnapshot"], on: "\(arn):ec2:*:*:snapshot/*", where: own),
             ]
+        case AWSNetworkDesign.ecr:
+            // On every repository: one of another account decides by its own policy.
+            [allow(["ecr:BatchCheckLayerAvailability", "ecr:BatchGetImage", "ecr:GetAuthorizationToken", "ecr:GetDownloadUrlForLayer"])]
         default: []
         }
     }

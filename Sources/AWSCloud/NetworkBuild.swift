@@ -108,12 +108,13 @@ struct NetworkBuild: Sendable {
 
     // MARK: Roles
 
-    /// A role for each kind of machine. Slipway's own programs on machines ask AWS for nothing, so they permit nothing: add-ons on
-    /// the control plane, and what people install, may be given more.
+    /// A role for each kind of machine. Slipway's own programs on machines ask AWS for nothing, so they permit nothing: kubelet,
+    /// add-ons on the control plane, and what people install, may be given more.
     private func profiles() async throws {
         try await roles()
         try await changeBoundaries()
         try await changeOwnPolicies()
+        try await changeNodeRights()
         guard found.permitted != design.permitted else { return }
         let name = names.profile(.controlPlane)
         for permission in design.permitted where !found.permitted.contains(permission) {
@@ -123,11 +124,7 @@ struct NetworkBuild: Sendable {
                     policyName: ControlPlanePermissions.name(permission), roleName: name))
         }
         let wanted = Set(design.permitted.map(ControlPlanePermissions.name))
-        for policy in Set(found.permitted.map(ControlPlanePermissions.name)).subtracting(wanted).sorted() {
-            try await cloud.unlessDone("NoSuchEntity") {
-                _ = try await aws.send(IAM.DeleteRolePolicyRequest(policyName: policy, roleName: name))
-            }
-        }
+        try await cloud.revoke(found.permitted.filter { !wanted.contains(ControlPlanePermissions.name($0)) }, from: name)
         // Last: it says that all of it is done.
         _ = try await aws.send(
             IAM.TagInstanceProfileRequest(

@@ -161,6 +161,7 @@ struct NetworkRemoval: Sendable {
             let name = names.profile(role)
             if let profile = found.profiles[role] {
                 // Before the profile, whose tags tell of them.
+                try await cloud.revoke(profile.nodeRights.items, from: name)
                 let policies = profile.ownPolicies.items
                 if !policies.isEmpty { try await cloud.unlessDone("NoSuchEntity") { _ = try await cloud.detach(policies, from: name) } }
                 for its in profile.roles {
@@ -182,11 +183,7 @@ struct NetworkRemoval: Sendable {
 
     /// Also those that a run has left that was killed before it noted them.
     private func permissions(of role: String) async throws {
-        for permission in AWSNetworkDesign.askingAddons + [AWSNetworkDesign.backups] {
-            try await cloud.unlessDone("NoSuchEntity") {
-                _ = try await aws.send(IAM.DeleteRolePolicyRequest(policyName: ControlPlanePermissions.name(permission), roleName: role))
-            }
-        }
+        try await cloud.revoke(AWSNetworkDesign.askingAddons + [AWSNetworkDesign.backups], from: role)
     }
 
     /// Says what uses a thing that AWS calls in use for longer than its users take to go.

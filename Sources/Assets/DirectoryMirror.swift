@@ -68,7 +68,10 @@ public final class DirectoryMirror: ClosableAssetSource {
         return try await checked.value(for: file) { [self] in
             let doing = "getting \(wanted.title) from \(name)"
             let checksums = "\(Addresses.mirror(path)[wanted.upstream])/\(wanted.checksums)"
-            let hint = wanted.upstream == .kubernetes ? Self.layout : MirrorFolder.completing(path, architecture)
+            let completing = MirrorFolder.completing(path, architecture, with: wanted.upstream)
+            let hint = wanted.upstream == .kubernetes ? Self.layout : completing
+            // What is wrong is replaced, and all else stays.
+            let repair = "the mirror is damaged; " + completing
             let text = try await read(checksums, doing: doing, hint: hint)
             guard let expected = ChecksumText.digest(of: wanted.name, in: text) else {
                 throw SlipwayError(
@@ -103,7 +106,4 @@ public final class DirectoryMirror: ClosableAssetSource {
 
     private static let layout =
         "`make assets` prepares a mirror and prints its path; the folder must have the layout of the official release"
-
-    /// What is wrong is replaced, and all else stays.
-    private var repair: String { "the mirror is damaged; " + MirrorFolder.completing(path, architecture) }
 }

@@ -204,7 +204,8 @@ public final class HTTPMirror: ClosableAssetSource {
         guard wanted.upstream == .kubernetes, let version = KubernetesVersion(wanted.version) else {
             return isOfficial
                 ? "is \(wanted.upstream.variable) set to another address?"
-                : MirrorFolder.completing("FOLDER", architecture) + "; FOLDER is what \(addresses[.kubernetes]) serves"
+                : MirrorFolder.completing("FOLDER", architecture, with: wanted.upstream)
+                    + "; FOLDER is what \(addresses[.kubernetes]) serves"
         }
         for newest in [NewestFile.of(minor: (version.major, version.minor)), NewestFile.ofAll] {
             guard let text = try? await requests.text("\(addresses[.kubernetes])/\(newest)"), let found = NewestFile.version(text) else {

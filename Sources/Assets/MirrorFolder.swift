@@ -7,13 +7,15 @@ public enum MirrorFolder {
     /// Adds the release to the folder, which may hold others. What it has already is checked, and not copied again.
     /// - Parameters:
     ///   - image: the name of the pod sandbox's image.
+    ///   - extras: programs that only some clusters need.
     ///   - images: those that pods run.
     public static func add(
-        _ version: KubernetesVersion, imageNamed image: String, images: [ContainerImage] = [], from source: any ClosableAssetSource,
-        to folder: String
+        _ version: KubernetesVersion, imageNamed image: String, extras: [NodeBinary] = [], images: [ContainerImage] = [],
+        from source: any ClosableAssetSource, to folder: String
     ) async throws {
         let architecture = source.architecture
-        let files = try ReleaseFile.kubernetes(version, architecture) + ReleaseFile.companions(of: version, architecture)
+        let usual: [ReleaseFile] = try ReleaseFile.kubernetes(version, architecture) + ReleaseFile.companions(of: version, architecture)
+        let files: [ReleaseFile] = usual + extras.map { ReleaseFile.holding($0, architecture) }
         try await withThrowingTaskGroup(of: (ReleaseFile, AssetFile).self) { group in
             for file in files { group.addTask { (file, try await source.file(file)) } }
             for try await (file, asset) in group { try await keep(asset, as: file, in: folder) }
@@ -28,10 +30,11 @@ public enum MirrorFolder {
     }
 
     /// What brings a file that a mirror lacks, for hints. Mirrors have what went with a release when they were made.
-    static func completing(_ folder: String, _ architecture: Architecture) -> String {
-        "add it to the mirror, on a host that reaches the official releases: "
+    static func completing(_ folder: String, _ architecture: Architecture, with upstream: Upstream) -> String {
+        let flag = upstream == .ecrCredentialProvider ? " --ecr" : ""
+        return "add it to the mirror, on a host that reaches the official releases: "
             + "slipway get assets --assets official --arch \(architecture.rawValue) "
-            + "--kubernetes-version VERSION --mirror \(folder)"
+            + "--kubernetes-version VERSION\(flag) --mirror \(folder)"
     }
 
     /// Those that `make assets` has made on this host: the newest release of each, and its folder.

@@ -19,9 +19,13 @@ public struct NodeAsset: Sendable {
 extension ClosableAssetSource {
     /// Kubernetes' own programs, the pod sandbox's image and `images`; with `companions`, what a machine needs beside them, too.
     /// Asks nobody. Throws `.usage` for a release that the table does not have.
-    public func assets(for version: KubernetesVersion, companions: Bool, images: [ContainerImage] = []) throws -> [NodeAsset] {
-        let files =
-            try ReleaseFile.kubernetes(version, architecture) + (companions ? ReleaseFile.companions(of: version, architecture) : [])
+    /// - Parameter extras: programs that only some clusters need.
+    public func assets(
+        for version: KubernetesVersion, companions: Bool, extras: [NodeBinary] = [], images: [ContainerImage] = []
+    ) throws -> [NodeAsset] {
+        var files: [ReleaseFile] = ReleaseFile.kubernetes(version, architecture)
+        if companions { files += try ReleaseFile.companions(of: version, architecture) }
+        files += extras.map { ReleaseFile.holding($0, architecture) }
         let listed = files.map {
             NodeAsset(kind: .file($0), component: $0.component, version: $0.version, location: location(of: $0))
         }

@@ -43,6 +43,9 @@ public struct ReleaseFile: Sendable, Hashable {
         case .crictl:
             let name = "crictl-v\(version)-linux-\(arch).tar.gz"
             return file(name, checksums: "\(name).sha256")
+        case .ecrCredentialProvider:
+            let path = "linux/\(arch)/\(binary.name)-linux-\(arch)"
+            return file(path, checksums: "\(path).sha256")
         }
     }
 
@@ -59,7 +62,7 @@ public struct ReleaseFile: Sendable, Hashable {
     /// Where an archive has the binary; nil where the file is the binary itself.
     static func member(_ binary: NodeBinary, _ architecture: Architecture) -> String? {
         switch binary.upstream {
-        case .kubernetes, .registry, .runc: nil
+        case .kubernetes, .registry, .runc, .ecrCredentialProvider: nil
         case .etcd: "etcd-v\(binary.version)-linux-\(architecture.rawValue)/\(binary.name)"
         case .containerd: "bin/\(binary.name)"
         case .cniPlugins, .crictl: binary.name

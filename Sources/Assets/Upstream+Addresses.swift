@@ -10,6 +10,7 @@ extension Upstream {
         case .runc: "https://github.com/opencontainers/runc/releases/download"
         case .cniPlugins: "https://github.com/containernetworking/plugins/releases/download"
         case .crictl: "https://github.com/kubernetes-sigs/cri-tools/releases/download"
+        case .ecrCredentialProvider: "https://artifacts.k8s.io/binaries/cloud-provider-aws"
         case .registry: "https://registry.k8s.io"
         }
     }
@@ -23,6 +24,7 @@ extension Upstream {
         case .runc: "SLIPWAY_RUNC_URL"
         case .cniPlugins: "SLIPWAY_CNI_PLUGINS_URL"
         case .crictl: "SLIPWAY_CRICTL_URL"
+        case .ecrCredentialProvider: "SLIPWAY_ECR_PROVIDER_URL"
         case .registry: "SLIPWAY_REGISTRY_URL"
         }
     }

@@ -2,12 +2,14 @@ public import ClusterModel
 
 /// The binaries that Slipway brings to a node.
 public enum NodeBinaries {
-    /// Sorted by upstream and name. Throws `.usage` for a release that `ReleaseTable` does not have.
-    public static func all(for role: MachineRole, _ version: KubernetesVersion) throws -> [NodeBinary] {
+    /// Those of one upstream stand together. Throws `.usage` for a release that `ReleaseTable` does not have.
+    /// - Parameter ecr: whether the cluster pulls from ECR.
+    public static func all(for role: MachineRole, _ version: KubernetesVersion, ecr: Bool = false) throws -> [NodeBinary] {
         guard role.isOfNodes else { return [] }
         let isControlPlane = role == .controlPlane
         let kinds: [KubernetesBinary] = isControlPlane ? KubernetesBinary.allCases : [.kubelet, .proxy]
-        let own = kinds.map { NodeBinary($0, version) }.sorted { $0.name < $1.name }
+        var own: [NodeBinary] = kinds.map { NodeBinary($0, version) }.sorted { $0.name < $1.name }
+        if ecr { own += forECR(version) }
         guard VersionGates(version).bringsCompanions else { return own }
         let companions = try ReleaseTable.companions(of: version)
         func binaries(_ upstream: Upstream, _ version: String, _ names: [String]) -> [NodeBinary] {
@@ -20,10 +22,17 @@ public enum NodeBinaries {
             + binaries(.runc, companions.runc, ["runc"])
     }
 
+    /// What kubelet needs to pull from ECR: nothing where it has a provider built in.
+    public static func forECR(_ version: KubernetesVersion) -> [NodeBinary] {
+        VersionGates(version).asksCloudForCredentials ? [] : [ReleaseTable.ecrCredentialProvider]
+    }
+
     /// What `NodePaths.binariesVersion` holds once all binaries are there: the release on its first line, then a line for each
     /// other upstream's.
-    public static func note(for role: MachineRole, _ version: KubernetesVersion) throws -> String {
-        let others = try all(for: role, version).filter { $0.upstream != .kubernetes }.map { "\($0.upstream.rawValue) \($0.version)" }
+    public static func note(for role: MachineRole, _ version: KubernetesVersion, ecr: Bool = false) throws -> String {
+        let others = try all(for: role, version, ecr: ecr).filter { $0.upstream != .kubernetes }.map {
+            "\($0.upstream.rawValue) \($0.version)"
+        }
         return (["\(version)"] + Set(others).sorted()).map { $0 + "\n" }.joined()
     }
 
@@ -49,8 +58,8 @@ public enum NodeBinaries {
     private static let megabytesForUpgrade = 500
 
     /// The lines after the first of a note, as `HostFacts.companions` has them.
-    public static func companions(for role: MachineRole, _ version: KubernetesVersion) throws -> [String] {
-        try note(for: role, version).split(separator: "\n").dropFirst().map(String.init)
+    public static func companions(for role: MachineRole, _ version: KubernetesVersion, ecr: Bool = false) throws -> [String] {
+        try note(for: role, version, ecr: ecr).split(separator: "\n").dropFirst().map(String.init)
     }
 }
 

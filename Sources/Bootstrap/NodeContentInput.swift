@@ -23,6 +23,7 @@ public struct NodeContentInput: Sendable, Hashable {
     /// Where pods ask for names; nil without a name service.
     public var dnsAddress: IPv4Address?
     public var registries: [RegistrySpec] = []
+    public var pullsFromECR = false
     public var backups = BackupSpec()
     /// Of the cluster's cloud; nil where it has none.
     public var region: String?
@@ -76,6 +77,7 @@ public struct NodeContentInput: Sendable, Hashable {
         podMTU = spec.cloud.settings.podMTU
         dnsAddress = spec.dnsAddress
         registries = spec.registries ?? []
+        pullsFromECR = spec.pullsFromECR
         backups = spec.backups ?? BackupSpec()
         region = spec.cloud.place.region
         oidc = spec.access.oidc

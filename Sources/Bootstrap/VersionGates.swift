@@ -32,7 +32,8 @@ struct VersionGates: Sendable {
     var hasFailCgroupV1: Bool { version.isAtLeast(1, 31) }
     /// Keeps kubelet's image garbage collection from the pause image; later releases ask the runtime.
     var namesPauseImage: Bool { !version.isAtLeast(1, 35) }
-    /// Kubelet looks for a cloud's registry credentials by itself, by asking the cloud's metadata service.
+    /// Kubelet looks for a cloud's registry credentials by itself, by asking the cloud's metadata service. It does so whatever
+    /// its `--cloud-provider`; later releases need a credential provider.
     var asksCloudForCredentials: Bool { !version.isAtLeast(1, 27) }
     /// Control plane nodes are tainted by the old key, both, or the new one, as kubeadm did it.
     var controlPlaneTaintKeys: [String] {

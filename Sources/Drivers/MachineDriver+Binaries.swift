@@ -8,7 +8,8 @@ extension MachineDriver {
         _ version: KubernetesVersion, on machine: String, state: ClusterState, context: StepContext
     ) async throws -> StepOutcome {
         let role = state.machines[machine]?.role ?? .worker
-        let note = try NodeBinaries.note(for: role, version)
+        let ecr = state.desired.spec.pullsFromECR
+        let note = try NodeBinaries.note(for: role, version, ecr: ecr)
         let present = try await login.run(
             "cat \(NodePaths.binariesVersion) 2>/dev/null || true", on: machine, state: state, doing: "reading the versions of the binaries"
         )
@@ -25,7 +26,7 @@ extension MachineDriver {
             return .unchanged
         }
         let source = try await assets(for: machine, state: state)
-        var binaries = try NodeBinaries.all(for: role, version)
+        var binaries = try NodeBinaries.all(for: role, version, ecr: ecr)
         let there = try await digests(binaries.map(\.path), on: machine, state: state)
         if reachesOutside { binaries = try await fetch(binaries, there: there, from: source, on: machine, state: state, context: context) }
         let endpoint = try await login.endpoint(machine, state: state)

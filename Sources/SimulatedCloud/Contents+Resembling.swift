@@ -41,7 +41,8 @@ extension SimulatedWorld.Contents {
                 machine.hasPauseImage = true
                 machine.hasEtcdData = record.role == .controlPlane
                 if let version = state.desired.spec.kubernetesVersion {
-                    machine.files[NodePaths.binariesVersion] = (try? NodeBinaries.note(for: record.role, version)).map { SimulatedFile($0) }
+                    let note: String? = try? NodeBinaries.note(for: record.role, version, ecr: state.desired.spec.pullsFromECR)
+                    machine.files[NodePaths.binariesVersion] = note.map { SimulatedFile($0) }
                 }
             }
             machines[record.name] = machine

@@ -122,6 +122,7 @@ public struct ReleaseServer: Sendable {
             "SLIPWAY_RELEASE_URL": "\(url)/kubernetes", "SLIPWAY_ETCD_URL": "\(url)/etcd", "SLIPWAY_CONTAINERD_URL": "\(url)/containerd",
             "SLIPWAY_RUNC_URL": "\(url)/runc", "SLIPWAY_CNI_PLUGINS_URL": "\(url)/cni-plugins",
             "SLIPWAY_CRICTL_URL": "\(url)/crictl", "SLIPWAY_REGISTRY_URL": "\(url)/registry",
+            "SLIPWAY_ECR_PROVIDER_URL": "\(url)/ecr-credential-provider",
         ]
     }
 }

@@ -134,6 +134,26 @@ import Testing
         }
     }
 
+    @Test func aMirrorGetsTheProviderForECRWhenAsked() async throws {
+        let provider = ReleaseTable.ecrCredentialProvider
+        let path = "/ecr-credential-provider/v\(provider.version)/linux/amd64/ecr-credential-provider-linux-amd64"
+        let digest = ReleaseServer.digest(Array("program".utf8))
+        let published: @Sendable (LoopbackServer.Request) -> LoopbackServer.Answer? = { request in
+            if request.path == path { return .ok("program") }
+            return request.path == "\(path).sha256" ? .ok(digest) : nil
+        }
+        let folder = try TemporaryFolder()
+        try await serving(published) { (source, _) async throws -> Void in
+            let before = DirectoryMirror(path: folder.path, architecture: .amd64, cache: AssetCache(root: cache.path))
+            let error = await #expect(throws: SlipwayError.self) { try await before.binary(provider) }
+            #expect(error?.hint?.contains(" --ecr --mirror ") == true)
+            try await MirrorFolder.add(Self.version, imageNamed: "slipway.dev/pause:1", extras: [provider], from: source, to: folder.path)
+            let after = DirectoryMirror(path: folder.path, architecture: .amd64, cache: AssetCache(root: cache.path))
+            let file = try await after.binary(provider)
+            #expect(file.sha256 == digest)
+        }
+    }
+
     @Test func aMirrorOfARelease() async throws {
         let folder = try TemporaryFolder()
         try await serving { (source, _) async throws -> Void in

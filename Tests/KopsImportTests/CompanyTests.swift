@@ -40,6 +40,13 @@ import Testing
         #expect(new.report.lost.count == 21 - room)
     }
 
+    @Test func accessToTheRegistryIsTakenIfItIsOn() throws {
+        let new = try Sample(cluster: "iam: {allowContainerRegistry: true}").imported()
+        #expect(new.aws.pullFromECR == true)
+        let off = try Sample(cluster: "iam: {allowContainerRegistry: false}").imported()
+        #expect(off.aws.pullFromECR == nil)
+    }
+
     @Test func theBoundaryIsTakenIfItIsAnARN() throws {
         let new = try Sample(cluster: "iam: {permissionsBoundary: '\(Self.policy)'}").imported()
         #expect(new.aws.permissionsBoundary == Self.policy)

@@ -8,7 +8,7 @@ import Testing
 
     /// Each adds one field.
     private static let ofCluster: [Case] = [
-        ("iam: {allowContainerRegistry: true}", .lost), ("iam: {allowContainerRegistry: false}", .ignored), ("iam: {}", .ignored),
+        ("iam: {allowContainerRegistry: true}", .carried), ("iam: {allowContainerRegistry: false}", .ignored), ("iam: {}", .ignored),
         ("additionalPolicies: {node: '${aws:username}'}", .lost), ("externalPolicies: {node: [arn]}", .lost),
         ("serviceAccountIssuerDiscovery: {enableAWSOIDCProvider: true}", .lost), ("fileAssets: [{content: '${HOME}'}]", .lost),
         ("hooks: [{name: a}]", .lost), ("hooks: []", .ignored), ("kubeAPIServer: {maxRequestsInflight: 9}", .lost),

@@ -8,7 +8,7 @@ import Testing
         kind: Cluster
         metadata: {name: old.example.com}
         spec:
-          iam: {allowContainerRegistry: true}
+          isolateMasters: true
           subnets: [{name: a, zone: us-east-1a, type: Public}]
 
         """
@@ -25,7 +25,7 @@ import Testing
         try await Shell.with { shell in
             let run = await shell.run("import", "kops", "-", "--name", "demo", input: Self.all)
             #expect(run.code == 0, "\(run.messages)")
-            #expect(run.messages.contains("lost     spec.iam.allowContainerRegistry\n         -> nodes cannot pull from ECR"))
+            #expect(run.messages.contains("lost     spec.isolateMasters\n         -> the control plane can reach"))
             #expect(run.messages.contains("carried  master:spec.role\n"))
             #expect(run.messages.hasSuffix("1 field carried, 4 changed, 1 lost, 5 ignored\n"))
             expectFits(run.messages, 80)

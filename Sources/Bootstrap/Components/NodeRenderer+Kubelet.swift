@@ -14,6 +14,7 @@ extension NodeRenderer {
             kubeconfig, server: "https://\(input.apiHost):\(NodePorts.api)", certificate: current, key: current, part: .pool,
             effect: .restart([.kubelet]))
         addConfiguration(configuration, try YAMLText.text(kubeletConfiguration), part: .machine, effect: .restart([.kubelet]))
+        try addCredentialProvider()
         addScript("slipway-kubelet-prepare", NodeTemplates.kubeletPrepareScript, effect: .nothing)
         addScript("slipway-network-gate", NodeTemplates.networkGateScript, effect: .nothing)
         addUnit(
@@ -70,6 +71,10 @@ extension NodeRenderer {
         if gates.asksForRemoteRuntime { command.flag("container-runtime", "remote") }
         if !gates.configuresRuntimeEndpoint { command.flag("container-runtime-endpoint", "unix://\(NodePaths.containerdSocket)") }
         command.flag("hostname-override", input.machine)
+        if let provider = credentialProvider {
+            command.flag("image-credential-provider-bin-dir", NodeBinary.folder(provider.upstream, provider.version))
+            command.flag("image-credential-provider-config", NodePaths.credentialProviders)
+        }
         command.flag("kubeconfig", kubeconfig)
         command.flag("node-ip", input.late.address)
         // NodeRestriction allows a node few labels on itself; all others come through the API.

@@ -3,6 +3,7 @@ public enum Upstream: String, Codable, Sendable, CaseIterable {
     case kubernetes, etcd, containerd, runc
     case cniPlugins = "cni-plugins"
     case crictl
+    case ecrCredentialProvider = "ecr-credential-provider"
     /// Serves the pod sandbox's image, which is published as an image only.
     case registry
 }

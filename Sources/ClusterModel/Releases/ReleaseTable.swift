@@ -24,6 +24,9 @@ public enum ReleaseTable {
     /// The minor releases of Kubernetes 1 that the table has.
     public static let minors = 20...36
 
+    /// One for all releases: it speaks version 1 of kubelet's protocol for credential providers, and never asks the API.
+    public static let ecrCredentialProvider = NodeBinary(.ecrCredentialProvider, "1.36.2", "ecr-credential-provider")
+
     /// Throws `.usage` for a release that the table does not have.
     public static func companions(of version: KubernetesVersion) throws -> Companions {
         guard version.major == 1, let etcd = etcds.first(where: { $0.minors.contains(version.minor) }), let pause = pauses[version.minor],

@@ -4,6 +4,7 @@ import ClusterModel
 extension Conversion {
     mutating func convertCompanyRules() {
         convertBoundary()
+        convertRegistryAccess()
         // v1alpha3 has another name for the role.
         let ofControlPlane = old["externalPolicies.master"].children + old["externalPolicies.control-plane"].children
         aws.controlPlanePolicies = convertPolicies(ofControlPlane, of: .controlPlane, to: "aws.controlPlanePolicies")
@@ -11,6 +12,13 @@ extension Conversion {
         aws.controlPlaneSecurityGroups = convertSecurityGroups(of: .controlPlane, to: "aws.controlPlaneSecurityGroups")
         aws.nodeSecurityGroups = convertSecurityGroups(of: .node, to: "aws.nodeSecurityGroups")
         convertVolumeKey()
+    }
+
+    private mutating func convertRegistryAccess() {
+        let field = old["iam.allowContainerRegistry"]
+        guard field.flag == true else { return }
+        aws.pullFromECR = true
+        ledger.record(field, .carried("aws.pullFromECR: repositories of other accounts must allow the new cluster's roles"))
     }
 
     private mutating func convertBoundary() {

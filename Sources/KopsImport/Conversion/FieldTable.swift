@@ -171,9 +171,6 @@ enum FieldTable {
             .lost("claims are not checked, so every user of the issuer can log in: bind roles only to named users and groups"),
             ["spec.kubeAPIServer.oidcRequiredClaim"]),
         Row(
-            .lost("nodes cannot pull from ECR: give the pods' namespaces an imagePullSecret, and renew it every 12 hours"),
-            ["spec.iam.allowContainerRegistry"]),
-        Row(
             .lost("pods get no IAM roles: give them credentials in a Secret"),
             [
                 "spec.iam.serviceAccountExternalPermissions", "spec.iam.useServiceAccountExternalPermissions",
@@ -233,7 +230,7 @@ enum FieldTable {
                 "spec.kubernetesVersion", "spec.kubernetesApiAccess", "spec.sshAccess", "spec.masterPublicName", "spec.networkID",
                 "spec.networkCIDR", "spec.additionalNetworkCIDRs", "spec.nonMasqueradeCIDR", "spec.podCIDR", "spec.serviceClusterIPRange",
                 "spec.api.loadBalancer.type", "spec.subnets.*.cidr", "spec.subnets.*.id", "spec.subnets.*.egress", "spec.subnets.*.zone",
-                "spec.iam.permissionsBoundary",
+                "spec.iam.permissionsBoundary", "spec.iam.allowContainerRegistry",
             ]),
     ]
 

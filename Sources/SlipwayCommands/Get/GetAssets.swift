@@ -27,6 +27,7 @@ struct GetAssets: AsyncParsableCommand {
     @Option(help: ArgumentHelp("amd64 or arm64. Default: this machine's.", valueName: "arch")) var arch: Architecture?
     @Option(help: ArgumentHelp("official, or a mirror: a folder or a URL (or $SLIPWAY_ASSETS).", valueName: "source")) var assets: String?
     @Flag(help: "Also what the machine images of a cloud may lack.") var all = false
+    @Flag(help: "Also the program with which nodes on AWS pull from ECR.") var ecr = false
     @Flag(help: "Bring it into the cache.") var fetch = false
     @Option(
         help: ArgumentHelp("Bring all of it into this folder, a mirror that --assets takes.", valueName: "folder"), completion: .directory)
@@ -82,10 +83,11 @@ struct GetAssets: AsyncParsableCommand {
             for image in images where try await source.has(image) { there.append(image) }
             images = there
         }
-        let listed = try source.assets(for: version, companions: all || mirror != nil, images: images)
+        let extras: [NodeBinary] = ecr ? NodeBinaries.forECR(version) : []
+        let listed = try source.assets(for: version, companions: all || mirror != nil, extras: extras, images: images)
         if let mirror {
             try await MirrorFolder.add(
-                version, imageNamed: NodeImages.pause, images: images, from: source, to: URL(fileURLWithPath: mirror).path)
+                version, imageNamed: NodeImages.pause, extras: extras, images: images, from: source, to: URL(fileURLWithPath: mirror).path)
         }
         guard fetch else { return listed.map { item($0, nil) } }
         return try await withThrowingTaskGroup(of: (Int, AssetFile).self) { group in

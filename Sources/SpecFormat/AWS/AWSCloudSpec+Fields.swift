@@ -59,6 +59,7 @@ extension AWSCloudSpec {
             "controlPlanePolicies", \.controlPlanePolicies, .lines,
             "The ARN of a managed policy for the role of the control plane's machines."),
         SpecField("nodePolicies", \.nodePolicies, .lines, "The ARN of a managed policy for the workers' role."),
+        SpecField("pullFromECR", \.pullFromECR, .flag, "Whether nodes pull images from ECR with their machine's role. Default: false."),
         SpecField("apiPrefixLists", \.apiPrefixLists, .lines, "The id of a managed prefix list that may reach the API."),
         SpecField("sshPrefixLists", \.sshPrefixLists, .lines, "The id of a managed prefix list that may reach SSH."),
     ]

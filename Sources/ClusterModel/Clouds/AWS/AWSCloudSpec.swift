@@ -45,6 +45,8 @@ public struct AWSCloudSpec: Codable, Sendable, Equatable {
     public var apiPrefixLists: [String]?
     /// The same for SSH.
     public var sshPrefixLists: [String]?
+    /// Whether nodes pull images from ECR with their machine's role. Nil: they don't.
+    public var pullFromECR: Bool?
 
     public init(
         region: String, vpcID: String? = nil, vpcCIDR: IPv4CIDR = SpecDefaults.vpcCIDR, subnets: [String: String]? = nil,
@@ -87,6 +89,10 @@ public struct AWSCloudSpec: Codable, Sendable, Equatable {
     /// AWS lets the network have 50 tags. Slipway's are up to 17, the long ones in their pieces, and one for the control plane. Each
     /// pool takes one of the rest, and so does each of `tags`.
     public static let spareTags = 32
+}
+
+extension ClusterSpec {
+    public var pullsFromECR: Bool { cloud.aws?.pullFromECR == true }
 }
 
 /// Where machines are.

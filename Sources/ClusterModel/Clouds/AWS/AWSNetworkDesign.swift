@@ -72,6 +72,9 @@ public struct AWSNetworkDesign: Sendable, Equatable {
     public let ownGroups: [MachineRole: [String]]
     /// The same for managed policies of machines' roles: ARNs.
     public let ownPolicies: [MachineRole: [String]]
+    /// What the roles of all nodes are permitted: `ecr`, or nothing.
+    public let nodeRights: [String]
+    public static let ecr = "ecr"
     public static let askingAddons = ["load-balancer", "snapshots", "storage"]
     public static let backups = "backups"
     private static func backups(to folder: S3Folder) -> String { "\(backups):\(folder.path)" }
@@ -122,6 +125,7 @@ public struct AWSNetworkDesign: Sendable, Equatable {
         tags = aws.tags ?? [:]
         boundary = aws.permissionsBoundary
         rolePath = aws.rolePath
+        nodeRights = spec.pullsFromECR ? [Self.ecr] : []
         ownGroups = Self.byRole { aws.securityGroups(of: $0) }
         ownPolicies = Self.byRole { aws.policies(of: $0) }
         loadBalancers =
@@ -177,6 +181,9 @@ public struct AWSNetworkDesign: Sendable, Equatable {
             parts[AWSNetworkPart.listener(loadBalancer.suffix)] = "tcp \(NodePorts.api)"
         }
         if let dnsName { parts[AWSNetworkPart.record(dnsName)] = AWSNetworkPart.pointsToAPI }
+        for role in MachineRole.ofNodes where !nodeRights.isEmpty {
+            parts[AWSNetworkPart.ownRights(role)] = nodeRights.joined(separator: ", ")
+        }
         for (key, value) in tags { parts[AWSNetworkPart.ownTag(key)] = value }
         for role in MachineRole.ofNodes { parts[AWSNetworkPart.ownBoundary(role)] = boundary }
         for (role, ids) in ownGroups { parts[AWSNetworkPart.ownGroups(role)] = ids.joined(separator: ", ") }
@@ -285,6 +292,7 @@ public enum AWSNetworkPart {
     public static func listener(_ suffix: String) -> String { "listener \(suffix)" }
     /// What the user has added by the spec: it goes when the spec no longer has it.
     public static func isOwn(_ part: String) -> Bool { part.hasPrefix("own ") }
+    public static func ownRights(_ role: MachineRole) -> String { "own rights \(role.groupName)" }
     public static func ownTag(_ key: String) -> String { "own tag \(key)" }
     public static func ownPolicies(_ role: MachineRole) -> String { "own policies \(role.groupName)" }
     public static func ownGroups(_ role: MachineRole) -> String { "own security groups \(role.groupName)" }

@@ -1,0 +1,38 @@
+import AWSAPI
+import AWSRequests
+import ClusterModel
+
+extension NetworkBuild {
+    /// Gives both roles of nodes a policy for each of the design's `nodeRights`, and takes away those that it no longer has.
+    func changeNodeRights() async throws {
+        let wanted: [String] = design.nodeRights
+        for role in MachineRole.ofNodes {
+            let name = names.profile(role)
+            let noted: TagNote = found.profiles[role]?.nodeRights ?? TagNote([])
+            guard noted != TagNote(wanted) else { continue }
+            try await write(noted.onTheWay(to: wanted), as: AWSTags.nodeRights, on: name)
+            try await cloud.revoke(noted.items.filter { !wanted.contains($0) }, from: name)
+            for right in wanted {
+                let document = try ControlPlanePermissions.document(for: right, cluster: request.cluster, region: aws.region)
+                _ = try await aws.send(
+                    IAM.PutRolePolicyRequest(policyDocument: document, policyName: ControlPlanePermissions.name(right), roleName: name))
+            }
+            try await write(TagNote(wanted), as: AWSTags.nodeRights, on: name)
+        }
+    }
+}
+
+extension AWSCloud {
+    /// Deletes Slipway's policies for these from a role, as far as they are there.
+    func revoke(_ rights: [String], from role: String) async throws {
+        for right in rights {
+            try await unlessDone("NoSuchEntity") {
+                _ = try await aws.send(IAM.DeleteRolePolicyRequest(policyName: ControlPlanePermissions.name(right), roleName: role))
+            }
+        }
+    }
+}
+
+extension IAM.InstanceProfile {
+    var nodeRights: TagNote { TagNote(AWSTags.nodeRights, iam: tags) }
+}

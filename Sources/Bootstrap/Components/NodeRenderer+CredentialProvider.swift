@@ -1,0 +1,25 @@
+import ClusterModel
+
+extension NodeRenderer {
+    /// The program that kubelet asks for a login to ECR. Kubelet does not start without it, so it is among the machine's binaries, which
+    /// come before its content.
+    var credentialProvider: NodeBinary? { input.pullsFromECR ? NodeBinaries.forECR(input.version).first : nil }
+
+    mutating func addCredentialProvider() throws {
+        guard let program = credentialProvider else { return }
+        let provider: JSONValue = [
+            "name": .string(program.name), "apiVersion": "credentialprovider.kubelet.k8s.io/v1", "args": ["get-credentials"],
+            "defaultCacheDuration": "12h",
+            // A star stands for one label of a host's name.
+            "matchImages": ["*.dkr.ecr.*.amazonaws.com", "*.dkr.ecr.*.amazonaws.com.cn", "*.dkr.ecr-fips.*.amazonaws.com"],
+        ]
+        let configuration: JSONValue = [
+            "apiVersion": "kubelet.config.k8s.io/v1", "kind": "CredentialProviderConfig", "providers": .array([provider]),
+        ]
+        addConfiguration(NodePaths.credentialProviders, try YAMLText.text(configuration), part: .pool, effect: .restart([.kubelet]))
+    }
+}
+
+extension NodePaths {
+    static let credentialProviders = "\(kubernetes)/credential-providers.yaml"
+}

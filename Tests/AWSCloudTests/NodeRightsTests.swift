@@ -1,0 +1,56 @@
+import AWSRequests
+import ClusterModel
+import Foundation
+import TestSupport
+import Testing
+
+@testable import AWSAPI
+@testable import AWSCloud
+
+@Suite("Rights to pull from ECR", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
+struct NodeRightsTests {
+    private func rolesWithPolicy(_ account: Account) async throws -> Int {
+        var count = 0
+        for role in MachineRole.ofNodes {
+            let name = AWSNames(cluster: Sample.identity).profile(role)
+            let policies: [String] = try await account.owner().send(IAM.ListRolePoliciesRequest(roleName: name)).policyNames
+            if policies.contains("slipway-ecr") { count += 1 }
+        }
+        return count
+    }
+
+    private func differences(_ spec: ClusterSpec, _ cloud: AWSCloud) async throws -> [String] {
+        let seen: [String: String] = try await cloud.observe(Sample.identity).network?.parts ?? [:]
+        let wanted: [String: String] = try spec.networkParts() ?? [:]
+        return NetworkDifference.reasons(on: .aws, desired: wanted, observed: seen).map(\.field)
+    }
+
+    @Test func `They are given, taken away after a run that broke off, and deleted`() async throws {
+        let account = try await Account()
+        let before = try await account.listing()
+        let cloud = try account.cloud()
+        let off = Sample.spec(zones: ["us-east-1a"])
+        var on = off
+        on.cloud.aws?.pullFromECR = true
+        _ = try await cloud.ensureNetwork(Sample.network(on))
+        #expect(try await rolesWithPolicy(account) == 2)
+        #expect(try await differences(on, cloud) == [])
+        #expect(try await differences(off, cloud) == ["own rights control-plane", "own rights nodes"])
+        let role = AWSNames(cluster: Sample.identity).profile(.worker)
+        let policy = try await account.owner().send(IAM.GetRolePolicyRequest(policyName: "slipway-ecr", roleName: role))
+        #expect(policy.policyDocument?.contains("ecr:GetAuthorizationToken") == true)
+
+        let lacking = try account.cloud(lacking: "DeleteRolePolicy")
+        let network = Sample.network(off)
+        await #expect(throws: SlipwayError.self) { try await lacking.ensureNetwork(network) }
+        #expect(try await differences(on, cloud).count == 1)
+        _ = try await cloud.ensureNetwork(network)
+        #expect(try await rolesWithPolicy(account) == 0)
+        #expect(try await differences(off, cloud) == [])
+
+        _ = try await cloud.ensureNetwork(Sample.network(on))
+        #expect(try await rolesWithPolicy(account) == 2)
+        try await cloud.deleteNetwork(Sample.identity)
+        #expect(try await account.listing() == before)
+    }
+}

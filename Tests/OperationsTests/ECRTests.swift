@@ -1,0 +1,61 @@
+import Bootstrap
+import ClusterModel
+import Engine
+import Foundation
+import Planning
+import SimulatedCloud
+import StateStore
+import TestSupport
+import Testing
+
+@testable import Operations
+
+/// `aws.pullFromECR` is switched for a cluster that runs.
+@Suite struct ECRTests {
+    private static let program: String = ReleaseTable.ecrCredentialProvider.path
+    private static let configuration = "/etc/kubernetes/credential-providers.yaml"
+
+    private static func cluster(ecr: Bool?) -> Cluster {
+        var cluster = Fixtures.cluster()
+        cluster.spec.kubernetesVersion = SupportedVersions.example
+        cluster.spec.cloud = CloudSpec(provider: .aws, aws: AWSCloudSpec(region: "eu-central-1"))
+        cluster.spec.cloud.aws?.pullFromECR = ecr
+        return cluster
+    }
+
+    private static let made = CreatedCluster(cluster(ecr: nil), provider: .aws, versions: [SupportedVersions.example])
+
+    private func workerHas(_ path: String, _ bench: Bench) -> Bool {
+        bench.world.with { $0.machines[Bench.worker]?.files[path] != nil }
+    }
+
+    @Test func kubeletHearsOfItsProgramOnlyOnceThatIsThere() async throws {
+        try await Self.made.copy(movesTags: true) { (bench: Bench) async throws -> Void in
+            #expect(!workerHas(Self.program, bench))
+            let upload = "upload to \(Bench.worker): \(Self.program)"
+            bench.world.fail { (what: String, _: Bool) -> (any Error)? in
+                what == upload ? SlipwayError(.failed, doing: "uploading", cause: "the disk is full") : nil
+            }
+            _ = try? await bench.update(Self.cluster(ecr: true))
+            #expect(!workerHas(Self.program, bench))
+            #expect(!workerHas(Self.configuration, bench))
+
+            bench.world.fail(nil)
+            try await bench.update(Self.cluster(ecr: true))
+            #expect(workerHas(Self.program, bench))
+            #expect(workerHas(Self.configuration, bench))
+            try await expectSettled(bench)
+
+            try await bench.update(Self.cluster(ecr: nil))
+            #expect(workerHas(Self.program, bench), "a kubelet with the old flags may still start")
+            try await expectSettled(bench)
+        }
+    }
+
+    private func expectSettled(_ bench: Bench) async throws {
+        let problems: [String: [String]] = try await bench.validate()
+        #expect(problems.isEmpty, "\(problems)")
+        let again = try await bench.update()
+        #expect(again.plan.isEmpty)
+    }
+}
