@@ -48,6 +48,7 @@ let nodeTemplates = [
     "node-host-key-proof.sh", "node-host-key-stage.sh", "node-install.sh",
     "node-kube-apiserver.service", "node-kube-proxy.service", "node-kubelet-prepare.sh", "node-kubelet.service",
     "node-network-gate.sh", "node-observe.sh", "node-pod-bridge.service", "node-pod-bridge.sh", "node-required-programs.sh",
+    "node-spot-notice.service", "node-spot-notice.sh",
 ]
 
 /// Scripts and configuration of local machines, under `templates/`.

@@ -32,6 +32,8 @@ public enum NodeTemplates {
     public static var podBridgeUnit: String { text(PackageResources.node_pod_bridge_service) }
     public static var podBridgeScript: String { text(PackageResources.node_pod_bridge_sh) }
     public static var requiredToolsScript: String { text(PackageResources.node_required_programs_sh) }
+    public static var spotNoticeUnit: String { text(PackageResources.node_spot_notice_service) }
+    public static var spotNoticeScript: String { text(PackageResources.node_spot_notice_sh) }
 
     private static func text(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
 }

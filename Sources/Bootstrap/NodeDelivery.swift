@@ -77,6 +77,10 @@ extension NodeContent {
             case .replace: effects.replaces.append(path)
             }
         }
+        if paths.contains(where: { SpotNotice.paths.contains($0) && file(at: $0) != nil }) {
+            effects.reloadsUnits = true
+            effects.starts = [SpotNotice.unit]
+        }
         effects.restart = services.filter(restarted.contains)
         effects.reload = services.filter { reloaded.contains($0) && !restarted.contains($0) }
         return effects
@@ -90,6 +94,8 @@ public struct ContentEffects: Sendable, Equatable {
     public var reloadsUnits = false
     public var reload: [NodeService] = []
     public var restart: [NodeService] = []
+    /// Units that no step of a plan starts. They start anew, whether they run or not.
+    public var starts: [String] = []
     /// Changed files that ask for another machine. On a machine that never ran with the old ones they mean nothing.
     public var replaces: [String] = []
 

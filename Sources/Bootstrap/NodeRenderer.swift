@@ -48,6 +48,7 @@ struct NodeRenderer {
         try copy.addContainerd()
         try copy.addProxy()
         try copy.addKubelet()
+        if input.isSpot { try copy.addSpotNotice() }
         copy.addCAs()
         // Who may log in to a host is for its owner to say.
         if !input.provider.traits.borrowsHosts { copy.addLogins() }

@@ -31,6 +31,9 @@ def recipe():
         "/etc/systemd/system/slipway-local-setup.service": host.template("local-setup.service"),
         "/usr/lib/slipway/local-setup": host.template("local-setup.sh"),
         "/etc/cloud/cloud.cfg": host.read(f"{os.path.dirname(__file__)}/image/cloud.cfg"),
+        # Spot instances ask their own loopback address for AWS' notice. A story that gives one listens there.
+        "/etc/systemd/system/slipway-spot-notice.service.d/world.conf":
+            "[Service]\nEnvironment=AWS_EC2_METADATA_SERVICE_ENDPOINT=http://127.0.0.1:8169\n",
     }
     assert all(files.values()), "a file of the recipe is missing"
     # An instance has a kernel of its own, and kube-proxy sets up its table of connections. Here both files are the machine's own, as

@@ -45,6 +45,8 @@ public struct NodeDesign: Codable, Sendable, Equatable {
     public static let unbalancedLabel = "node.kubernetes.io/exclude-from-external-load-balancers"
     /// Its value on nodes that are about to leave. Any other one is there to stay.
     public static let leavingValue = "leaving"
+    /// Its value on spot instances that AWS is about to take back. The machine writes it itself (`node-spot-notice.sh`).
+    public static let noticeValue = "spot-notice"
 
     /// On every node: the keys of the labels, and the taints, that Slipway put there. What leaves the spec leaves the node, and
     /// what others put there stays.

@@ -32,7 +32,7 @@ extension NodeObservation {
         return NodeMarks(
             labels: labels.filter {
                 !ownLabels.contains($0.key) && !Self.isOfKubernetes(label: $0.key)
-                    && !($0.key == NodeDesign.unbalancedLabel && isUnbalanced)
+                    && !($0.key == NodeDesign.unbalancedLabel && (isUnbalanced || $0.value == NodeDesign.noticeValue))
             },
             taints: taints.filter { !ownTaints.contains($0.description) && !Self.isOfKubernetes(taint: $0.key) })
     }

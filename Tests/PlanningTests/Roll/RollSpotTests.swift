@@ -54,6 +54,16 @@ import Testing
         #expect(designs(plan).map(\.replaces) == [gone] && designs(plan).map(\.market) == [.spot])
     }
 
+    @Test func oneThatHasNoticeStaysCordonedAndHandsNothingOn() throws {
+        var world = try pool(2, spot: true)
+        let name = "demo-nodes-a-1"
+        let index = try #require(world.observation.cluster.nodes.firstIndex { $0.name == name })
+        world.observation.cluster.nodes[index].unschedulable = true
+        world.observation.cluster.nodes[index].labels[NodeDesign.unbalancedLabel] = NodeDesign.noticeValue
+        #expect(try world.plan().isEmpty)
+        #expect(world.input.marksByHand(on: name) == nil)
+    }
+
     @Test func aClusterWithSpotInstancesIsNotStopped() throws {
         let world = try pool(2, spot: true)
         let refused = #expect(throws: SlipwayError.self) { try Planner.stop(world.state, observation: world.observation) }
