@@ -16,7 +16,7 @@ extension AWSCloud {
         var refusal: AWSError?
         var hasLooked = false
         for number in 1...Self.mostLaunches {
-            let token = Self.clientToken(request.token, launch: number)
+            let token = Self.clientToken(request.token, launch: number, type: request.market == .spot ? request.instanceType : nil)
             do {
                 let instance = try await once(
                     find: { try await self.living(request) }, make: { try await self.run(request, token: token, $0) })
@@ -45,8 +45,10 @@ extension AWSCloud {
     }
 
     /// At most 64 characters, and the machine's name is what tells it from others.
-    static func clientToken(_ token: String, launch number: Int) -> String {
-        let prefix = number == 1 ? "" : "\(number)."
+    /// - Parameter type: of a machine that is tried as several. Each has its own row: a token that EC2 has refused is used up for others.
+    static func clientToken(_ token: String, launch number: Int, type: String? = nil) -> String {
+        let row: String = type.map { "\($0)." } ?? ""
+        let prefix: String = number == 1 ? row : "\(row)\(number)."
         return prefix + token.suffix(64 - prefix.count)
     }
 

@@ -1,6 +1,7 @@
 import AWSAPI
 import AWSRequests
 import ClusterModel
+import Synchronization
 
 extension AWSCloud {
     /// Says of a refusal that only spot instances meet what it means, and what can be done: AWS' own words presume that one knows.
@@ -8,8 +9,49 @@ extension AWSCloud {
         do {
             return try await work()
         } catch let error as AWSError where request.market == .spot {
-            throw error.spotRefusal(type: request.instanceType, zone: request.zone) ?? error
+            guard var refusal = error.spotRefusal(type: request.instanceType, zone: request.zone) else { throw error }
+            refusal.lacksCapacity = !error.code.contains("ServiceLinkedRole")
+            throw refusal
         }
+    }
+
+    /// Pools whose types differ in their processors: their pods' images, and a named image, may be for one kind only.
+    /// `noteArchitectures` comes first.
+    func mixedPoolProblems(_ spec: ClusterSpec) -> [String] {
+        let architectures = known.withLock { $0.architectures }
+        var problems: [String] = []
+        for pool in spec.pools {
+            guard let first = architectures[pool.instanceType] else { continue }
+            for type in pool.otherInstanceTypes ?? [] {
+                guard let other = architectures[type], other != first else { continue }
+                problems.append(
+                    "pool '\(pool.name)' needs types of one architecture: \(pool.instanceType) is \(first.ec2), \(type) is \(other.ec2)")
+            }
+        }
+        return problems
+    }
+
+    /// The most that a cluster can come to: each machine that a pool of several types still lacks may get the largest of them.
+    /// - Parameter own: those that run.
+    func mostMachines(of spec: ClusterSpec, having own: [InstanceKind: Int]) async throws -> [InstanceKind: Int] {
+        var plain = spec
+        plain.pools.removeAll { $0.instanceTypes.count > 1 }
+        var machines = Self.machines(of: plain)
+        for pool in spec.pools where pool.instanceTypes.count > 1 {
+            var lacking = pool.count
+            for type in pool.instanceTypes {
+                let kind = InstanceKind(type: type, isSpot: pool.spot)
+                let uncounted: Int = own[kind, default: 0] - machines[kind, default: 0]
+                let there: Int = min(lacking, max(0, uncounted))
+                machines[kind, default: 0] += there
+                lacking -= there
+            }
+            guard lacking > 0 else { continue }
+            let sizes = try await processors(of: Set(pool.instanceTypes))
+            let largest: String? = pool.instanceTypes.max { sizes[$0, default: 0] < sizes[$1, default: 0] }
+            machines[InstanceKind(type: largest ?? pool.instanceType, isSpot: pool.spot), default: 0] += lacking
+        }
+        return machines
     }
 
     /// What the user should know of pools whose machines AWS can take back.
@@ -33,9 +75,12 @@ extension AWSError {
         case "InsufficientInstanceCapacity", "UnfulfillableCapacity", "SpotMaxPriceTooLow", "CapacityNotAvailable":
             return SlipwayError(
                 .failed, doing: doing, cause: "AWS has no \(type) to spare in \(zone) now: \(self)",
-                hint: "try again later, or give the pool another instanceType, other zones, or spot: false",
-                retry: isTransient ? .transient : .permanent)
-        case "MaxSpotInstanceCountExceeded", "MaxSpotFleetRequestCountExceeded":
+                hint: "try again later, or give the pool otherInstanceTypes, other zones, or spot: false")
+        case "Unsupported", "InsufficientFreeAddressesInSubnet":
+            return SlipwayError(
+                .failed, doing: doing, cause: "AWS cannot launch a \(type) in \(zone): \(self)",
+                hint: "give the pool other types or other zones")
+        case "MaxSpotInstanceCountExceeded", "MaxSpotFleetRequestCountExceeded", "VcpuLimitExceeded":
             return SlipwayError(
                 .failed, doing: doing, cause: "the account may not have more spot instances of the family of \(type): \(self)",
                 hint: "ask for more in Service Quotas (EC2, All ... Spot Instance Requests), or give the pool spot: false")

@@ -38,6 +38,7 @@ public struct CloudDriver: Driver {
         case .ensureNetwork(let cidr, let podCIDR, let serviceCIDR):
             return try await ensureNetwork(cidr, podCIDR, serviceCIDR, state: state, context: context)
         case .createMachine(let design):
+            if design.market == .spot { return try await createSpotMachine(design, cluster: cluster, context: context) }
             return try await createMachine(design, cluster: cluster, context: context)
         case .startMachine:
             context.progress("booting")
@@ -95,7 +96,7 @@ public struct CloudDriver: Driver {
         return .changed
     }
 
-    private func createMachine(_ design: MachineDesign, cluster: ClusterIdentity, context: StepContext) async throws -> StepOutcome {
+    func createMachine(_ design: MachineDesign, cluster: ClusterIdentity, context: StepContext) async throws -> StepOutcome {
         let secrets = try await secretsCache.secrets()
         let hostKey = secrets.hostKey(for: design.name)
         let spec = await context.state().desired.spec

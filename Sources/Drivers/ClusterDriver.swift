@@ -47,7 +47,12 @@ public struct ClusterDriver: Driver {
         case .applyAddon(let digest, let version):
             return try await applyAddon(step, digest: digest, for: version, state: state, cluster: cluster, context: context)
         case .removeAddon: return try await removeAddon(step, state: state, cluster: cluster, context: context)
-        case .admitNode(let design): return try await admit(step.address.name, design, cluster: cluster, context: context)
+        case .admitNode(var design):
+            // The plan could not know which of its pool's types the cloud would have.
+            if let machine = state.machines[step.address.name]?.design, machine.market == .spot {
+                design.labels[NodeDesigns.instanceTypeLabel] = machine.instanceType
+            }
+            return try await admit(step.address.name, design, cluster: cluster, context: context)
         case .deleteNode:
             try await cluster.deleteNode(step.address.name)
             // Nobody ends them any more. Kubernetes finds out a minute later, and until then Services lead to them.

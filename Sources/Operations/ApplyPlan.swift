@@ -26,7 +26,7 @@ public struct ApplyPlan: Sendable {
         _ file: PlanFile, opensToWorld: Bool = false, yes: Bool, preview: @Sendable (Plan) -> Void
     ) async throws -> OperationResult {
         let name = file.plan.cluster.name
-        let run = PlanRun(
+        var run = PlanRun(
             operation: "apply", planners: [{ open, _, before in try await same(file, by: open, before: before) }],
             desired: { state in
                 guard state.lineage == file.lineage else {
@@ -34,6 +34,8 @@ public struct ApplyPlan: Sendable {
                 }
                 return file.desired
             }, begins: .planBegun(try file.digest), opensToWorld: opensToWorld, acceptingLosses: "slipway plan cluster \(name) --out FILE")
+        // Nobody has looked at a plan for other zones.
+        run.triesOtherZones = false
         return try await context.execute(run, on: name, yes: yes, preview: preview).told
     }
 

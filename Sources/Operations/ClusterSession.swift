@@ -16,6 +16,7 @@ struct ClusterSession: Sendable {
     var secretsCache: SecretsCache { clients.secretsCache }
     private var digests: NodeDigests { context.digests }
     private let lastSeen = LastSeen()
+    let fullZones = FullZones()
 
     /// What the last plan was made from.
     private actor LastSeen {
@@ -85,11 +86,13 @@ struct ClusterSession: Sendable {
         let version = try await secretsCache.existing()?.versionID
         let state = try await session.known()
         let content = try ContentDesign(desired: desired, state: state, secretsVersion: version, digests: digests)
+        let full = await fullZones.byPool
         let made = try await planned(from: observation) { facts in
-            try planner(
-                PlanningInput(
-                    desired: desired, state: state, observation: facts, hasSecrets: version != nil, content: content,
-                    now: context.run.now(), drain: drain))
+            var input = PlanningInput(
+                desired: desired, state: state, observation: facts, hasSecrets: version != nil, content: content,
+                now: context.run.now(), drain: drain)
+            input.fullZones = full
+            return try planner(input)
         }
         let seen = made.seen
         var plan = made.plan

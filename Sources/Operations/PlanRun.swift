@@ -1,4 +1,5 @@
 import ClusterModel
+import Engine
 import Planning
 import StateStore
 
@@ -34,6 +35,8 @@ struct PlanRun {
     var removesOnFailure = false
     /// Whether a restore that was begun is done when all of its plans are: the cluster is what its spec says.
     var finishesRestore = false
+    /// Whether a machine that its zone has no capacity for is planned again in another one.
+    var triesOtherZones = true
 }
 
 extension OperationContext {
@@ -72,13 +75,13 @@ extension OperationContext {
                 preview(plan)
                 // Later plans depend on what comes of this one.
                 guard yes else { return results + [OperationResult(plan: plan, report: nil)] }
-                results.append(try await open.execute(plan, of: run, towards: desired))
+                results.append(try await open.executeInAnyZone(&plan, of: run, towards: desired, planner: planner, preview: preview))
                 // A bastion, then etcd, then the API: each lets more be looked at. A host may have to leave before it joins again.
                 for _ in 1...3 + 2 * desired.spec.listedHosts.count where plan.isFirstPart == true {
                     plan = try await planner(open, desired, plan)
                     guard !plan.isEmpty else { continue }
                     preview(plan)
-                    results.append(try await open.execute(plan, of: run, towards: desired))
+                    results.append(try await open.executeInAnyZone(&plan, of: run, towards: desired, planner: planner, preview: preview))
                 }
                 guard plan.isFirstPart != true else {
                     throw SlipwayError(
@@ -104,8 +107,22 @@ extension ClusterSession {
         return plan.steps.contains { $0.action.name == .connect && silent.contains($0.address.name) }
     }
 
-    /// Applies a plan that was shown.
-    fileprivate func execute(_ plan: Plan, of run: PlanRun, towards desired: Cluster) async throws -> OperationResult {
+    /// Applies a plan that was shown. Where it fails only for want of capacity, a plan for other zones takes its place.
+    fileprivate func executeInAnyZone(
+        _ plan: inout Plan, of run: PlanRun, towards desired: Cluster, planner: PlanRun.PlanMaker, preview: (Plan) -> Void
+    ) async throws -> OperationResult {
+        while true {
+            do {
+                return try await execute(plan, of: run, towards: desired)
+            } catch let failure as RunFailure {
+                guard run.triesOtherZones, try await leaveFullZones(after: failure, of: plan, towards: desired) else { throw failure }
+            }
+            plan = try await planner(self, desired, plan)
+            if !plan.isEmpty { preview(plan) }
+        }
+    }
+
+    private func execute(_ plan: Plan, of run: PlanRun, towards desired: Cluster) async throws -> OperationResult {
         try await refuseLosses(plan, accepting: run.acceptingLosses)
         if run.checksCloud { try await cloud.preflight(plan.newMachines, of: desired) }
         if let change = run.begins { try await session.record(change) }

@@ -14,6 +14,8 @@ public struct PlanningInput: Sendable {
     /// Decides which certificates are due.
     public var now: Date
     public var drain = DrainOverrides()
+    /// By pool, the zones in which its cloud has just had no machine to spare.
+    public var fullZones: [String: Set<String>] = [:]
     /// The observation by name.
     private(set) var seen: ObservationIndex
 

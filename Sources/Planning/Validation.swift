@@ -116,7 +116,7 @@ public enum Validation {
                 let members = entries.filter { $0.pool == pool.name }
                 if members.count != pool.count {
                     // Those that are too many stay until machines of the right size serve.
-                    let isRolled = members.count > pool.count && members.contains { $0.instanceType != pool.instanceType }
+                    let isRolled = members.count > pool.count && members.contains { !pool.instanceTypes.contains($0.instanceType) }
                     problems.append(
                         problem(
                             Address(.cluster, state.name), "pool \(pool.name) has \(members.count) machines and should have \(pool.count)",

@@ -76,6 +76,11 @@ extension SimulatedWorld: Cloud {
                 throw SimulatedWorld.missing("network of \(request.cluster.name)")
             }
             if let there = try contents.answer(to: request) { return there }
+            if request.market == .spot, isSoldOut(request.instanceType, in: request.zone) {
+                var refusal = SlipwayError(.failed, doing: "creating the machine", cause: "no \(request.instanceType) in \(request.zone)")
+                refusal.lacksCapacity = true
+                throw refusal
+            }
             let key = contents.freeKey(request.name, request.cluster)
             // The same in every run, whichever of the machines is made first: numbered as its share of the pods' range is.
             let share = (key == request.name ? request.tags[Tag.podCIDR] : nil).flatMap { IPv4CIDR($0) }.map {

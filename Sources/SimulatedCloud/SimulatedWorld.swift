@@ -34,6 +34,8 @@ public final class SimulatedWorld: Sendable {
     private let counts = Mutex<[SimulatedWork: Int]>([:])
     /// Why add-ons cannot work on its machines, by their names.
     private let obstacles = Mutex<[String: String]>([:])
+    /// By zone, the types of which it has no spot instance to spare.
+    private let soldOut = Mutex<[String: Set<String>]>([:])
     private let failure = Mutex<(@Sendable (String, Bool) -> (any Error)?)?>(nil)
 
     /// An empty one, or the one in `file`.
@@ -114,6 +116,10 @@ public final class SimulatedWorld: Sendable {
     /// From now on an add-on cannot work on its machines.
     public func obstruct(_ addon: String, cause: String) { obstacles.withLock { $0[addon] = cause } }
     public func obstacle(to addon: String) async -> String? { obstacles.withLock { $0[addon] } }
+
+    /// From now on a zone has no spot instances of these types, and has all others.
+    public func sellOut(_ types: Set<String>, in zone: String) { soldOut.withLock { $0[zone] = types } }
+    func isSoldOut(_ type: String, in zone: String) -> Bool { soldOut.withLock { $0[zone]?.contains(type) == true } }
 
     public var isEmpty: Bool { with { $0.machines.isEmpty && $0.networks.isEmpty } }
     /// How often each kind of call was made.

@@ -28,6 +28,41 @@ struct SpotLifeTests {
         try await cloud.deleteNetwork(Sample.identity)
     }
 
+    @Test func `Want of capacity is told by type and zone, and each type has its own tokens`() async throws {
+        let account = try await Account()
+        let cloud = try account.cloud()
+        _ = try await cloud.ensureNetwork(Sample.network())
+        try await account.turn("sold-out", to: "t3.medium@us-east-1b t3.large@us-east-1a")
+        var first = Sample.machine(Sample.worker, .worker, zone: "us-east-1b")
+        first.design.market = .spot
+        var second = first
+        second.design.instanceType = "t3.large"
+        let refused = await #expect(throws: SlipwayError.self) { [first] in try await cloud.createMachine(first) }
+        #expect(refused?.lacksCapacity == true)
+        let made = try await cloud.createMachine(second)
+        #expect(made.instanceType == "t3.large" && cloud.calls?["EC2.RunInstances"] == 2)
+        // By the token alone, as when no list shows it yet.
+        let again = try await account.cloud().launch(second)
+        #expect(again.record?.providerID == made.providerID)
+    }
+
+    @Test func `All types of a pool have one architecture, and the largest counts for the quota`() async throws {
+        let cloud = try await Account().cloud()
+        var spec = Sample.spec()
+        spec.pools[0].spot = true
+        spec.pools[0].otherInstanceTypes = ["t3.large"]
+        try await cloud.preflight(Cluster(name: "demo", spec: spec))
+        for (type, cause) in [("t4g.medium", "needs types of one architecture"), ("m5.24xlarge", "needs 192 vCPUs of spot instances")] {
+            spec.pools[0].otherInstanceTypes = [type]
+            let cluster = Cluster(name: "demo", spec: spec)
+            let refused = await #expect(throws: SlipwayError.self) { try await cloud.preflight(cluster) }
+            #expect(refused?.cause.contains(cause) == true)
+        }
+        let running = AWSCloud.InstanceKind(type: "t3.medium", isSpot: true)
+        let most = try await cloud.mostMachines(of: spec, having: [running: 1])
+        #expect(most[running] == 1 && most[AWSCloud.InstanceKind(type: "m5.24xlarge", isSpot: true)] == 1)
+    }
+
     @Test func `The preview says which machines are spot instances, and is silent where none are`() async throws {
         let cloud = try await Account().cloud()
         var spec = Sample.spec()

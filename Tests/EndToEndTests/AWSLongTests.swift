@@ -18,6 +18,18 @@ struct AWSLongTests {
         }
     }
 
+    @Test("a spot pool takes the type and zone that AWS has, and a notice moves its pods")
+    func aSpotPoolLives() async throws {
+        try await onBench { bench in
+            try await AWSWorld.with(bench) { world in
+                let cluster = AWSCluster(store: Store(bench: bench, name: "state-spot", world: world), world: world)
+                try await cluster.createShortOfCapacity()
+                try await cluster.expectNoticeMovesPods()
+                try await cluster.delete()
+            }
+        }
+    }
+
     @Test("machines fetch their programs themselves: a line of 10 Mbit/s is enough")
     func aSlowLineIsEnough() async throws {
         try await onBench { bench in

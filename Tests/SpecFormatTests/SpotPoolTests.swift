@@ -25,4 +25,15 @@ import Testing
         #expect(SpecDiff.differences(old: before, new: spec).map(\.description) == ["spec.pools[nodes].spot: true"])
         #expect(SpecValidation.diagnostics(for: spec).map(\.message) == ["the cloud is local: there are no spot instances"])
     }
+
+    @Test func otherTypesAreStoredAndAreForSpotPoolsOnceEach() throws {
+        var cluster = try Specs.cluster()
+        cluster.spec.pools[0].otherInstanceTypes = ["local.large", "local.huge", "local.large"]
+        let pool = cluster.spec.pools[0]
+        #expect(try JSONDecoder().decode(PoolSpec.self, from: JSONEncoder().encode(pool)) == pool)
+        #expect(SpecValidation.diagnostics(for: cluster).map(\.message) == ["only a spot pool has several instance types"])
+        cluster.spec.pools[0].spot = true
+        let messages: [String] = SpecValidation.diagnostics(for: cluster).map(\.message)
+        #expect(messages.contains("unknown instance type 'local.huge'") && messages.contains("the pool has 'local.large' twice"))
+    }
 }

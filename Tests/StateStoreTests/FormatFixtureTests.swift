@@ -485,6 +485,7 @@ import Testing
         (company.controlPlanePolicies, company.nodePolicies) = (["one"], ["another"])
         (company.apiPrefixLists, company.sshPrefixLists) = (["pl-1"], ["pl-2"])
         onAWS.desired.spec.cloud.aws = company
+        onAWS.desired.spec.pools[0].otherInstanceTypes = ["t3a.medium"]
         var newer = state
         newer.desired.spec.addons = [AddonSpec(name: AddonSpec.dns)]
         // The files are read before anything is stored.

@@ -8,7 +8,7 @@ import copy
 
 from moto.ec2.models import EC2Backend
 
-from . import quotas
+from . import quotas, switches
 from .call import Refusal
 
 # AWS never has any of these to spare.
@@ -18,6 +18,16 @@ SCARCE = {"p5.48xlarge"}
 def book(backend):
     """By token, what was asked for under it, and the reservation that was made."""
     return backend.__dict__.setdefault("limits_launches", {})
+
+
+def is_sold_out(call):
+    """The switch `sold-out` lists what AWS has none of now, with blanks between: TYPE for all zones, or TYPE@ZONE."""
+    kind = call.params.get("InstanceType")
+    listed = switches.value(call, "sold-out").split()
+    if kind in SCARCE or kind in listed:
+        return True
+    subnets = {card.get("SubnetId") for card in call.params.get("NetworkInterfaces") or []} | {call.params.get("SubnetId")}
+    return any(f"{kind}@{zone}" in listed for zone, there in call.ec2.subnets.items() if subnets & set(there))
 
 
 def check(call):
@@ -36,7 +46,7 @@ def check(call):
             raise Refusal("IdempotentInstanceTerminated", "The client token you have provided is associated with a terminated instance. "
                           "Please use a different client token.")
         return
-    if call.params.get("InstanceType") in SCARCE:
+    if is_sold_out(call):
         raise Refusal("InsufficientInstanceCapacity", f"We currently do not have sufficient {call.params['InstanceType']} capacity in the "
                       "Availability Zone you requested.", 500)
     quotas.check_instances(call)

@@ -231,6 +231,8 @@ public struct PoolSpec: Codable, Sendable, Equatable {
     public var taints: [Taint]
     /// Whether its machines are of capacity that the cloud can take back (`MachineMarket.spot`).
     public var spot: Bool
+    /// What a spot pool takes, in this order, when the cloud has no `instanceType` to spare.
+    public var otherInstanceTypes: [String]?
     public var update: UpdateSpec
     /// Those beyond `count` are spares. Nil where the cloud makes machines.
     public var hosts: [HostSpec]?
@@ -251,6 +253,8 @@ public struct PoolSpec: Codable, Sendable, Equatable {
 
     /// Nil: at the cloud's usual price.
     public var market: MachineMarket? { spot ? .spot : nil }
+    /// All that its machines may be, the preferred one first.
+    public var instanceTypes: [String] { [instanceType] + (otherInstanceTypes ?? []) }
 }
 
 /// A node taint, as Kubernetes writes it.

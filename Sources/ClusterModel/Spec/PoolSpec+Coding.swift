@@ -8,6 +8,7 @@ extension PoolSpec {
             labels: try fields.decode([String: String].self, forKey: .labels), taints: try fields.decode([Taint].self, forKey: .taints),
             spot: try fields.decodeIfPresent(Bool.self, forKey: .spot) ?? false,
             update: try fields.decode(UpdateSpec.self, forKey: .update))
+        otherInstanceTypes = try fields.decodeIfPresent([String].self, forKey: .otherInstanceTypes)
         hosts = try fields.decodeIfPresent([HostSpec].self, forKey: .hosts)
     }
 
@@ -17,6 +18,7 @@ extension PoolSpec {
         try fields.encode(zones, forKey: .zones)
         try fields.encode(count, forKey: .count)
         try fields.encode(instanceType, forKey: .instanceType)
+        try fields.encodeIfPresent(otherInstanceTypes, forKey: .otherInstanceTypes)
         try fields.encode(labels, forKey: .labels)
         try fields.encode(taints, forKey: .taints)
         if spot { try fields.encode(spot, forKey: .spot) }
@@ -24,5 +26,5 @@ extension PoolSpec {
         try fields.encodeIfPresent(hosts, forKey: .hosts)
     }
 
-    private enum CodingKeys: CodingKey { case name, zones, count, instanceType, labels, taints, spot, update, hosts }
+    private enum CodingKeys: CodingKey { case name, zones, count, instanceType, otherInstanceTypes, labels, taints, spot, update, hosts }
 }

@@ -41,6 +41,8 @@ public struct SlipwayError: Error, Sendable {
     /// Last lines of a log that explain the cause.
     public var log: [String]
     public var retry: Retry
+    /// True where a cloud has plainly said that it makes no such machine in that zone now. Another type or zone may do.
+    public var lacksCapacity = false
 
     public init(
         _ code: Code, at address: Address? = nil, doing: String, cause: String, hint: String? = nil, log: [String] = [],

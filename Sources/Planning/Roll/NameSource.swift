@@ -6,6 +6,8 @@ struct NameSource {
     private let pool: String
     private let role: MachineRole
     private let zones: [String]
+    /// Those of them that get no new machine, unless all are so.
+    private let full: Set<String>
     private let instanceType: String
     private let market: MachineMarket?
     /// A pool whose surplus machines wait for a roll, so that a smaller count frees no pod range.
@@ -24,6 +26,7 @@ struct NameSource {
         self.pool = pool
         self.role = role
         self.zones = zones
+        full = input.fullZones[pool] ?? []
         self.instanceType = instanceType
         self.market = market
         let tag = input.observation.cloud.network?.tags[Tag.highWaterPrefix + pool].flatMap { Int($0) }
@@ -34,7 +37,7 @@ struct NameSource {
         guard role == .controlPlane else { return }
         let members = Dictionary(grouping: input.state.machines.values, by: \.pool)
         let waiting = input.desired.spec.pools.first { spec in
-            (members[spec.name] ?? []).count { $0.instanceType != spec.instanceType } > spec.count
+            (members[spec.name] ?? []).count { !spec.instanceTypes.contains($0.instanceType) } > spec.count
         }
         waitingPool = waiting?.name
     }
@@ -43,12 +46,14 @@ struct NameSource {
     var room: Int { hosts?.count ?? .max }
 
     /// - Parameters:
-    ///   - zone: nil for the emptiest, the first of the spec among equals.
+    ///   - zone: nil for the emptiest, the first of the spec among equals. So also for one that is full.
     ///   - predecessors: whom it may have to wait for.
     mutating func next(
         zone: String? = nil, after predecessors: PodRanges.Predecessors = .lost, ranges: inout PodRanges
     ) throws -> MachineDesign {
-        let emptiest = zones.min { perZone[$0, default: 0] < perZone[$1, default: 0] }
+        let open = zones.filter { !full.contains($0) }
+        let zone: String? = zone.flatMap { full.contains($0) ? nil : $0 }
+        let emptiest = (open.isEmpty ? zones : open).min { perZone[$0, default: 0] < perZone[$1, default: 0] }
         guard room > 0 else {
             throw SlipwayError(
                 .refused, doing: "planning pool '\(pool)'", cause: "all of its hosts are taken", hint: "list another host in the spec")

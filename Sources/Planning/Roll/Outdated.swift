@@ -7,7 +7,8 @@ struct Outdated: Equatable {
 
     /// - Parameter cluster: says what machines are made from.
     static func reason(_ entry: MachineEntry, _ spec: PoolSpec, _ cluster: ClusterSpec) -> Reason? {
-        reason(entry, zones: spec.zones, instanceType: spec.instanceType, market: spec.market, cluster)
+        let type: String = spec.instanceTypes.contains(entry.instanceType) ? entry.instanceType : spec.instanceType
+        return reason(entry, zones: spec.zones, instanceType: type, market: spec.market, cluster)
     }
 
     static func reason(_ entry: MachineEntry, _ spec: ControlPlaneSpec, _ cluster: ClusterSpec) -> Reason? {

@@ -74,7 +74,7 @@ struct PoolRoster: Equatable {
             var victims = Self.surplus(of: candidates, count: max(0, count - (members.count - candidates.count)), scope: scope)
             succeeded = min(victims.count, replaced.count)
             if let spec, scope == .update {
-                func isOfAnotherSize(_ member: Member) -> Bool { member.entry.instanceType != spec.instanceType }
+                func isOfAnotherSize(_ member: Member) -> Bool { !spec.instanceTypes.contains(member.entry.instanceType) }
                 let going = Set(victims.map(\.entry.name))
                 // Fewer machines of another size are to do their work: those come first, and only a roll brings them.
                 if members.contains(where: { !going.contains($0.entry.name) && isOfAnotherSize($0) }) {

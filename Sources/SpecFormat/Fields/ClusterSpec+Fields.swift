@@ -104,6 +104,9 @@ extension PoolSpec {
         SpecField(
             "spot", \.spot, .flag, where: { $0 || $1.traits.hasSpotInstances },
             "On AWS: spot instances, cheaper and ended by AWS when it needs them. Default: \(SpecDefaults.spot)."),
+        SpecField(
+            "otherInstanceTypes", \.otherInstanceTypes, .lines,
+            "A type that a spot pool takes when AWS has none of the types before it. Of the same architecture as instanceType."),
         SpecField("update", \.update, UpdateSpec.fields, example: "{maxSurge: 1}"),
         SpecField<PoolSpec>.hosts(\.hosts),
     ]

@@ -3,6 +3,7 @@ import ClusterModel
 /// Rules for pools of machines that their cloud can take back.
 extension SpecRules {
     mutating func checkSpot(of pool: PoolSpec, at path: FieldPath) {
+        checkOtherTypes(of: pool, at: path)
         guard pool.spot else { return }
         guard cloud.hasSpotInstances else {
             error(
@@ -17,6 +18,23 @@ extension SpecRules {
                 isWritten(strategy) ? strategy : path.field("spot"),
                 "spot instances cannot be stopped, and what is not stopped is not changed in place", "strategy: replace",
                 related: [path.field("spot"), strategy])
+        }
+    }
+
+    private mutating func checkOtherTypes(of pool: PoolSpec, at path: FieldPath) {
+        guard let others = pool.otherInstanceTypes, !others.isEmpty else { return }
+        let list = path.field("otherInstanceTypes")
+        guard pool.spot else {
+            error(list, "only a spot pool has several instance types", "spot: true, or leave them out", related: [path.field("spot")])
+            return
+        }
+        var seen: Set<String> = [pool.instanceType]
+        for (index, type) in others.enumerated() {
+            checkInstanceType(type, at: list.index(index))
+            guard !seen.insert(type).inserted else { continue }
+            error(
+                list.index(index), "the pool has \(TerminalText.quoted(type)) twice", "name each type once",
+                related: [path.field("instanceType")])
         }
     }
 }

@@ -1,0 +1,88 @@
+import ClusterModel
+import Engine
+import Planning
+import SimulatedCloud
+import TestSupport
+import Testing
+
+@testable import Operations
+
+/// Spot pools whose cloud lacks some types, or all of them in some zones.
+@Suite struct SpotCapacityTests {
+    private static let types: Set<String> = ["local.small", "local.medium"]
+
+    private static func spec(_ workers: Int) -> Cluster {
+        var cluster = Fixtures.cluster(workers: workers, zones: ["local-a", "local-b"])
+        cluster.spec.pools[0].spot = true
+        cluster.spec.pools[0].otherInstanceTypes = ["local.medium"]
+        return cluster
+    }
+
+    /// With `demo-nodes-a-1`: the next machine is for the other zone.
+    private static let made = CreatedCluster(spec(1))
+
+    private func workers(_ bench: Bench) async throws -> [String] {
+        let designs: [MachineDesign] = try await bench.state().machines.values.map(\.design)
+        return designs.filter { $0.role == .worker }.map { "\($0.name) \($0.instanceType)" }.sorted()
+    }
+
+    private func expectAtRest(_ bench: Bench) async throws {
+        #expect(try await bench.validate() == [:])
+        let plan = try await RollCluster(bench.context)("demo", yes: false) { _ in }.plan
+        #expect(plan.isEmpty)
+    }
+
+    @Test func theNextTypeIsTakenAndTheMachineIsNotOutdated() async throws {
+        try await Self.made.copy { bench in
+            bench.world.sellOut(["local.small"], in: "local-b")
+            try await bench.update(Self.spec(2))
+            let names = try await workers(bench)
+            #expect(names == ["demo-nodes-a-1 local.small", "demo-nodes-b-2 local.medium"])
+            try await expectAtRest(bench)
+        }
+    }
+
+    /// The first type is back by then. The simulated cloud refuses it for a machine that it has made as another.
+    @Test func whoGoesOnAfterALostAnswerAsksForTheTypeThatWasTriedLast() async throws {
+        try await Self.made.copy { bench in
+            bench.world.sellOut(["local.small"], in: "local-b")
+            bench.world.fail { what, isDone in
+                isDone && what.hasPrefix("createMachine") ? SlipwayError(.failed, doing: what, cause: "no answer") : nil
+            }
+            await #expect(throws: RunFailure.self) { try await bench.update(Self.spec(2)) }
+            bench.world.fail(nil)
+            bench.world.sellOut([], in: "local-b")
+            try await bench.update()
+            let names = try await workers(bench)
+            #expect(names == ["demo-nodes-a-1 local.small", "demo-nodes-b-2 local.medium"])
+        }
+    }
+
+    @Test func anotherZoneIsTakenAndNothingMovesBack() async throws {
+        try await Self.made.copy { bench in
+            bench.world.sellOut(Self.types, in: "local-b")
+            try await bench.update(Self.spec(2))
+            let names = try await workers(bench)
+            #expect(names == ["demo-nodes-a-1 local.small", "demo-nodes-a-3 local.small"])
+            bench.world.sellOut([], in: "local-b")
+            try await expectAtRest(bench)
+        }
+    }
+
+    @Test func aRollKeepsTheOldMachineUntilSomeZoneHasANewOne() async throws {
+        try await Self.made.copy { bench in
+            let options = RollCluster.Options(selection: .machine(Bench.worker))
+            for zone in ["local-a", "local-b"] { bench.world.sellOut(Self.types, in: zone) }
+            let failure = await #expect(throws: RunFailure.self) {
+                try await RollCluster(bench.context)("demo", options: options, yes: true) { _ in }
+            }
+            #expect(failure?.report.errors.map(\.cause) == ["no local.medium in local-b; tried before: local.small"])
+            let waiting = try await workers(bench)
+            #expect(waiting == ["demo-nodes-a-1 local.small", "demo-nodes-b-3 local.small"])
+            bench.world.sellOut([], in: "local-b")
+            _ = try await RollCluster(bench.context)("demo", options: options, yes: true) { _ in }
+            let names = try await workers(bench)
+            #expect(names == ["demo-nodes-b-3 local.small"])
+        }
+    }
+}
