@@ -77,11 +77,13 @@ extension Conversion {
         (group.spec["machineType"].text ?? "").split(whereSeparator: { $0 == "," || $0 == " " }).map { String($0) }
     }
 
-    mutating func convertType(of group: KopsObject, to type: String, at place: String) {
+    mutating func convertType(of group: KopsObject, to type: String, others: [String] = [], at place: String) {
         let carried = Verdict.carried(place)
         let changed = Verdict.changed("\(place) is \(TerminalText.clean(type))")
         let given = Self.machineTypes(of: group)
-        if given.count > 1 {
+        if !others.isEmpty, !given.isEmpty, Set(given).isSubset(of: [type] + others) {
+            ledger.record(group.spec["machineType"], given.first == type ? carried : changed)
+        } else if given.count > 1 {
             ledger.record(group.spec["machineType"], .lost("\(changed.note): for other types, add pools"))
         } else if let only = given.first {
             ledger.record(group.spec["machineType"], only == type ? carried : changed)

@@ -10,8 +10,9 @@ extension Conversion {
         var pool = PoolSpec(name: name, zones: zones, count: count, instanceType: type)
         ledger.record(group.root["metadata.name"], name == group.name ? .carried("pools[].name") : .changed("the pool is called \(name)"))
         ledger.record(group.spec["role"], .carried("pools"))
-        convertType(of: group, to: type, at: "pools[].instanceType")
         pool.spot = convertSpot(of: group)
+        if pool.spot { pool.otherInstanceTypes = convertOtherTypes(of: group, besides: type) }
+        convertType(of: group, to: type, others: pool.otherInstanceTypes ?? [], at: "pools[].instanceType")
         pool.labels = convertLabels(of: group)
         pool.taints = convertTaints(of: group)
         pool.update = convertUpdate(of: group, count: count)
@@ -57,6 +58,18 @@ extension Conversion {
             ledger.record(price, .lost(note))
         }
         return isSpot
+    }
+
+    /// Nil where there are none.
+    private mutating func convertOtherTypes(of group: KopsObject, besides first: String) -> [String]? {
+        var others: [String] = []
+        for type in Self.instanceTypes(of: group) where type != first && !others.contains(type) {
+            if Self.objection(to: { $0.spec.pools[0].instanceType = type }) == nil { others.append(type) }
+        }
+        for item in group.spec["mixedInstancesPolicy.instances"].children where others.contains(item.text ?? "") {
+            ledger.record(item, .carried("pools[].otherInstanceTypes"))
+        }
+        return others.isEmpty ? nil : others
     }
 
     private mutating func convertLabels(of group: KopsObject) -> [String: String] {
