@@ -23,7 +23,7 @@ from moto.ec2.responses.general import General
 from moto.elbv2.models import FakeHealthStatus, FakeLoadBalancer, FakeTargetGroup
 from moto.moto_server.werkzeug_app import DomainDispatcherApplication, MotoRequestHandler, create_backend_app
 
-READING = re.compile(r"^(Describe|Get|List|Head|Lookup|GET|HEAD)")
+READING = re.compile(r"^(Describe|Get|List|Head|Lookup|Simulate|GET|HEAD)")
 
 
 class API:

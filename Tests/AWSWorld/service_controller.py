@@ -19,8 +19,9 @@ UNBALANCED = "node.kubernetes.io/exclude-from-external-load-balancers"
 
 def main(cluster, port):
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
-    elb = boto3.client("elbv2")
-    name, group = make(elb, cluster, int(port))
+    aws = session(cluster)
+    elb = aws.client("elbv2")
+    name, group = make(aws, cluster, int(port))
     registered, told = set(), False
     while True:
         wanted = nodes(cluster)
@@ -36,10 +37,23 @@ def main(cluster, port):
         time.sleep(0.5)
 
 
-def make(elb, cluster, port):
+def session(cluster):
+    """That of the control plane's role, as the true controller has it. Only the add-on `load-balancer` gives that role rights: for a
+    cluster without it, the environment's own."""
+    iam = boto3.client("iam")
+    for profile in iam.list_instance_profiles()["InstanceProfiles"]:
+        tags = {tag["Key"]: tag["Value"] for tag in profile.get("Tags", [])}
+        if tags.get("slipway.dev/cluster") == cluster and "load-balancer" in tags.get("slipway.dev/permissions", "").split():
+            lent = boto3.client("sts").assume_role(RoleArn=profile["Roles"][0]["Arn"], RoleSessionName="controller")["Credentials"]
+            return boto3.Session(lent["AccessKeyId"], lent["SecretAccessKey"], lent["SessionToken"])
+    return boto3.Session()
+
+
+def make(aws, cluster, port):
     """The balancer's name and its target group."""
+    elb = aws.client("elbv2")
     mark = f"kubernetes.io/cluster/{cluster}"
-    subnets = boto3.client("ec2").describe_subnets(Filters=[{"Name": f"tag:{mark}", "Values": ["owned"]}])["Subnets"]
+    subnets = aws.client("ec2").describe_subnets(Filters=[{"Name": f"tag:{mark}", "Values": ["owned"]}])["Subnets"]
     tags = [{"Key": mark, "Value": "owned"}]
     balancer = elb.create_load_balancer(
         Name=f"{cluster}-service", Type="network", Subnets=[subnet["SubnetId"] for subnet in subnets], Tags=tags)["LoadBalancers"][0]
@@ -73,4 +87,5 @@ def change(call, group, instances):
                 raise
 
 
-main(*sys.argv[1:])
+if __name__ == "__main__":
+    main(*sys.argv[1:])

@@ -4,7 +4,9 @@ before moto, for every request of every service but S3:
 | file | |
 |---|---|
 | `call.py` | a request, read by botocore's model of its service |
-| `policy.py` | what docs/aws-reference.md permits an operator; whoever signs with the key `OPERATOR` may do nothing else |
+| `policy.py` | what docs/aws-reference.md permits an operator; whoever signs with the key `OPERATOR` may do nothing else, and a role only what its policies permit |
+| `evaluation.py` | what policies say of one action on one resource |
+| `simulation.py` | IAM's simulator, and who the operator is to STS |
 | `models.py` | required members, lengths, ranges, choices and patterns, as botocore's models have them |
 | `table.py` | what stands only in AWS' documents, and in reports of those who met it: each row with its source |
 | `quotas.py` | what an account may have of a thing before it asks for more |
@@ -18,7 +20,7 @@ before moto, for every request of every service but S3:
 
 from moto.core.responses import BaseResponse
 
-from . import accounts, company, images, launches, models, networks, policy, quotas, switches, table  # noqa: F401 (some only add hooks)
+from . import accounts, company, images, launches, models, networks, policy, quotas, simulation, switches, table  # noqa: F401 (some only add hooks)
 from .call import Call, Refusal
 
 OPERATOR = policy.OPERATOR

@@ -39,8 +39,9 @@ def launch_without_the_key(call):
 
 def may_use(call, key):
     context = {"kms:ViaService": f"ec2.{call.response.region}.amazonaws.com"}
-    return call.response.access_key != policy.OPERATOR or all(
-        any(policy.permits(statement, f"kms:{action}", key, context) for statement in policy.statements())
+    who = policy.caller(call)
+    return who is None or not any(
+        who.judge(f"kms:{action}", key, context).reason
         for action in ("CreateGrant", "Decrypt", "DescribeKey", "GenerateDataKeyWithoutPlaintext", "ReEncryptFrom", "ReEncryptTo"))
 
 

@@ -1,16 +1,20 @@
-"""What the policy in docs/aws-reference.md permits: a program that needs more fails on people's accounts, not here.
+"""Who may do what. The operator has the policy in docs/aws-reference.md, and a session of a role, as a machine has one, has that role's
+policies and boundary: a program that needs more fails on people's accounts, not here.
 
 https://docs.aws.amazon.com/service-authorization/latest/reference/reference_policies_actions-resources-contextkeys.html"""
 
-import fnmatch
 import functools
 import json
 import pathlib
 import re
 
-from .call import Refusal
+from moto.elb.models import elb_backends
+from moto.sts.models import sts_backends
 
-# Who signs with this key has that policy. Others, as tests that look behind, may do anything.
+from .call import Refusal
+from .evaluation import Principal, listed, of_role
+
+# Who signs with this key has that policy. Who is neither this nor a role that IAM has, as tests that look behind, may do anything.
 OPERATOR = "AKIASLIPWAYOPERATOR0"
 DOCUMENT = pathlib.Path(__file__).resolve().parents[2] / "docs/aws-reference.md"
 # Of the state's store and its key, and what needs no permission: other documents tell of these.
@@ -18,17 +22,34 @@ ELSEWHERE = {"s3", "kms", "sts"}
 # Roles that AWS makes for itself, with the rights of whoever asks first.
 BALANCERS, SPOT = "elasticloadbalancing.amazonaws.com", "spot.amazonaws.com"
 made = set()
+# What ARNs call the things of EC2, by how their ids begin, where that differs.
+KINDS = {"i": "instance", "sg": "security-group", "rtb": "route-table", "igw": "internet-gateway", "nat": "natgateway", "ami": "image",
+         "eipalloc": "elastic-ip", "vol": "volume", "snap": "snapshot", "eni": "network-interface", "vpce": "vpc-endpoint"}
 
 
 def check(call):
-    if call.response.access_key != OPERATOR or call.service in ELSEWHERE:
+    who = None if call.service in ELSEWHERE else caller(call)
+    if who is None:
         return
     for action, resource, context in needs(call):
-        if not any(permits(statement, action, resource, context) for statement in statements()):
-            raise denial(call, action, resource)
+        verdict = who.judge(action, resource, context | of_request(call))
+        if verdict.reason:
+            raise denial(call, who, action, resource, verdict.reason)
     service = linked_service(call)
     if service:
         made.add((call.account, service))
+
+
+def caller(call):
+    if call.response.access_key == OPERATOR:
+        return operator(call)
+    session = sts_backends[call.account]["aws"].get_assumed_role_from_access_key(call.response.access_key)
+    role = next((role for role in call.iam.roles.values() if session and role.arn == session.role_arn), None)
+    return role and of_role(call.iam, role, session.arn)
+
+
+def operator(call):
+    return Principal(f"arn:aws:iam::{call.account}:user/operator", statements())
 
 
 @functools.cache
@@ -42,44 +63,33 @@ def statements():
     return found
 
 
-def permits(statement, action, resource, context):
-    assert statement["Effect"] == "Allow"
-    return (any(fnmatch.fnmatchcase(action, pattern) for pattern in listed(statement["Action"]))
-            and any(fnmatch.fnmatchcase(resource, pattern) for pattern in listed(statement["Resource"]))
-            and all(holds(kind, key, listed(values), context) for kind, wanted in statement.get("Condition", {}).items()
-                    for key, values in wanted.items()))
-
-
-def listed(value):
-    return value if isinstance(value, list) else [value]
-
-
-def holds(kind, key, values, context):
-    if kind == "Null":
-        return (key not in context) == (str(values[0]).lower() == "true")
-    if kind == "StringLike":
-        return any(fnmatch.fnmatchcase(context.get(key, ""), pattern) for pattern in values)
-    assert kind == "StringEquals", f"{kind} is not known here"
-    return context.get(key) in values
+def of_request(call):
+    """What conditions may ask about, whatever the resource."""
+    given = call.params.get("Tags", []) + [tag for one in call.params.get("TagSpecifications", []) for tag in one.get("Tags", [])]
+    region = "us-east-1" if call.service in ("iam", "route53") else call.response.region
+    return {"aws:RequestedRegion": region} | {f"aws:RequestTag/{tag.get('Key')}": tag.get("Value", "") for tag in given}
 
 
 def needs(call):
     """All that must be permitted for it: action, resource and what conditions may ask about."""
     prefix = f"{call.service}:"
     resource = "*"
-    if call.service == "iam":
+    if call.operation == "SimulatePrincipalPolicy":
+        resource = call.params.get("PolicySourceArn", "*")
+    elif call.service == "iam":
         kind, name = ("instance-profile", "InstanceProfileName") if "InstanceProfile" in call.operation else ("role", "RoleName")
         resource = f"arn:aws:iam::{call.account}:{kind}{path(call, kind, call.params.get(name))}{call.params.get(name, '')}"
     if call.service == "route53" and "HostedZoneId" in call.params:
         resource = f"arn:aws:route53:::hostedzone/{call.params['HostedZoneId'].split('/')[-1]}"
-    for context in tags(call) or [{}]:
-        yield prefix + call.operation, resource, context
+    new = created(call)
+    for arn, tags in named(call) + [(arn, {}) for arn in new] or [(resource, {})]:
+        yield prefix + call.operation, arn, {f"aws:ResourceTag/{key}": value for key, value in tags.items()}
     if call.params.get("Tags") and call.operation.startswith("Create"):
         tagging = {"elasticloadbalancing": "AddTags", "iam": "Tag" + call.operation.removeprefix("Create")}.get(call.service)
         if tagging:
-            yield prefix + tagging, resource, {}
-    if call.params.get("TagSpecifications"):
-        yield "ec2:CreateTags", "*", {}
+            yield prefix + tagging, (new or [resource])[0], {}
+    for arn in new if call.params.get("TagSpecifications") else []:
+        yield "ec2:CreateTags", arn, {"ec2:CreateAction": call.operation}
     for role in passed_roles(call):
         yield "iam:PassRole", f"arn:aws:iam::{call.account}:role{path(call, 'role', role)}{role}", {}
     service = linked_service(call)
@@ -94,13 +104,34 @@ def path(call, kind, name):
     return next((one.path for one in there if one.name == name), None) or call.params.get("Path") or "/"
 
 
-def tags(call):
-    """Of each thing of EC2's that the request names: AWS looks at one after the other."""
-    if call.service != "ec2":
+def regional(call, path):
+    return f"arn:aws:{call.service}:{call.response.region}:{call.account}:{path}"
+
+
+def named(call):
+    """ARN and tags of each thing that the request names: AWS looks at one after the other. Describing is about nothing in particular."""
+    if call.operation.startswith("Describe"):
         return []
     names = [name for value in call.params.values() for name in listed(value) if isinstance(name, str)]
-    return [{f"aws:ResourceTag/{key}": value for key, value in call.ec2.tags.get(name, {}).items()}
-            for name in names if re.fullmatch(r"[a-z]+-[0-9a-f]{8,}", name)]
+    if call.service == "ec2":
+        ids = filter(None, (re.fullmatch(r"([a-z]+)-[0-9a-f]{8,}", name) for name in names))
+        return [(regional(call, f"{KINDS.get(id[1], id[1])}/{id[0]}"), call.ec2.tags.get(id[0], {})) for id in ids]
+    if call.service != "elasticloadbalancing":
+        return []
+    if classic := call.params.get("LoadBalancerName"):
+        there = elb_backends[call.account][call.response.region].load_balancers.get(classic)
+        return [(regional(call, f"loadbalancer/{classic}"), there.tags if there else {})]
+    tags = call.elb.tagging_service.get_tag_dict_for_resource
+    return [(name, tags(name)) for name in names if name.startswith("arn:aws:elasticloadbalancing:")]
+
+
+def created(call):
+    """ARNs of what the request makes, which has no id yet."""
+    kinds = [one.get("ResourceType") for one in call.params.get("TagSpecifications", [])]
+    kinds = kinds or {"CreateVolume": ["volume"], "CreateSnapshot": ["snapshot"]}.get(call.name, [])
+    if call.service == "elasticloadbalancing" and "Name" in call.params:
+        kinds = [f"{'targetgroup' if call.operation == 'CreateTargetGroup' else 'loadbalancer/net'}/{call.params['Name']}"]
+    return [regional(call, f"{kind}/*") for kind in kinds]
 
 
 def passed_roles(call):
@@ -117,9 +148,8 @@ def linked_service(call):
     return None if (call.account, service) in made else service
 
 
-def denial(call, action, resource):
-    message = (f"User: arn:aws:iam::{call.account}:user/operator is not authorized to perform: {action} on resource: {resource} because "
-               f"no identity-based policy allows the {action} action")
+def denial(call, who, action, resource, reason):
+    message = f"User: {who.arn} is not authorized to perform: {action} on resource: {resource} {reason}"
     if action == "iam:CreateServiceLinkedRole" and call.service == "ec2":
         return Refusal("AuthFailure.ServiceLinkedRoleCreationNotPermitted", "The provided credentials do not have permission to create "
                        "the service-linked role for EC2 Spot Instances.", 403)
