@@ -3,16 +3,14 @@ import AWSRequests
 import ClusterModel
 
 extension AWSCloud {
-    func prefixListProblems(_ spec: ClusterSpec) async throws -> [String] {
+    func prefixListProblems(_ spec: ClusterSpec, sizes: [String: Int]) throws -> [String] {
         let rules = try AWSNetworkDesign(spec).rules
-        let sizes = try await prefixListSizes(rules)
         let missing = Set(rules.compactMap(\.prefixList)).subtracting(sizes.keys)
         return missing.sorted().map { "\(aws.region) has no prefix list \($0) of IPv4 ranges" }
     }
 
     /// Of the group that has the most. A prefix list counts as many rules as it may have entries.
-    func mostInboundRules(_ design: AWSNetworkDesign) async throws -> Int {
-        let sizes = try await prefixListSizes(design.rules)
+    func mostInboundRules(_ design: AWSNetworkDesign, listSizes sizes: [String: Int]) -> Int {
         var counts: [MachineRole: Int] = [:]
         for rule in design.rules where rule.direction == .ingress {
             let size: Int? = rule.prefixList.flatMap { sizes[$0] }
@@ -22,8 +20,8 @@ extension AWSCloud {
     }
 
     /// By id, of those that there are. AWS does not say it of its own.
-    private func prefixListSizes(_ rules: [SecurityRule]) async throws -> [String: Int] {
-        let ids = Set(rules.compactMap(\.prefixList)).sorted()
+    func prefixListSizes(_ spec: ClusterSpec) async throws -> [String: Int] {
+        let ids = Set(try AWSNetworkDesign(spec).rules.compactMap(\.prefixList)).sorted()
         guard !ids.isEmpty else { return [:] }
         let pages = try await aws.pages(EC2.DescribeManagedPrefixListsRequest(filters: [EC2.Filter(name: "prefix-list-id", values: ids)]))
         var sizes: [String: Int] = [:]

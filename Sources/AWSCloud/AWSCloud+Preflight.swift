@@ -32,9 +32,13 @@ extension AWSCloud {
             problems += try await imageProblems(spec, types)
             problems += try await recordProblems(spec)
             // A zone that does not exist may have no place in the network's design.
-            if usable.isSuperset(of: zones) { problems += try await prefixListProblems(spec.spec) }
+            var listSizes: [String: Int] = [:]
+            if usable.isSuperset(of: zones) {
+                listSizes = try await prefixListSizes(spec.spec)
+                problems += try prefixListProblems(spec.spec, sizes: listSizes)
+            }
             // What cannot be had has no size to compare.
-            if problems.isEmpty { problems = try await quotaProblems(spec) }
+            if problems.isEmpty { problems = try await quotaProblems(spec, listSizes: listSizes) }
             guard problems.isEmpty else {
                 throw SlipwayError(
                     .refused, doing: "checking what AWS has to offer", cause: problems.joined(separator: "; "),
@@ -114,7 +118,7 @@ extension AWSCloud {
         ]
         remarks += Self.bill(spec.spec, design, gibibytes: gibibytes) + spotRemarks(spec.spec)
         remarks += await volumeKeyRemarks(spec.spec)
-        remarks += await quotaRemarks(spec.spec)
+        remarks += await quotaRemarks(spec)
         return remarks
     }
 

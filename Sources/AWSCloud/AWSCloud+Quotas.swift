@@ -38,35 +38,24 @@ extension AWSCloud {
     }
 
     /// Those that all of the cluster does not fit into, beside what others have.
-    func quotaProblems(_ cluster: Cluster) async throws -> [String] {
-        func isOwn(_ tags: [EC2.Tag]) -> Bool { AWSTags.read(tags)[AWSTags.ofKubernetes(cluster.name)] == "owned" }
-        let running = try await aws.instances([EC2.Filter(name: "instance-state-name", values: ["pending", "running"])])
-        func machines(_ isIncluded: (EC2.Instance) -> Bool) -> [InstanceKind: Int] {
-            running.filter(isIncluded).reduce(into: [:]) {
-                $0[InstanceKind(type: $1.instanceType ?? "", isSpot: $1.instanceLifecycle == "spot"), default: 0] += 1
-            }
-        }
-        let (own, wanted) = (machines { isOwn($0.tags) }, Self.machines(of: cluster.spec))
+    /// - Parameter listSizes: what `prefixListSizes` says.
+    func quotaProblems(_ cluster: Cluster, listSizes: [String: Int]) async throws -> [String] {
+        func isOwn(_ tags: [EC2.Tag]) -> Bool { Self.isOwned(tags, by: cluster.name) }
         // What is there already fits, but for a prefix list that is added to it.
-        guard wanted.contains(where: { $0.value > own[$0.key] ?? 0 }) else { return try await listQuotaProblems(cluster.spec) }
-        let others = machines { !isOwn($0.tags) }
-        let processors = try await self.processors(of: Set(wanted.keys.map(\.type) + others.keys.map(\.type)))
-        func counted(_ machines: [InstanceKind: Int]) -> [Quota: Int] {
-            machines.reduce(into: [:]) { $0[$1.key.quota, default: 0] += $1.value * (processors[$1.key.type] ?? 0) }
-        }
+        guard let vCPUs = try await processorCounts(cluster) else { return try await listQuotaProblems(cluster.spec, listSizes) }
 
         let design = try AWSNetworkDesign(cluster.spec)
         async let vpcs = aws.pages(EC2.DescribeVpcsRequest()).flatMap(\.vpcs)
         async let addresses = aws.send(EC2.DescribeAddressesRequest()).addresses
         async let loadBalancers = aws.pages(ELBv2.DescribeLoadBalancersRequest()).flatMap(\.loadBalancers)
         let ownVPCs = Set(try await vpcs.filter { isOwn($0.tags) }.compactMap(\.vpcId))
-        let inbound = try await mostInboundRules(design)
+        let inbound = mostInboundRules(design, listSizes: listSizes)
         let ofNetwork: [Quota: Int] = [
             .addresses: design.natZones.count, .networks: design.sharedVPC == nil ? 1 : 0, .loadBalancers: design.loadBalancers.count,
             .routes: Self.routes(of: cluster.spec), .rules: inbound,
         ]
-        let needs = counted(wanted).merging(ofNetwork) { $1 }
-        let uses = counted(others).merging([
+        let needs = vCPUs.needed.merging(ofNetwork) { $1 }
+        let uses = vCPUs.used.merging([
             .addresses: try await addresses.filter { !isOwn($0.tags) }.count, .networks: try await vpcs.count - ownVPCs.count,
             .loadBalancers: try await loadBalancers.filter { $0.type == "network" && !ownVPCs.contains($0.vpcId ?? "") }.count,
         ]) { $1 }
@@ -79,10 +68,10 @@ extension AWSCloud {
         }
     }
 
-    private func listQuotaProblems(_ spec: ClusterSpec) async throws -> [String] {
+    private func listQuotaProblems(_ spec: ClusterSpec, _ listSizes: [String: Int]) async throws -> [String] {
         let design = try AWSNetworkDesign(spec)
         guard design.rules.contains(where: { $0.prefixList != nil }) else { return [] }
-        let inbound = try await mostInboundRules(design)
+        let inbound = mostInboundRules(design, listSizes: listSizes)
         guard let found = await problem(needing: inbound, of: .rules, beside: 0) else { return [] }
         return [found]
     }
@@ -121,21 +110,48 @@ extension AWSCloud {
     }
 
     /// Where the cluster needs more vCPUs than the default, and AWS does not say how many this account may have.
-    func quotaRemarks(_ spec: ClusterSpec) async -> [String] {
+    func quotaRemarks(_ cluster: Cluster) async -> [String] {
+        let wanted = Set(Self.machines(of: cluster.spec).keys.map(\.quota))
+        var defaults: [(quota: Quota, most: Int)] = []
+        for quota in [Quota.processors, .spotProcessors] where wanted.contains(quota) {
+            guard (try? await applied(quota)) == nil, let most = await standard(quota) else { continue }
+            defaults.append((quota: quota, most: most))
+        }
+        guard !defaults.isEmpty, let vCPUs = try? await processorCounts(cluster) else { return [] }
         var remarks: [String] = []
-        for quota in [Quota.processors, .spotProcessors] {
-            let machines = Self.machines(of: spec).filter { $0.key.quota == quota }
-            guard !machines.isEmpty, (try? await applied(quota)) == nil, let most = await standard(quota),
-                let sizes = try? await processors(of: Set(machines.keys.map(\.type)))
-            else { continue }
-            var count = 0
-            for (kind, number) in machines { count += number * (sizes[kind.type] ?? 0) }
-            guard count > most else { continue }
+        for (quota, most) in defaults {
+            let count: Int = vCPUs.needed[quota] ?? 0
+            let there: Int = vCPUs.used[quota] ?? 0
+            guard count > 0, there + count > most else { continue }
+            let beside = there == 0 ? "" : " beside \(there) that are in use"
             remarks.append(
-                "the cluster needs \(count) \(quota.title); AWS does not say how many the account may have, "
+                "the cluster needs \(count) \(quota.title)\(beside); AWS does not say how many the account may have, "
                     + "and the default is \(most) (quota \(quota.code))")
         }
         return remarks
+    }
+
+    /// The vCPUs that the cluster needs, and those that others use. Nil when all of its machines run already.
+    private func processorCounts(_ cluster: Cluster) async throws -> (needed: [Quota: Int], used: [Quota: Int])? {
+        let running = try await aws.instances([EC2.Filter(name: "instance-state-name", values: ["pending", "running"])])
+        func isOwn(_ tags: [EC2.Tag]) -> Bool { Self.isOwned(tags, by: cluster.name) }
+        func machines(_ isIncluded: (EC2.Instance) -> Bool) -> [InstanceKind: Int] {
+            running.filter(isIncluded).reduce(into: [:]) {
+                $0[InstanceKind(type: $1.instanceType ?? "", isSpot: $1.instanceLifecycle == "spot"), default: 0] += 1
+            }
+        }
+        let (own, wanted) = (machines { isOwn($0.tags) }, Self.machines(of: cluster.spec))
+        guard wanted.contains(where: { $0.value > own[$0.key] ?? 0 }) else { return nil }
+        let others = machines { !isOwn($0.tags) }
+        let processors = try await self.processors(of: Set(wanted.keys.map(\.type) + others.keys.map(\.type)))
+        func counted(_ machines: [InstanceKind: Int]) -> [Quota: Int] {
+            machines.reduce(into: [:]) { $0[$1.key.quota, default: 0] += $1.value * (processors[$1.key.type] ?? 0) }
+        }
+        return (needed: counted(wanted), used: counted(others))
+    }
+
+    private static func isOwned(_ tags: [EC2.Tag], by cluster: String) -> Bool {
+        AWSTags.read(tags)[AWSTags.ofKubernetes(cluster)] == "owned"
     }
 
     /// No quota is raised above it.

@@ -29,8 +29,8 @@ extension NetworkBuild {
 extension AWSCloud {
     /// Only those that are attached: one that might not be attached might not be detached either.
     /// - Returns: all that were attached before.
-    func detach(_ policies: [String], from role: String) async throws -> [String] {
-        let pages = try await aws.pages(IAM.ListAttachedRolePoliciesRequest(roleName: role))
+    func detach(_ policies: [String], from role: String, patience: Duration? = nil) async throws -> [String] {
+        let pages = try await aws.pages(IAM.ListAttachedRolePoliciesRequest(roleName: role), patience: patience)
         let attached: [String] = pages.flatMap(\.attachedPolicies).compactMap(\.policyArn)
         for arn in policies where attached.contains(arn) {
             try await unlessDone("NoSuchEntity") { _ = try await aws.send(IAM.DetachRolePolicyRequest(policyArn: arn, roleName: role)) }

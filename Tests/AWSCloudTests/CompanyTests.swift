@@ -61,6 +61,7 @@ struct CompanyTests {
 
         let first = try sample(company)
         try await cloud.preflight(Cluster(name: "demo", spec: first))
+        #expect(cloud.calls?["EC2.DescribeManagedPrefixLists"] == 1)
         // A role is left without its profile, and the operator may not set its boundary.
         let network = Sample.network(first)
         let interrupted = try account.cloud(lacking: "CreateInstanceProfile")
@@ -84,7 +85,8 @@ struct CompanyTests {
         var crowded = first
         crowded.pools[0].count = 0
         crowded.cloud.aws?.apiPrefixLists = [company.list]
-        let problems: [String] = try await cloud.quotaProblems(Cluster(name: "demo", spec: crowded))
+        let sizes = try await cloud.prefixListSizes(crowded)
+        let problems: [String] = try await cloud.quotaProblems(Cluster(name: "demo", spec: crowded), listSizes: sizes)
         #expect(problems.joined().contains("inbound rules in a security group"))
 
         // A change that ends half way, and is then given up for another.
