@@ -16,6 +16,9 @@ struct DoubledCloud: Cloud {
 
     func preflight(_ spec: Cluster) async throws { try await aws.preflight(spec) }
     func preflight(_ machines: [MachineDesign], of spec: Cluster) async throws { try await aws.preflight(machines, of: spec) }
+    func checkRights(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] {
+        try await aws.checkRights(toCreate: spec, as: cluster)
+    }
     func remarks(on spec: Cluster) async throws -> [String] { try await aws.remarks(on: spec) }
     func remarks(onDeleting cluster: ClusterIdentity) async throws -> [String] { try await aws.remarks(onDeleting: cluster) }
     func volumes(_ cluster: ClusterIdentity) async throws -> [VolumeRecord] { try await aws.volumes(cluster) }

@@ -857,4 +857,71 @@ extension IAM {
             marker = node.read("Marker")
         }
     }
+
+    /// Asks for SimulatePrincipalPolicy. 5 of its 13 members.
+    public struct SimulatePrincipalPolicyRequest: AWSPagedOperation, Equatable {
+        public var actionNames: [String]
+        public var contextEntries: [ContextEntry]
+        public var marker: String?
+        public var policySourceArn: String?
+        public var resourceArns: [String]
+
+        public init(
+            actionNames: [String] = [],
+            contextEntries: [ContextEntry] = [],
+            marker: String? = nil,
+            policySourceArn: String? = nil,
+            resourceArns: [String] = []
+        ) {
+            self.actionNames = actionNames
+            self.contextEntries = contextEntries
+            self.marker = marker
+            self.policySourceArn = policySourceArn
+            self.resourceArns = resourceArns
+        }
+
+        public typealias Output = SimulatePrincipalPolicyResponse
+        public static var service: AWSService { IAM.service }
+        public static let name = "SimulatePrincipalPolicy"
+        public static let isReadOnly = true
+
+        public func encode(into fields: inout AWSFields) {
+            fields.put("ActionNames", actionNames, item: "member")
+            fields.put("ContextEntries", contextEntries, item: "member")
+            fields.put("Marker", marker)
+            fields.put("PolicySourceArn", policySourceArn)
+            fields.put("ResourceArns", resourceArns, item: "member")
+        }
+
+        public func next(after output: SimulatePrincipalPolicyResponse) -> Self? {
+            guard output.isTruncated == true else { return nil }
+            guard let token = output.marker, !token.isEmpty else { return nil }
+            var next = self
+            next.marker = token
+            return next
+        }
+    }
+
+    /// The answer to SimulatePrincipalPolicy.
+    public struct SimulatePrincipalPolicyResponse: Equatable, AWSDecodableShape {
+        public var evaluationResults: [EvaluationResult]
+        public var isTruncated: Bool?
+        public var marker: String?
+
+        public init(
+            evaluationResults: [EvaluationResult] = [],
+            isTruncated: Bool? = nil,
+            marker: String? = nil
+        ) {
+            self.evaluationResults = evaluationResults
+            self.isTruncated = isTruncated
+            self.marker = marker
+        }
+
+        public init(_ node: AWSNode) {
+            evaluationResults = node.list("EvaluationResults", item: "member")
+            isTruncated = node.read("IsTruncated")
+            marker = node.read("Marker")
+        }
+    }
 }

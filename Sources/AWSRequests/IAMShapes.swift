@@ -27,6 +27,64 @@ extension IAM {
         }
     }
 
+    /// A part of requests.
+    public struct ContextEntry: Equatable, AWSEncodableShape {
+        public var contextKeyName: String?
+        public var contextKeyType: String?
+        public var contextKeyValues: [String]
+
+        public init(
+            contextKeyName: String? = nil,
+            contextKeyType: String? = nil,
+            contextKeyValues: [String] = []
+        ) {
+            self.contextKeyName = contextKeyName
+            self.contextKeyType = contextKeyType
+            self.contextKeyValues = contextKeyValues
+        }
+
+        public func encode(into fields: inout AWSFields) {
+            fields.put("ContextKeyName", contextKeyName)
+            fields.put("ContextKeyType", contextKeyType)
+            fields.put("ContextKeyValues", contextKeyValues, item: "member")
+        }
+    }
+
+    /// A part of answers. 6 of its 9 members.
+    public struct EvaluationResult: Equatable, AWSDecodableShape {
+        public var evalActionName: String?
+        public var evalDecision: String?
+        public var missingContextValues: [String]
+        public var organizationsDecisionDetail: OrganizationsDecisionDetail?
+        public var permissionsBoundaryDecisionDetail: PermissionsBoundaryDecisionDetail?
+        public var resourceSpecificResults: [ResourceSpecificResult]
+
+        public init(
+            evalActionName: String? = nil,
+            evalDecision: String? = nil,
+            missingContextValues: [String] = [],
+            organizationsDecisionDetail: OrganizationsDecisionDetail? = nil,
+            permissionsBoundaryDecisionDetail: PermissionsBoundaryDecisionDetail? = nil,
+            resourceSpecificResults: [ResourceSpecificResult] = []
+        ) {
+            self.evalActionName = evalActionName
+            self.evalDecision = evalDecision
+            self.missingContextValues = missingContextValues
+            self.organizationsDecisionDetail = organizationsDecisionDetail
+            self.permissionsBoundaryDecisionDetail = permissionsBoundaryDecisionDetail
+            self.resourceSpecificResults = resourceSpecificResults
+        }
+
+        public init(_ node: AWSNode) {
+            evalActionName = node.read("EvalActionName")
+            evalDecision = node.read("EvalDecision")
+            missingContextValues = node.list("MissingContextValues", item: "member")
+            organizationsDecisionDetail = node.read("OrganizationsDecisionDetail")
+            permissionsBoundaryDecisionDetail = node.read("PermissionsBoundaryDecisionDetail")
+            resourceSpecificResults = node.list("ResourceSpecificResults", item: "member")
+        }
+    }
+
     /// A part of answers.
     public struct InstanceProfile: Equatable, AWSDecodableShape {
         public var arn: String?
@@ -63,6 +121,59 @@ extension IAM {
             path = node.read("Path")
             roles = node.list("Roles", item: "member")
             tags = node.list("Tags", item: "member")
+        }
+    }
+
+    /// A part of answers.
+    public struct OrganizationsDecisionDetail: Equatable, AWSDecodableShape {
+        public var allowedByOrganizations: Bool?
+
+        public init(
+            allowedByOrganizations: Bool? = nil
+        ) {
+            self.allowedByOrganizations = allowedByOrganizations
+        }
+
+        public init(_ node: AWSNode) {
+            allowedByOrganizations = node.read("AllowedByOrganizations")
+        }
+    }
+
+    /// A part of answers.
+    public struct PermissionsBoundaryDecisionDetail: Equatable, AWSDecodableShape {
+        public var allowedByPermissionsBoundary: Bool?
+
+        public init(
+            allowedByPermissionsBoundary: Bool? = nil
+        ) {
+            self.allowedByPermissionsBoundary = allowedByPermissionsBoundary
+        }
+
+        public init(_ node: AWSNode) {
+            allowedByPermissionsBoundary = node.read("AllowedByPermissionsBoundary")
+        }
+    }
+
+    /// A part of answers. 3 of its 6 members.
+    public struct ResourceSpecificResult: Equatable, AWSDecodableShape {
+        public var evalResourceDecision: String?
+        public var missingContextValues: [String]
+        public var permissionsBoundaryDecisionDetail: PermissionsBoundaryDecisionDetail?
+
+        public init(
+            evalResourceDecision: String? = nil,
+            missingContextValues: [String] = [],
+            permissionsBoundaryDecisionDetail: PermissionsBoundaryDecisionDetail? = nil
+        ) {
+            self.evalResourceDecision = evalResourceDecision
+            self.missingContextValues = missingContextValues
+            self.permissionsBoundaryDecisionDetail = permissionsBoundaryDecisionDetail
+        }
+
+        public init(_ node: AWSNode) {
+            evalResourceDecision = node.read("EvalResourceDecision")
+            missingContextValues = node.list("MissingContextValues", item: "member")
+            permissionsBoundaryDecisionDetail = node.read("PermissionsBoundaryDecisionDetail")
         }
     }
 

@@ -3,7 +3,7 @@ public enum AWSCalls {
     /// Whether it only looks.
     public static func isReading(_ call: String) -> Bool {
         let operation = call.split(whereSeparator: { ".:".contains($0) }).dropFirst().first ?? call[...]
-        return ["Describe", "Get", "List", "GET"].contains { operation.hasPrefix($0) }
+        return ["Describe", "Get", "List", "Simulate", "GET"].contains { operation.hasPrefix($0) }
     }
 
     /// Those that would change something.

@@ -67,6 +67,11 @@ struct Account: Sendable {
         return String(text.dropLast())
     }
 
+    /// The lines that `controller.py` prints.
+    func controller(of cluster: String) async throws -> [String] {
+        try await script("controller.py", [cluster]).split(separator: "\n").map { String($0) }
+    }
+
     /// Makes a key pair of this name.
     func keyPair(_ name: String) async throws { _ = try await script("key_pair.py", [name]) }
 

@@ -32,6 +32,25 @@ import Testing
         }
     }
 
+    @Test func rightsAreCheckedBeforeACreateAndNotBeforeAnUpdate() async throws {
+        func cloud(_ world: SimulatedWorld) -> FakeCloud {
+            FakeCloud { answers in
+                answers.observe = { try await world.observe($0) }
+                answers.instanceTypes = { try await world.instanceTypes() }
+                answers.remarks = { _ in [] }
+                answers.checkRights = { _ in throw SlipwayError(.refused, doing: "checking rights", cause: "no right") }
+            }
+        }
+        try await Bench.with { bench in
+            let create = CreateCluster(context(bench, on: cloud(bench.world)))
+            let error = try await expectError(.refused) { _ = try await create(Fixtures.cluster(), yes: false) { _ in } }
+            #expect(error.cause == "no right")
+        }
+        try await Bench.withCluster { bench in
+            _ = try await UpdateCluster(context(bench, on: cloud(bench.world)))("demo", yes: false) { _ in }
+        }
+    }
+
     @Test func thePreviewOfAnUpdateIsRefused() async throws {
         try await Bench.withCluster { bench in
             let update = UpdateCluster(context(bench, on: refusingCloud()))

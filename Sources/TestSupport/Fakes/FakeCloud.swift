@@ -5,6 +5,7 @@ public final class FakeCloud: Cloud {
     public struct Answers: Sendable {
         public var preflight: (@Sendable (Cluster) async throws -> Void)?
         public var remarks: (@Sendable (Cluster) async throws -> [String])?
+        public var checkRights: (@Sendable (Cluster) async throws -> [String])?
         public var remarksOnDeleting: [String] = []
         public var instanceTypes: (@Sendable () async throws -> [InstanceOffer])?
         public var observe: (@Sendable (ClusterIdentity) async throws -> CloudObservation)?
@@ -61,6 +62,10 @@ public final class FakeCloud: Cloud {
     }
 
     public func preflight(_ spec: Cluster) async throws { try await noted("preflight \(spec.name)", answers.preflight)(spec) }
+
+    public func checkRights(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] {
+        try await answers.checkRights?(spec) ?? []
+    }
 
     public func remarks(on spec: Cluster) async throws -> [String] {
         try await noted("remarks \(spec.name)", answers.remarks)(spec)

@@ -1,0 +1,60 @@
+import AWSAPI
+import AWSRequests
+public import ClusterModel
+
+extension AWSCloud {
+    /// EC2's dry runs are not used: most need the ids of what is not there yet, and an endpoint that ignores the flag would create
+    /// things in a preview.
+    public func checkRights(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] {
+        let needed = try NeededRights(spec.spec, cluster: cluster)
+        let principal: String
+        let denials: [RightsSimulation.Denial]
+        do {
+            guard let simulation = try await simulationOfCaller() else { return [] }
+            principal = simulation.principal
+            denials = try await simulation.denials(of: needed)
+        } catch let error as AWSError {
+            return [Self.unchecked(error.denial.map { "that needs \($0.permission)" } ?? "IAM says: \(error)")]
+        } catch let error as SlipwayError {
+            try Task.checkCancellation()
+            return [Self.unchecked(error.cause)]
+        }
+        func list(_ some: [RightsSimulation.Denial]) -> String { Set(some.map(\.action)).sorted().joined(separator: ", ") }
+        let certain = denials.filter { $0.doubt == nil }
+        var remarks: [String] = []
+        for doubt in Set(denials.compactMap(\.doubt)).sorted() {
+            remarks.append("IAM does not confirm your right to \(list(denials.filter { $0.doubt == doubt })): \(doubt)")
+        }
+        guard !certain.isEmpty else { return remarks }
+        let ofIAM = certain.contains { $0.action.hasPrefix("iam:") }
+        let scope = ofIAM ? " (roles and instance profiles will be named slipway-\(cluster.uid)-*)" : ""
+        throw SlipwayError(
+            .refused, at: Address(.cluster, spec.name), doing: "checking your rights on AWS",
+            cause: (["no policy of \(principal) allows \(list(certain))"] + remarks).joined(separator: "; "),
+            hint: "have these allowed\(scope), and run the same command again; docs/aws-reference.md has a whole policy")
+    }
+
+    private static func unchecked(_ reason: String) -> String {
+        "your rights on AWS were not checked, so a missing one stops the create halfway: \(reason)"
+    }
+
+    /// Nil for an account's root user, who has no policies and needs none.
+    private func simulationOfCaller() async throws -> RightsSimulation? {
+        let caller: String = try await aws.send(STS.GetCallerIdentityRequest()).arn ?? ""
+        // arn:PARTITION:SERVICE::ACCOUNT:KIND/NAME
+        let parts: [String] = caller.split(separator: ":", maxSplits: 5, omittingEmptySubsequences: false).map { String($0) }
+        let path: [String] = parts.count == 6 ? parts[5].split(separator: "/").map { String($0) } : []
+        if path == ["root"] { return nil }
+        let principal: String
+        if path.first == "user", parts[2] == "iam" {
+            principal = caller
+        } else if path.first == "assumed-role", path.count > 1 {
+            // A session's ARN lacks the role's path.
+            let role = try await aws.send(IAM.GetRoleRequest(roleName: path[1])).role
+            principal = try answered(role?.arn, "the role's ARN")
+        } else {
+            throw SlipwayError(.failed, doing: "checking your rights on AWS", cause: "IAM simulates only users and roles, not \(caller)")
+        }
+        return RightsSimulation(aws: aws, principal: principal, partition: parts[1], account: parts[4])
+    }
+}

@@ -1,0 +1,90 @@
+import ClusterModel
+
+/// What the operator must be allowed for the create of a cluster, by feature. A right stands here only if every create with that
+/// feature uses it: the preview refuses whoever lacks it. What the preview reads itself fails by itself.
+struct NeededRights: Sendable {
+    /// What a policy may limit a right to.
+    enum Resource: Sendable, Hashable {
+        /// The right is about nothing in particular.
+        case any
+        /// Slipway creates it, so a policy can't know its id: a made-up one is judged as the true one will be.
+        case new(service: String, path: String)
+        /// It is there already. A policy may name it, or it may have a policy of its own, so a no for this stand-in proves nothing.
+        case existing(service: String, path: String)
+
+        static func ec2(_ type: String, _ prefix: String) -> Resource { .new(service: "ec2", path: "\(type)/\(prefix)-0123456789abcdef0") }
+    }
+
+    /// Actions, as policies call them.
+    private(set) var actions: [Resource: Set<String>] = [:]
+
+    init(_ spec: ClusterSpec, cluster: ClusterIdentity) throws {
+        let design = try AWSNetworkDesign(spec)
+        let names = AWSNames(cluster: cluster)
+        let named = "\(design.rolePath ?? "/")\(names.profile(.controlPlane))"
+        let role = Resource.new(service: "iam", path: "role\(named)")
+        let profile = Resource.new(service: "iam", path: "instance-profile\(named)")
+        let inside = "\(names.loadBalancer(AWSAPIExposure.internal.suffix))/0123456789abcdef"
+        let balancer = Resource.new(service: "elasticloadbalancing", path: "loadbalancer/net/\(inside)")
+        let targets = Resource.new(service: "elasticloadbalancing", path: "targetgroup/\(inside)")
+        let sharedTable = Resource.existing(service: "ec2", path: "route-table/rtb-0123456789abcdef0")
+        let zone = Resource.existing(service: "route53", path: "hostedzone/Z0123456789ABCDEF")
+        let (ownsVPC, ownsSubnets, hasNAT) = (design.sharedVPC == nil, !design.sharesSubnets, !design.natZones.isEmpty)
+        let namesHosts = ownsVPC && design.dnsName != nil && design.exposure == .internal
+
+        need("CreateSecurityGroup", "AuthorizeSecurityGroupIngress", "CreateTags", on: .ec2("security-group", "sg"))
+        need("RunInstances", "ModifyInstanceAttribute", on: .ec2("instance", "i"))
+        need("CreateLoadBalancer", "ModifyLoadBalancerAttributes", "CreateListener", "AddTags", on: balancer)
+        need("CreateTargetGroup", "RegisterTargets", on: targets)
+        need("elasticloadbalancing:DescribeListeners", "elasticloadbalancing:DescribeTargetHealth", on: .any)
+        need("CreateRole", "TagRole", "PassRole", on: role)
+        need("CreateInstanceProfile", "TagInstanceProfile", "AddRoleToInstanceProfile", on: profile)
+        need("CreateVpc", on: .ec2("vpc", "vpc"), if: ownsVPC)
+        need("CreateInternetGateway", "AttachInternetGateway", on: .ec2("internet-gateway", "igw"), if: ownsVPC)
+        need("CreateSubnet", on: .ec2("subnet", "subnet"), if: ownsSubnets)
+        need("CreateRouteTable", "AssociateRouteTable", "CreateRoute", on: .ec2("route-table", "rtb"), if: ownsSubnets)
+        need("CreateRoute", on: sharedTable, if: !ownsSubnets)
+        need("AllocateAddress", on: .ec2("elastic-ip", "eipalloc"), if: hasNAT)
+        need("CreateNatGateway", on: .ec2("natgateway", "nat"), if: hasNAT)
+        need("ChangeResourceRecordSets", on: zone, if: design.dnsName != nil)
+        need("ModifyVpcAttribute", on: .ec2("vpc", "vpc"), if: namesHosts)
+        need("PutRolePolicy", on: role, if: !design.permitted.isEmpty)
+        for kind in design.ownPolicies.keys {
+            let its = Resource.new(service: "iam", path: "role\(design.rolePath ?? "/")\(names.profile(kind))")
+            need("AttachRolePolicy", "ListAttachedRolePolicies", on: its)
+        }
+    }
+
+    /// - Parameter operations: those without a service are of the resource's.
+    private mutating func need(_ operations: String..., on resource: Resource, if isUsed: Bool = true) {
+        guard isUsed else { return }
+        for operation in operations {
+            actions[resource, default: []].insert(operation.contains(":") ? operation : "\(resource.service):\(operation)")
+        }
+    }
+
+    var allActions: Set<String> { Set(actions.values.joined()) }
+}
+
+extension NeededRights.Resource {
+    var service: String {
+        switch self {
+        case .any: ""
+        case .new(let service, _), .existing(let service, _): service
+        }
+    }
+
+    /// Its service has no regions.
+    var isGlobal: Bool { ["iam", "route53"].contains(service) }
+
+    var isExisting: Bool { if case .existing = self { true } else { false } }
+
+    func arn(partition: String, region: String, account: String) -> String {
+        switch self {
+        case .any: return "*"
+        case .new(let service, let path), .existing(let service, let path):
+            if ["route53", "s3"].contains(service) { return "arn:\(partition):\(service):::\(path)" }
+            return "arn:\(partition):\(service):\(isGlobal ? "" : region):\(account):\(path)"
+        }
+    }
+}

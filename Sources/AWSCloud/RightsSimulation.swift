@@ -1,0 +1,79 @@
+import AWSAPI
+import AWSRequests
+import ClusterModel
+
+/// Asks IAM's simulator what a user or role may do. It knows less than a true request does, so only one kind of no is certain.
+struct RightsSimulation: Sendable {
+    struct Denial: Sendable, Hashable {
+        var action: String
+        /// Why the true request may be allowed all the same; nil when it will not be.
+        var doubt: String?
+    }
+
+    let aws: AWSAccount
+    /// The ARN of a user or role.
+    let principal: String
+    let partition: String
+    let account: String
+
+    /// Conditions of the documented policy ask for them, and no request of a create has them: that they are missing is no doubt.
+    private static func isAbsent(_ key: String) -> Bool {
+        let others: [String] = ["iam:awsservicename", "aws:resourcetag/guarddutymanaged", "aws:resourcetag/\(ClusterModel.Tag.clusterUID)"]
+        return key.hasPrefix("kms:") || others.contains(key)
+    }
+
+    /// One call answers for all that is allowed on everything. The rest is asked for again, resource by resource.
+    func denials(of needed: NeededRights) async throws -> [Denial] {
+        let everywhere = try await simulate(needed.allActions, on: .any)
+        let allowed = Set(everywhere.filter { $0.evalDecision == "allowed" }.compactMap(\.evalActionName))
+        return try await withThrowingTaskGroup(of: [Denial].self) { tasks in
+            for (resource, actions) in needed.actions where !actions.isSubset(of: allowed) {
+                let open = actions.subtracting(allowed)
+                tasks.addTask { try await self.simulate(open, on: resource).compactMap { Self.denial($0, on: resource) } }
+            }
+            var all: [Denial] = []
+            for try await some in tasks { all += some }
+            return all
+        }
+    }
+
+    private func simulate(_ actions: Set<String>, on resource: NeededRights.Resource) async throws -> [IAM.EvaluationResult] {
+        var request = IAM.SimulatePrincipalPolicyRequest(
+            actionNames: actions.sorted(), policySourceArn: principal,
+            resourceArns: [resource.arn(partition: partition, region: aws.region, account: account)])
+        // Where other partitions have their global services differs by service. A key that is left out makes a no doubtful.
+        if !resource.isGlobal || partition == "aws" {
+            let region = resource.isGlobal ? "us-east-1" : aws.region
+            request.contextEntries = [
+                IAM.ContextEntry(contextKeyName: "aws:RequestedRegion", contextKeyType: "string", contextKeyValues: [region])
+            ]
+        }
+        return try await aws.pages(request).flatMap(\.evaluationResults)
+    }
+
+    /// Certain is only that no statement allows it. The simulator does not say which keys the conditions of an organization or a
+    /// boundary have missed, and a statement that denies often does so for want of a key.
+    static func denial(_ result: IAM.EvaluationResult, on resource: NeededRights.Resource) -> Denial? {
+        let details = result.resourceSpecificResults
+        guard let action = result.evalActionName, let decision = details.first?.evalResourceDecision ?? result.evalDecision,
+            decision != "allowed"
+        else { return nil }
+        let missing: [String] = result.missingContextValues + details.flatMap(\.missingContextValues)
+        let unknown = Set(missing).filter { !isAbsent($0.lowercased()) }.sorted()
+        let bounds: [IAM.PermissionsBoundaryDecisionDetail?] =
+            [result.permissionsBoundaryDecisionDetail] + details.map(\.permissionsBoundaryDecisionDetail)
+        var doubt: String?
+        if result.organizationsDecisionDetail?.allowedByOrganizations == false {
+            doubt = "a service control policy may deny it"
+        } else if bounds.contains(where: { $0?.allowedByPermissionsBoundary == false }) {
+            doubt = "your permissions boundary may deny it"
+        } else if decision != "implicitDeny" {
+            doubt = "a statement may deny it"
+        } else if !unknown.isEmpty {
+            doubt = "it may depend on \(unknown.joined(separator: ", "))"
+        } else if resource.isExisting {
+            doubt = "it may be allowed on certain resources only"
+        }
+        return Denial(action: action, doubt: doubt)
+    }
+}
