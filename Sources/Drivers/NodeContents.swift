@@ -15,9 +15,11 @@ enum NodeContents {
         var late = LateValues(address: address, providerID: providerID, network: network)
         // People reach the API of a host where they log in to it.
         if entry.host != nil { late.accessAddress = entry.accessAddress?.description }
-        return try NodeContentInput(
+        var input = try NodeContentInput(
             cluster: state.identity, spec: state.desired.spec, machine: entry.design, secretsVersion: secretsVersion, late: late
         )
+        input.issuers = state.apiIssuers(for: state.desired.spec)
+        return input
     }
 
     static func manifests(_ state: ClusterState) throws -> [JSONValue] {

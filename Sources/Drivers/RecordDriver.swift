@@ -25,6 +25,9 @@ public struct RecordDriver: Driver {
             // On the network too, so that the mark outlives a lost state.
             if let tag = mark.tag { try await cloud.tagNetwork(state.identity, tags: [Tag.etcdMark: tag]) }
             return .changed
+        case .useIssuer(let url):
+            try await context.record(.issuers(state.issuerNote.signing(as: url)))
+            return .changed
         case .markDeleting:
             try await context.record(.deleting)
             return .changed

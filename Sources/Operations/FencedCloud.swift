@@ -46,6 +46,13 @@ struct FencedCloud: Cloud {
     func deleteVolume(_ cluster: ClusterIdentity, id: String) async throws {
         try await fence.acting(for: Self.machine) { try await base.deleteVolume(cluster, id: id) }
     }
+    func lack(ofIssuer request: IssuerRequest) async throws -> String? { try await base.lack(ofIssuer: request) }
+    func publishIssuer(_ request: IssuerRequest) async throws {
+        try await fence.acting(for: Self.request) { try await base.publishIssuer(request) }
+    }
+    func withdrawIssuers(_ cluster: ClusterIdentity, providers: [String], stores: [String]) async throws {
+        try await fence.acting(for: Self.request) { try await base.withdrawIssuers(cluster, providers: providers, stores: stores) }
+    }
     func createMachine(_ request: MachineRequest) async throws -> MachineRecord {
         try await fence.acting(for: Self.machine) { try await base.createMachine(request) }
     }

@@ -37,6 +37,7 @@ struct InterruptibleCloud: Cloud {
         try await looking { try await base.tags(cluster, machine: machine) }
     }
     func clusters() async throws -> [ClusterFootprint] { try await looking { try await base.clusters() } }
+    func lack(ofIssuer request: IssuerRequest) async throws -> String? { try await looking { try await base.lack(ofIssuer: request) } }
     func volumes(_ cluster: ClusterIdentity) async throws -> [VolumeRecord] { try await looking { try await base.volumes(cluster) } }
 
     // MARK: As they are
@@ -61,6 +62,10 @@ struct InterruptibleCloud: Cloud {
     func tagNetwork(_ cluster: ClusterIdentity, tags: [String: String]) async throws { try await base.tagNetwork(cluster, tags: tags) }
     func deleteNetwork(_ cluster: ClusterIdentity) async throws { try await base.deleteNetwork(cluster) }
     func deleteVolume(_ cluster: ClusterIdentity, id: String) async throws { try await base.deleteVolume(cluster, id: id) }
+    func publishIssuer(_ request: IssuerRequest) async throws { try await base.publishIssuer(request) }
+    func withdrawIssuers(_ cluster: ClusterIdentity, providers: [String], stores: [String]) async throws {
+        try await base.withdrawIssuers(cluster, providers: providers, stores: stores)
+    }
     func createMachine(_ request: MachineRequest) async throws -> MachineRecord { try await base.createMachine(request) }
     func startMachine(_ cluster: ClusterIdentity, name: String) async throws -> MachineRecord {
         try await base.startMachine(cluster, name: name)

@@ -17,10 +17,13 @@ extension ContentDesign {
         var state = state
         state.keepVersions(before: desired)
         let held = state.heldVersion
+        let issuers = state.apiIssuers(for: spec)
         self.init(
             specDigest: { machine in
-                try digests.specDigest(
-                    of: NodeContentInput(cluster: cluster, spec: spec, machine: machine, secretsVersion: secretsVersion ?? "not made yet"))
+                var input = try NodeContentInput(
+                    cluster: cluster, spec: spec, machine: machine, secretsVersion: secretsVersion ?? "not made yet")
+                input.issuers = issuers
+                return try digests.specDigest(of: input)
             },
             node: { NodeDesigns.node(for: $0, of: spec, version: version, region: spec.cloud.place.region) },
             manifestsDigest: ClusterManifests.digest(cluster: cluster, version: version),

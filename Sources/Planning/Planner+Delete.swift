@@ -55,6 +55,11 @@ extension Planner {
                     Address(.network, cluster.name), .cloud(.deleteNetwork), after: deleted, guards: [.ownership],
                     reason: Reason("delete", old: "known to the state only")))
         }
+        if let state, let action = withdrawal(of: state) {
+            deleted.append(
+                builder.add(
+                    Address(.cluster, cluster.name), .cloud(action), after: unused, reason: Reason("delete", old: "IAM roles for pods")))
+        }
         if state != nil {
             builder.add(
                 Address(.state, cluster.name), .record(.forgetCluster), after: deleted,

@@ -88,9 +88,15 @@ public enum Planner {
                     "gone from the cloud: \(lost.joined(separator: ", ")); slipway update cluster \(input.state.name) --yes replaces them")
             }
         }
+        let isPartial = fleet.isFirstPart || !asleep.isEmpty || isHeldUp || isBlind
+        var switchesIssuer = false
+        if asleep.isEmpty, [.create, .update, .roll, .restore].contains(intent) {
+            // A roll that was planned again might replace its machines twice.
+            switchesIssuer = converge.planIssuer(switches: !isPartial && [.create, .update].contains(intent))
+        }
         let forecast = RollForecast(fleet, input: input)
         let aged = converge.builder.steps.isEmpty || intent != .create ? [] : warnings(on: converge.version, input)
-        let isFirstPart = fleet.isFirstPart || !asleep.isEmpty || isHeldUp || isBlind
+        let isFirstPart = isPartial || switchesIssuer
         return Plan(
             intent: intent, cluster: input.state.identity, steps: converge.builder.steps,
             tokens: [
@@ -155,6 +161,7 @@ public enum Planner {
             throw refuse("spec.network.provider", names[0], names[1])
         }
         try UpgradeRules.check(state, desired: desired)
+        try checkIssuer(state, desired: desired)
         if old.cloud.provider != new.cloud.provider {
             throw refuse("spec.cloud.provider", old.cloud.provider.rawValue, new.cloud.provider.rawValue)
         }

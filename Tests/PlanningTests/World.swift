@@ -44,6 +44,10 @@ struct World {
     mutating func perform(_ step: Step) {
         let name = step.address.name
         switch step.action {
+        case .cloud(.publishIssuer):
+            if let issuer = TokenIssuer(desired.spec, uid: state.uid) { state.apply(.issuers(state.issuerNote.publishing(issuer))) }
+        case .record(.useIssuer(let url)): state.apply(.issuers(state.issuerNote.signing(as: url)))
+        case .cloud(.withdrawIssuers): break
         case .record(.ensureSecrets): hasSecrets = true
         case .cloud(.ensureNetwork(let cidr, _, _)):
             let record =

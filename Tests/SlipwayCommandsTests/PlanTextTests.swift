@@ -208,6 +208,8 @@ import Testing
             .etcd(.leaveEtcd), .etcd(.handOverEtcd), .etcd(.restoreEtcd(backup: "b", machine: "m", members: ["m"])), .cluster(.waitForAPI),
             .cluster(.applyManifests(digest: "f")), .cluster(.applyAddon(digest: "f")), .cluster(.removeAddon),
             .cluster(.admitNode(design: NodeDesign(podCIDR: machine.podCIDR, labels: [:], taints: []))), .cluster(.deleteNode),
+            .cloud(.publishIssuer(url: "https://a.example.com")), .record(.useIssuer(url: "https://a.example.com")),
+            .cloud(.withdrawIssuers(providers: ["https://a.example.com"], stores: ["s3://tokens"])),
             .record(.ensureSecrets), .record(.markEtcd(mark: .initialised(token: "t"))), .record(.markDeleting), .record(.forgetCluster),
             .cloud(.stopMachine), .cluster(.taintNode), .cluster(.cordonNode),
             .cluster(.drainNode(options: DrainOptions())), .cluster(.uncordonNode), .cluster(.validateNode),

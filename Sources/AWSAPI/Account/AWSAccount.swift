@@ -60,6 +60,17 @@ public final class AWSAccount: Sendable {
     /// Where the requests of a service go, for people.
     public func address(of service: AWSService) throws -> String { try client(of: service).server }
 
+    /// A bucket of this region.
+    public func bucket(_ name: String) throws -> S3Bucket {
+        try S3Bucket(name, settings: settings.choosing(region: region), transport: transport, context: context)
+    }
+
+    /// What anybody gets at `url`: the request carries no credentials.
+    /// - Throws: `TransportFailure` without an answer.
+    public func readPublic(_ url: String) async throws -> HTTPAnswer {
+        try await transport.send(HTTPMessage(method: "GET", url: url), within: S3Bucket.timeout)
+    }
+
     private func client(of service: AWSService) throws -> AWSClient {
         try clients.withLock { clients in
             if let known = clients[service.name] { return known }

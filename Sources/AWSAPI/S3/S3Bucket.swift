@@ -108,11 +108,16 @@ public final class S3Bucket: Sendable {
     }
 
     /// Puts a whole object in the place of what was there, if the condition is true then.
-    public func put(_ key: String, _ bytes: [UInt8], if condition: S3Condition = .none) async throws -> S3Put {
+    /// - Parameter caching: the `Cache-Control` that it is served with.
+    public func put(
+        _ key: String, _ bytes: [UInt8], if condition: S3Condition = .none, type: String = "application/octet-stream",
+        caching: String? = nil
+    ) async throws -> S3Put {
         var request = request("PUT", key, size: bytes.count)
         request.body = bytes
         // Buckets with object lock take nothing without a checksum.
-        request.headers += [("content-type", "application/octet-stream"), ("content-md5", Self.checksum(bytes))]
+        request.headers += [("content-type", type), ("content-md5", Self.checksum(bytes))]
+        if let caching { request.headers.append(("cache-control", caching)) }
         switch condition {
         case .none: break
         case .absent: request.headers.append(("if-none-match", "*"))

@@ -52,6 +52,8 @@ extension NodeRenderer {
         command.flag("advertise-address", input.late.address)
         command.flag("allow-privileged", true)
         command.flag("anonymous-auth", false)
+        // By default the issuers are the audiences, so those of tokens would change with them.
+        if input.issuers != [TokenIssuer.inCluster] { command.flag("api-audiences", TokenIssuer.inCluster) }
         command.flag("audit-log-maxage", 30)
         command.flag("audit-log-maxbackup", 10)
         command.flag("audit-log-maxsize", 100)
@@ -91,7 +93,8 @@ extension NodeRenderer {
         command.flag("requestheader-username-headers", "X-Remote-User")
         command.flag("secure-port", NodePorts.api)
         command.flag("service-account-extend-token-expiration", false)
-        command.flag("service-account-issuer", "https://kubernetes.default.svc.\(NodePaths.clusterDomain)")
+        let issuers: [String] = TokenIssuer.areSeveralAccepted(by: input.version) ? input.issuers : Array(input.issuers.prefix(1))
+        for issuer in issuers { command.flag("service-account-issuer", issuer) }
         command.flag("service-account-key-file", serviceAccountPublicKey)
         command.flag("service-account-lookup", true)
         command.flag("service-account-signing-key-file", NodePaths.serviceAccountKey)

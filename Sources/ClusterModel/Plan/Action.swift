@@ -19,6 +19,8 @@ public enum Action: Codable, Sendable, Equatable {
         case deleteRoute = "delete-route"
         case deleteNetwork = "delete-network"
         case deleteVolume = "delete-volume"
+        case publishIssuer = "publish-issuer"
+        case withdrawIssuers = "withdraw-issuers"
         case connect
         case installBinaries = "install-binaries"
         case installContent = "install-content"
@@ -44,6 +46,7 @@ public enum Action: Codable, Sendable, Equatable {
         case validateNode = "validate-node"
         case ensureSecrets = "ensure-secrets"
         case markEtcd = "mark-etcd"
+        case useIssuer = "use-issuer"
         case markDeleting = "mark-deleting"
         case forgetCluster = "forget-cluster"
     }
@@ -137,6 +140,10 @@ public enum CloudAction: Codable, Sendable, Equatable {
     case deleteNetwork
     /// A volume that was made for a claim, with its data.
     case deleteVolume
+    /// Has AWS take the cluster's tokens: the issuer's documents with the present keys, and an identity provider.
+    case publishIssuer(url: String)
+    /// Removes the identity providers of these issuers, and the documents in these folders of buckets.
+    case withdrawIssuers(providers: [String], stores: [String])
 
     var name: Action.Name {
         switch self {
@@ -150,6 +157,8 @@ public enum CloudAction: Codable, Sendable, Equatable {
         case .deleteRoute: .deleteRoute
         case .deleteNetwork: .deleteNetwork
         case .deleteVolume: .deleteVolume
+        case .publishIssuer: .publishIssuer
+        case .withdrawIssuers: .withdrawIssuers
         }
     }
 }
@@ -253,6 +262,8 @@ public enum RecordAction: Codable, Sendable, Equatable {
     /// Makes the secrets that do not exist yet, all at once.
     case ensureSecrets
     case markEtcd(mark: EtcdMark)
+    /// Notes that every API server accepts this issuer: from then on they are to sign as it.
+    case useIssuer(url: String)
     case markDeleting
     /// Removes state and secrets of the cluster from the store.
     case forgetCluster
@@ -261,6 +272,7 @@ public enum RecordAction: Codable, Sendable, Equatable {
         switch self {
         case .ensureSecrets: .ensureSecrets
         case .markEtcd: .markEtcd
+        case .useIssuer: .useIssuer
         case .markDeleting: .markDeleting
         case .forgetCluster: .forgetCluster
         }

@@ -90,6 +90,13 @@ public protocol Cloud: Sendable {
     /// Deletes one of them with its data. Throws `.refused` for one that is not the cluster's own; none of this id is not an error.
     func deleteVolume(_ cluster: ClusterIdentity, id: String) async throws
 
+    /// How what the cloud sees of the issuer of the cluster's tokens differs from the request; nil where it does not. Reads only.
+    func lack(ofIssuer request: IssuerRequest) async throws -> String?
+    /// Has the cloud take tokens that these keys have signed, and no others. Does nothing where pods have no roles.
+    func publishIssuer(_ request: IssuerRequest) async throws
+    /// Removes what `publishIssuer` created. What is not there is not an error, and what others created stays.
+    func withdrawIssuers(_ cluster: ClusterIdentity, providers: [String], stores: [String]) async throws
+
     /// The last lines that the machine wrote to its console, oldest first. Empty when there are none.
     func consoleTail(_ cluster: ClusterIdentity, name: String, lines: Int) async throws -> [String]
 }
@@ -114,6 +121,10 @@ extension Cloud {
 
     public func volumes(_ cluster: ClusterIdentity) async throws -> [VolumeRecord] { [] }
     public func deleteVolume(_ cluster: ClusterIdentity, id: String) async throws {}
+
+    public func lack(ofIssuer request: IssuerRequest) async throws -> String? { nil }
+    public func publishIssuer(_ request: IssuerRequest) async throws {}
+    public func withdrawIssuers(_ cluster: ClusterIdentity, providers: [String], stores: [String]) async throws {}
 
     public func tags(_ cluster: ClusterIdentity, machine: String?) async throws -> [String: String]? {
         let observed = try await observe(cluster)

@@ -31,6 +31,8 @@ public struct ClusterState: Codable, Sendable, Equatable {
     public var restoring: RestoreNote?
     /// Digest of the plan file that was begun last: it may be resumed.
     public var begunPlan: String?
+    /// Nil for a cluster that never named an issuer for its tokens.
+    public var issuers: IssuerNote?
 
     public init(lineage: String, uid: String, desired: Cluster) {
         self.lineage = lineage
@@ -42,6 +44,8 @@ public struct ClusterState: Codable, Sendable, Equatable {
         machines = [:]
         highWater = [:]
         deleting = false
+        // A new cluster has no tokens to keep valid, and one whose state is rebuilt signs as its spec says.
+        issuers = TokenIssuer(desired.spec, uid: uid).map { IssuerNote().signing(as: $0.url) }
     }
 
     public var name: String { desired.name }
@@ -133,6 +137,7 @@ public enum StateChange: Codable, Sendable, Equatable {
     case restoring(RestoreNote?)
     /// The plan file of this digest is about to be applied.
     case planBegun(String)
+    case issuers(IssuerNote)
 }
 
 extension StateChange {
@@ -221,6 +226,7 @@ extension ClusterState {
         case .rolling(let ordinals): rolling = ordinals
         case .restoring(let note): restoring = note
         case .planBegun(let digest): begunPlan = digest
+        case .issuers(let note): issuers = note
         }
     }
 }
@@ -280,6 +286,7 @@ extension StateChange {
         case .rolling(let ordinals): ordinals == nil ? "no roll of all" : "roll of all"
         case .restoring(let note): note.map { "restore \($0.id) of \($0.backup)" + ($0.isInPlace ? ", in place" : "") } ?? "no restore"
         case .planBegun(let digest): "planBegun \(digest.prefix(12))"
+        case .issuers(let note): "issuers \(note.accepted.joined(separator: " "))"
         }
     }
 }

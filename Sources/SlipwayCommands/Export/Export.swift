@@ -4,7 +4,8 @@ import Operations
 
 struct Export: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Give out credentials.", subcommands: [ExportKubeconfig.self, ExportCredential.self])
+        abstract: "Give out credentials, and what IAM needs for the roles of pods.",
+        subcommands: [ExportKubeconfig.self, ExportCredential.self, ExportTrustPolicy.self, ExportIssuer.self])
 }
 
 struct ExportKubeconfig: AsyncParsableCommand {

@@ -116,12 +116,13 @@ enum PlanVerb: String, CaseIterable {
     init(of action: Action) {
         switch action.name {
         case .createMachine, .ensureNetwork, .setRoute, .ensureSecrets, .formEtcd, .joinEtcd, .admitNode, .applyAddon: self = .make
-        case .deleteMachine, .deleteRoute, .deleteNetwork, .deleteVolume, .deleteNode, .leaveEtcd, .removeAddon, .forgetCluster:
+        case .deleteMachine, .deleteRoute, .deleteNetwork, .deleteVolume, .deleteNode, .leaveEtcd, .removeAddon, .forgetCluster,
+            .withdrawIssuers:
             self = .remove
         case .startMachine, .connect, .installBinaries, .installContent, .keepRecoveryKit, .startEtcd, .startServices, .stopServices,
             .waitForAPI, .applyManifests,
             .markEtcd, .markDeleting, .stopMachine, .resizeMachine, .handOverEtcd, .restoreEtcd, .taintNode, .cordonNode, .drainNode,
-            .uncordonNode,
+            .uncordonNode, .publishIssuer, .useIssuer,
             .validateNode:
             self = .change
         }

@@ -35,6 +35,9 @@ enum StepText {
         case .cloud(.deleteRoute(let range)): return "route \(range)"
         case .cloud(.deleteNetwork): return "network \(name)"
         case .cloud(.deleteVolume): return "volume \(name) with its data"
+        case .cloud(.publishIssuer(let url)): return "publish the issuer \(url), with an identity provider in IAM"
+        case .cloud(.withdrawIssuers(let providers, let stores)): return "issuers: \((providers + stores).joined(separator: ", "))"
+        case .record(.useIssuer(let url)): return "note that API servers may sign tokens as \(url)"
         case .machine(.connect): return "log in, host key verified"
         case .machine(.installBinaries(let version)): return "Kubernetes \(version)"
         case .machine(.installContent): return "units, configuration and certificates"
@@ -72,9 +75,10 @@ enum StepText {
         guard let old = step.reason.old else { return nil }
         switch step.action.name {
         case .startMachine, .stopMachine, .taintNode, .drainNode, .validateNode, .ensureSecrets, .formEtcd, .joinEtcd, .handOverEtcd,
-            .startEtcd, .waitForAPI, .markEtcd, .markDeleting, .forgetCluster:
+            .startEtcd, .waitForAPI, .markEtcd, .useIssuer, .markDeleting, .forgetCluster:
             return nil
-        case .deleteMachine, .deleteNetwork, .deleteVolume, .deleteRoute, .deleteNode, .leaveEtcd, .restoreEtcd, .removeAddon:
+        case .deleteMachine, .deleteNetwork, .deleteVolume, .deleteRoute, .deleteNode, .leaveEtcd, .restoreEtcd, .removeAddon,
+            .publishIssuer, .withdrawIssuers:
             return " (\(old))"
         case .installBinaries, .installContent:
             if old == StepText.unseen { return " (compared once the machine answers)" }

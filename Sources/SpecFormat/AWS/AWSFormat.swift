@@ -58,6 +58,7 @@ extension SpecRules {
         checkTopology(aws)
         checkRecord(aws)
         checkCompanyRules(aws)
+        checkTokenIssuer(aws)
         let count = spec.access.api.count + spec.access.ssh.count + 2
         if count > 50 {
             error(.access, "\(count) ranges are more than a security group holds rules for", "fewer, wider ranges")

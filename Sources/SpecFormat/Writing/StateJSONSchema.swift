@@ -47,7 +47,17 @@ public enum StateJSONSchema {
                 "deleting": SchemaPiece.flag("A delete began."), "movingTo": SchemaPiece.text("The store that it is being moved to."),
                 "account": SchemaPiece.text("The account or the host that its machines were created in."),
                 "rolling": ordinals, "restoring": restore, "begunPlan": SchemaPiece.text("Digest of the plan file that was begun last."),
-            ], optional: ["network", "movingTo", "account", "rolling", "restoring", "begunPlan"])
+                "issuers": issuers,
+            ], optional: ["network", "movingTo", "account", "rolling", "restoring", "begunPlan", "issuers"])
+    }
+
+    private static var issuers: JSONValue {
+        SchemaPiece.object(
+            [
+                "accepted": SchemaPiece.list(of: name, "By every API server. The first one signs."),
+                "providers": SchemaPiece.list(of: name, "Those that may have an identity provider in IAM."),
+                "stores": SchemaPiece.list(of: name, "Folders of buckets that may have their documents."),
+            ], optional: [], "The issuers of the tokens of service accounts.")
     }
 
     private static var ordinals: JSONValue { SchemaPiece.map(of: SchemaPiece.number("An ordinal."), "By pool.") }
@@ -142,7 +152,7 @@ public enum StateJSONSchema {
                 "machineGone": SchemaPiece.object(["name": name]), "deleting": SchemaPiece.object([:]),
                 "moving": SchemaPiece.object(["to": name], optional: ["to"]), "account": only(name),
                 "rolling": only(ordinals, optional: true), "restoring": only(restore, optional: true),
-                "planBegun": only(name),
+                "planBegun": only(name), "issuers": only(issuers),
             ], "A change of the state.")
     }
 

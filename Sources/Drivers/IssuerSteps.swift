@@ -1,0 +1,30 @@
+import ClusterModel
+import PKI
+
+/// The cloud's steps for the issuer of a cluster's tokens.
+struct IssuerSteps {
+    let cloud: any Cloud
+    let context: StepContext
+
+    func publish(_ secrets: ClusterSecrets) async throws -> StepOutcome {
+        let state = await context.state()
+        guard let request = IssuerRequest(state.identity, spec: state.desired.spec, keys: try secrets.tokenKeys()) else {
+            throw SlipwayError(.bug, doing: "publishing the issuer of its tokens", cause: "the stored spec names none")
+        }
+        // The intent is durable first: a delete finds it also after a kill, and when the spec has changed since.
+        let note = state.issuerNote.publishing(request.issuer)
+        if note != state.issuers { try await context.record(.issuers(note)) }
+        try await cloud.publishIssuer(request)
+        return .changed
+    }
+
+    func withdraw(providers: [String], stores: [String]) async throws -> StepOutcome {
+        let state = await context.state()
+        try await cloud.withdrawIssuers(state.identity, providers: providers, stores: stores)
+        var note = state.issuerNote
+        note.providers.removeAll { providers.contains($0) }
+        note.stores.removeAll { stores.contains($0) }
+        if note != state.issuerNote { try await context.record(.issuers(note)) }
+        return .changed
+    }
+}

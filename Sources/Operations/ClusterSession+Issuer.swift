@@ -1,0 +1,22 @@
+import ClusterModel
+import Drivers
+import PKI
+import Planning
+
+extension ClusterSession {
+    /// Asks the cloud only for a spec that names an issuer.
+    func issuerFacts(_ state: ClusterState, desired: Cluster) async throws -> IssuerFacts {
+        var facts = IssuerFacts()
+        guard state.issuers != nil || TokenIssuer(desired.spec, uid: state.uid) != nil, let secrets = try await secretsCache.existing()
+        else { return facts }
+        if let rotation = secrets.rotation { facts.endsOldKey = rotation.stage == .ended && rotation.kinds.contains(.serviceAccountKey) }
+        guard let request = IssuerRequest(state.identity, spec: desired.spec, keys: try secrets.tokenKeys()) else { return facts }
+        do {
+            facts.lack = try await cloud.lack(ofIssuer: request)
+        } catch let error as SlipwayError where error.code != .tryAgain {
+            // The step that publishes it then fails with the whole error, and the rest of the plan goes on.
+            facts.lack = "not known"
+        }
+        return facts
+    }
+}

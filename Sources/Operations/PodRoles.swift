@@ -1,0 +1,46 @@
+public import ClusterModel
+import PKI
+import StateStore
+
+/// What people need to give IAM roles to pods. Reads only; takes no lock.
+public struct PodRoles: Sendable {
+    private let context: OperationContext
+
+    public init(_ context: OperationContext) { self.context = context }
+
+    /// The issuer's documents, with all keys that the cluster has now.
+    /// - Throws: `.notFound` for a spec without an issuer, `.failed` while there are no keys.
+    public func documents(_ name: String) async throws -> (url: String, uid: String, documents: [IssuerDocument]) {
+        let doing = "exporting the issuer"
+        let state = try await context.recoveredState(of: name)
+        let issuer = try Self.issuer(of: state, doing: doing)
+        guard let stored = try await context.store.readSecrets(name) else { throw Self.notCreated(name, doing: doing) }
+        return (issuer.url, state.uid, issuer.documents(try ClusterSecrets(decoding: stored).tokenKeys()))
+    }
+
+    /// For the spec's issuer, also before API servers sign as it: roles can be prepared for a switch.
+    /// - Throws: `.notFound` for a spec without an issuer, `.failed` while the cluster's account is not known.
+    public func trustPolicy(_ name: String, namespace: String, serviceAccount: String) async throws -> (policy: JSONValue, region: String) {
+        let doing = "exporting the trust policy"
+        let state = try await context.recoveredState(of: name)
+        let issuer = try Self.issuer(of: state, doing: doing)
+        // The state has it in words, which end with the number.
+        guard let account = state.account?.split(separator: " ").last, let region = state.desired.spec.cloud.aws?.region else {
+            throw Self.notCreated(name, doing: doing)
+        }
+        return (issuer.trustPolicy(namespace: namespace, serviceAccount: serviceAccount, account: String(account), region: region), region)
+    }
+
+    private static func issuer(of state: ClusterState, doing: String) throws -> TokenIssuer {
+        if let issuer = TokenIssuer(state.desired.spec, uid: state.uid) { return issuer }
+        throw SlipwayError(
+            .notFound, at: Address(.cluster, state.name), doing: doing, cause: "the spec names no issuer for the tokens of pods",
+            hint: "on AWS, set spec.cloud.aws.issuerStore or issuerURL, then update the cluster")
+    }
+
+    private static func notCreated(_ name: String, doing: String) -> SlipwayError {
+        SlipwayError(
+            .failed, at: Address(.cluster, name), doing: doing, cause: "the cluster has not been created yet",
+            hint: "run: slipway update cluster \(name) --yes")
+    }
+}

@@ -1,0 +1,59 @@
+import ArgumentParser
+import ClusterModel
+import Operations
+
+struct ExportTrustPolicy: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "trust-policy", abstract: "Print the trust policy that gives an IAM role to the pods of a service account.",
+        usage: "slipway export trust-policy <name> <namespace/account> [options]",
+        discussion: """
+            The policy goes to standard output, as JSON. What the pods need goes to standard error.
+
+              slipway export trust-policy demo shop/web > trust.json
+              aws iam create-role --role-name web --assume-role-policy-document file://trust.json
+            """)
+
+    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: ArgumentHelp("The service account, with its namespace.", valueName: "namespace/account")) var account: String
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
+
+    func run() async throws {
+        let console = Console.current
+        let subject = try Self.subject(account)
+        let trust = try await CommandContext.with(store) {
+            try await PodRoles($0).trustPolicy(name, namespace: subject.namespace, serviceAccount: subject.name)
+        }
+        console.print(try Render.json(trust.policy))
+        console.say(
+            """
+            pods in the namespace \(subject.namespace) need this in their spec, with the role's ARN:
+              serviceAccountName: \(subject.name)
+              volumes:
+              - name: aws
+                projected:
+                  sources:
+                  - serviceAccountToken: {audience: \(TokenIssuer.audience), path: token}
+              containers:
+              - volumeMounts:
+                - {name: aws, mountPath: /var/run/secrets/aws, readOnly: true}
+                env:
+                - {name: AWS_ROLE_ARN, value: ROLE}
+                - {name: AWS_WEB_IDENTITY_TOKEN_FILE, value: /var/run/secrets/aws/token}
+                - {name: AWS_REGION, value: \(trust.region)}
+            """)
+    }
+
+    /// - Throws: `.usage` for what names no service account.
+    static func subject(_ text: String) throws -> (namespace: String, name: String) {
+        let parts = text.split(separator: "/", omittingEmptySubsequences: false)
+        func isName(_ part: Substring) -> Bool {
+            !part.isEmpty && part.allSatisfy { $0.isASCII && ($0.isLowercase || $0.isNumber || $0 == "-" || $0 == ".") }
+        }
+        guard parts.count == 2, parts.allSatisfy(isName) else {
+            throw SlipwayError(
+                .usage, doing: "exporting the trust policy", cause: "\(TerminalText.quoted(text)) names no service account",
+                hint: "give NAMESPACE/NAME in lower case, for example shop/web")
+        }
+        return (String(parts[0]), String(parts[1]))
+    }
+}

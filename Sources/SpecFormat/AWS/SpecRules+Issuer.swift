@@ -1,0 +1,39 @@
+import ClusterModel
+
+/// Rules for the issuer of the tokens by which pods take on IAM roles.
+extension SpecRules {
+    /// IAM takes a URL of 255 characters, and the uid and a bucket's domain need some.
+    private static let longestIssuer = 200
+
+    mutating func checkTokenIssuer(_ aws: AWSCloudSpec) {
+        let backups: S3Folder? = (spec.backups?.store).flatMap { try? S3Folder($0) }
+        if let store = aws.issuerStore { error(FieldPath.aws.field("issuerStore"), Self.issuerStoreProblem(store, backups: backups)) }
+        if let url = aws.issuerURL { error(FieldPath.aws.field("issuerURL"), Self.issuerURLProblem(url)) }
+    }
+
+    private static func issuerStoreProblem(_ store: String, backups: S3Folder?) -> SpecTextProblem? {
+        guard store.count <= longestIssuer else {
+            return SpecTextProblem("the issuer's URL would be too long for IAM", "at most \(longestIssuer) characters")
+        }
+        guard let folder = try? S3Folder(store) else {
+            return SpecTextProblem("\(TerminalText.quoted(store)) is not a folder of a bucket", "s3://BUCKET or s3://BUCKET/PREFIX")
+        }
+        guard folder.bucket == backups?.bucket else { return nil }
+        return SpecTextProblem("the issuer's documents are public, and this bucket has the backups", "a bucket of their own")
+    }
+
+    private static func issuerURLProblem(_ url: String) -> SpecTextProblem? {
+        let scheme = "https://"
+        let parts = url.dropFirst(scheme.count).split(separator: "/", omittingEmptySubsequences: false)
+        func isPlain(_ part: Substring) -> Bool {
+            guard let first = part.first, first != "." else { return false }
+            return part.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) }
+        }
+        let isHost: Bool = parts.first.map { $0.contains(".") && !$0.contains(where: \.isUppercase) } ?? false
+        if url.hasPrefix(scheme), url.count <= longestIssuer, isHost, parts.allSatisfy(isPlain) { return nil }
+        // Not quoted: a URL may hold a password.
+        return SpecTextProblem(
+            "IAM does not take this as the address of an issuer",
+            "https://HOST or https://HOST/PATH, at most \(longestIssuer) characters, without a port, a query or a slash at the end")
+    }
+}

@@ -1,0 +1,97 @@
+import ClusterModel
+import Foundation
+import SimulatedCloud
+import StateStore
+import TestSupport
+import Testing
+
+@testable import Operations
+
+/// A control plane of three gets another issuer while it serves.
+@Suite struct IssuerSwitchTests {
+    private static let version = KubernetesVersion(major: 1, minor: 36, patch: 3)
+    private static let made = CreatedCluster(cluster(nil), versions: [version])
+
+    private static func cluster(_ url: String?) -> Cluster {
+        var cluster = Fixtures.cluster(workers: 1)
+        cluster.spec.kubernetesVersion = version
+        cluster.spec.controlPlane.count = 3
+        var aws = AWSCloudSpec(region: "us-east-1")
+        aws.issuerURL = url
+        if url != nil { cluster.spec.cloud.aws = aws }
+        return cluster
+    }
+
+    /// Of each API server, the values of a flag in their order.
+    private static func values(of flag: String, in world: SimulatedWorld) -> [[String]] {
+        let units: [String] = world.with { contents in
+            contents.machines.values.compactMap { $0.files["/etc/systemd/system/kube-apiserver.service"]?.text }
+        }
+        return units.map { unit -> [String] in
+            unit.components(separatedBy: "--\(flag)=").dropFirst().map { rest in String(rest.prefix { !$0.isWhitespace && $0 != "\"" }) }
+        }
+    }
+
+    private static func issuers(in world: SimulatedWorld) -> [[String]] { values(of: "service-account-issuer", in: world) }
+
+    /// Whether each server accepts what any of them signs, and what was signed before.
+    private static func agree(_ servers: [[String]]) -> Bool {
+        let signed = Set(servers.compactMap(\.first) + [TokenIssuer.inCluster])
+        return servers.count == 3 && servers.allSatisfy { signed.isSubset(of: $0) }
+    }
+
+    @Test func onToAnotherAndOffNoServerRefusesAToken() async throws {
+        try await Self.made.copy { bench in
+            let uid = try await bench.uid
+            let (own, one, two) = (TokenIssuer.inCluster, "https://one.example.com/\(uid)", "https://two.example.com/\(uid)")
+            #expect(Self.values(of: "api-audiences", in: bench.world) == [[], [], []])
+            let world = bench.world
+            // The hook runs outside of the test's task, so a mark in the world tells of a failure.
+            bench.events.watch { event in
+                guard event.kind == .stepDone, !Self.agree(Self.issuers(in: world)) else { return }
+                world.network(uid) { $0.tags["disagreed"] = "true" }
+            }
+            let stages: [(url: String?, issuers: [String])] = [
+                ("https://one.example.com", [one, own]), ("https://two.example.com", [two, one, own]), (nil, [own, two, one]),
+            ]
+            for stage in stages {
+                try await bench.update(Self.cluster(stage.url))
+                #expect(Self.issuers(in: world) == [stage.issuers, stage.issuers, stage.issuers])
+                #expect(Self.values(of: "api-audiences", in: world) == [[own], [own], [own]])
+            }
+            let tags = try await world.tags(try await bench.state().identity, machine: nil)
+            #expect(tags != nil && tags?["disagreed"] == nil)
+            #expect(try await bench.update().plan.isEmpty)
+        }
+    }
+
+    /// - Returns: what the next run finds.
+    private func switchOn(_ bench: Bench, through failpoints: Failpoints) async throws -> Bench {
+        let world = SimulatedWorld(copying: bench.world, failpoints: failpoints)
+        var context = Bench(folder: bench.folder, world: world, store: "state", clock: bench.clock).context
+        context.store = FailpointStore(bench.store, failpoints: failpoints)
+        do {
+            _ = try await UpdateCluster(context)("demo", spec: Self.cluster("https://one.example.com"), yes: true) { _ in }
+        } catch {
+            guard failpoints.isDead else { throw error }
+        }
+        return Bench(folder: bench.folder, world: SimulatedWorld(copying: world), store: "state", clock: bench.clock)
+    }
+
+    @Test func afterAKillItGoesOnOrBack() async throws {
+        let all = Failpoints()
+        _ = try await Self.made.copy { bench in try await switchOn(bench, through: all) }
+        let parts = Length.isLong ? 40 : 3
+        for part in 1..<parts {
+            try await Self.made.copy { bench in
+                let next = try await switchOn(bench, through: Failpoints(last: max(1, part * all.names.count / parts)))
+                #expect(Self.agree(Self.issuers(in: next.world)), "\(part)")
+                let goesOn = part % 2 == 1
+                try await next.update(Self.cluster(goesOn ? "https://one.example.com" : nil))
+                let uid = try await next.uid
+                let signer = goesOn ? "https://one.example.com/\(uid)" : TokenIssuer.inCluster
+                #expect(Self.issuers(in: next.world).compactMap(\.first) == [signer, signer, signer], "\(part)")
+            }
+        }
+    }
+}

@@ -1,0 +1,81 @@
+import ClusterModel
+import TestSupport
+import Testing
+
+@testable import Planning
+
+/// When the issuer of tokens is published, used and withdrawn.
+@Suite struct IssuerTests {
+    private static let url = "https://tokens.s3.us-east-1.amazonaws.com/0011aabb"
+
+    private func cluster(store: String?, minor: Int = 22) -> Cluster {
+        var cluster = Fixtures.cluster()
+        cluster.spec.kubernetesVersion = KubernetesVersion(major: 1, minor: minor, patch: 2)
+        var aws = AWSCloudSpec(region: "us-east-1")
+        aws.issuerStore = store
+        cluster.spec.cloud.aws = aws
+        return cluster
+    }
+
+    private func plan(_ world: World, _ facts: IssuerFacts) throws -> Plan {
+        var input = world.input
+        input.content.issuer = facts
+        return try Planner.converge(input, intent: .update)
+    }
+
+    @Test func aNewClusterPublishesBeforeAllElseAndSignsFromTheStart() throws {
+        let world = World(cluster(store: "s3://tokens", minor: 20))
+        let plan = try world.plan()
+        #expect(plan.steps.prefix(3).map(\.action.name) == [.ensureSecrets, .publishIssuer, .ensureNetwork])
+        #expect(plan.steps[2].after.contains(plan.steps[1].id))
+        #expect(!plan.steps.contains { $0.action.name == .useIssuer })
+        #expect(world.state.apiIssuers(for: world.desired.spec) == [Self.url, TokenIssuer.inCluster])
+    }
+
+    @Test func aReleaseWithOneIssuerRefusesTheSwitch() throws {
+        var world = World(cluster(store: nil, minor: 20))
+        try world.converge()
+        world.desired = cluster(store: "s3://tokens", minor: 20)
+        let error = #expect(throws: SlipwayError.self) { try world.plan() }
+        #expect(error?.code == .refused)
+    }
+
+    @Test func itSignsAfterItIsPublishedAndARollLeavesThatToUpdate() throws {
+        var world = World(cluster(store: nil))
+        try world.converge()
+        world.desired = cluster(store: "s3://tokens")
+        let plan = try world.plan()
+        let last = try #require(plan.steps.last)
+        #expect(last.action == .record(.useIssuer(url: Self.url)))
+        #expect(plan.isFirstPart == true)
+        #expect(last.after.contains(Step.id(Address(.cluster, "demo"), .publishIssuer)))
+        let roll = try Planner.roll(world.input, .differing)
+        #expect(!roll.steps.contains { $0.action.name == .useIssuer })
+    }
+
+    @Test func whatIsLackingIsPublishedAgain() throws {
+        var world = World(cluster(store: "s3://tokens"))
+        try world.converge()
+        var facts = IssuerFacts()
+        #expect(try plan(world, facts).isEmpty)
+        facts.lack = "gone"
+        #expect(try plan(world, facts).steps.map(\.action.name) == [.publishIssuer])
+    }
+
+    @Test func anEarlierIssuerGoesWithTheOldKeyOrWithTheCluster() throws {
+        var world = World(cluster(store: "s3://tokens"))
+        try world.converge()
+        world.desired = cluster(store: "s3://other")
+        try world.converge()
+        var facts = IssuerFacts()
+        facts.endsOldKey = true
+        let earlier = Action.cloud(.withdrawIssuers(providers: [Self.url], stores: ["s3://tokens"]))
+        #expect(try plan(world, facts).steps.map(\.action) == [earlier])
+
+        let delete = try Planner.delete(world.state.identity, state: world.state, observation: world.observation.cloud)
+        let step = try #require(delete.steps.first { $0.action.name == .withdrawIssuers })
+        let urls = [Self.url, "https://other.s3.us-east-1.amazonaws.com/0011aabb"]
+        #expect(step.action == .cloud(.withdrawIssuers(providers: urls, stores: ["s3://tokens", "s3://other"])))
+        #expect(delete.steps.last?.after.contains(step.id) == true)
+    }
+}
