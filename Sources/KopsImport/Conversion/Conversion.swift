@@ -24,6 +24,7 @@ struct Conversion {
         convertAccess()
         convertTags()
         convertCompanyRules()
+        convertIssuer()
         convertManifests()
         convertRegistries()
         cluster.spec.cloud.aws = aws

@@ -1,0 +1,23 @@
+import ClusterModel
+
+extension Conversion {
+    /// The new cluster's documents go into a folder of its uid, so both clusters can share the bucket.
+    mutating func convertIssuer() {
+        let field = old["serviceAccountIssuerDiscovery.discoveryStore"]
+        guard let store = field.text else { return }
+        if let objection = Self.objection(to: { $0.spec.cloud.aws?.issuerStore = store }) {
+            ledger.record(field, .lost(objection))
+            return
+        }
+        aws.issuerStore = store
+        ledger.record(
+            field,
+            .changed(
+                "aws.issuerStore: the bucket must be in this region and public by its policy, and roles must trust the new issuer")
+        )
+        let provider = old["serviceAccountIssuerDiscovery.enableAWSOIDCProvider"]
+        guard let isEnabled = provider.flag else { return }
+        let verdict: Verdict = isEnabled ? .carried("aws.issuerStore") : .changed("the identity provider in IAM is always created")
+        ledger.record(provider, verdict)
+    }
+}
