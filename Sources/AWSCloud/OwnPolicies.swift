@@ -10,18 +10,18 @@ extension NetworkBuild {
             let wanted: [String] = design.ownPolicies[role] ?? []
             let noted = found.profiles[role]?.ownPolicies ?? TagNote([])
             guard noted != TagNote(wanted) else { continue }
-            try await write(noted.onTheWay(to: wanted), on: name)
+            try await write(noted.onTheWay(to: wanted), as: AWSTags.ownPolicies, on: name)
             // First, as a role has room for only so many.
             let attached = try await cloud.detach(noted.items.filter { !wanted.contains($0) }, from: name)
             for arn in wanted where !attached.contains(arn) {
                 _ = try await aws.send(IAM.AttachRolePolicyRequest(policyArn: arn, roleName: name))
             }
-            try await write(TagNote(wanted), on: name)
+            try await write(TagNote(wanted), as: AWSTags.ownPolicies, on: name)
         }
     }
 
-    private func write(_ note: TagNote, on profile: String) async throws {
-        let tags = AWSTags.iam([AWSTags.ownPolicies: note.iamText])
+    func write(_ note: TagNote, as key: String, on profile: String) async throws {
+        let tags = AWSTags.iam([key: note.iamText])
         _ = try await aws.send(IAM.TagInstanceProfileRequest(instanceProfileName: profile, tags: tags))
     }
 }

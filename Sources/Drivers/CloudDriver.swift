@@ -161,8 +161,9 @@ public struct CloudDriver: Driver {
         guard design.role.isOfNodes, let version = design.version ?? spec.kubernetesVersion else { return ([:], [:]) }
         let source = try assets(spec.assets.source, try await cloud.architecture(of: design.instanceType))
         var files: [String: AssetFile] = [:]
-        for binary in try NodeBinaries.all(for: design.role, version) { files[binary.path] = try await source.binary(binary) }
-        return (files, [NodePaths.binariesVersion: try NodeBinaries.note(for: design.role, version)])
+        let ecr = spec.pullsFromECR
+        for binary in try NodeBinaries.all(for: design.role, version, ecr: ecr) { files[binary.path] = try await source.binary(binary) }
+        return (files, [NodePaths.binariesVersion: try NodeBinaries.note(for: design.role, version, ecr: ecr)])
     }
 
     private func entry(_ design: MachineDesign, _ make: MachineMake?, cluster: ClusterIdentity, hostKey: String) -> MachineEntry {

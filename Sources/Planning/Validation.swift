@@ -296,7 +296,9 @@ public enum Validation {
                         problem(
                             address,
                             "the machine has Kubernetes \(facts.binaries.map { "\($0)" } ?? "not at all") and should have \(version)"))
-                } else if let companions = try? NodeBinaries.companions(for: entry.role, version), facts.companions ?? [] != companions {
+                } else if let companions = try? NodeBinaries.companions(for: entry.role, version, ecr: desired.spec.pullsFromECR),
+                    facts.companions ?? [] != companions
+                {
                     problems.append(
                         problem(
                             address,

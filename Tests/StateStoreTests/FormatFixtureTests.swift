@@ -480,6 +480,7 @@ import Testing
         // What the first formats did not have yet.
         var company = try #require(onAWS.desired.spec.cloud.aws)
         company.tags = ["team": "web"]
+        company.pullFromECR = true
         (company.permissionsBoundary, company.rolePath, company.volumeKey) = ("boundary", "/path/", "key")
         (company.controlPlaneSecurityGroups, company.nodeSecurityGroups) = (["sg-1"], ["sg-2"])
         (company.controlPlanePolicies, company.nodePolicies) = (["one"], ["another"])
