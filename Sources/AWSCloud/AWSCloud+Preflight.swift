@@ -29,6 +29,7 @@ extension AWSCloud {
                     "each node needs a route, and AWS lets a route table have \(Self.mostRoutes) (at most \(Self.mostRoutes - 2) nodes)")
             }
             try await noteArchitectures(of: types)
+            problems += mixedPoolProblems(spec.spec)
             problems += try await imageProblems(spec, types)
             problems += try await recordProblems(spec)
             // A zone that does not exist may have no place in the network's design.
@@ -54,7 +55,7 @@ extension AWSCloud {
 
     private func uses(_ spec: ClusterSpec) -> [InstanceUse] {
         var uses: [InstanceUse] = [(spec.controlPlane.instanceType, spec.controlPlane.zones)]
-        uses += spec.pools.map { ($0.instanceType, $0.zones) }
+        for pool in spec.pools { uses += pool.instanceTypes.map { ($0, pool.zones) } }
         if let bastion = spec.cloud.aws?.bastionType { uses.append((bastion, Array(spec.controlPlane.zones.prefix(1)))) }
         return uses
     }

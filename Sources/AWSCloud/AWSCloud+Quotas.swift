@@ -140,7 +140,8 @@ extension AWSCloud {
                 $0[InstanceKind(type: $1.instanceType ?? "", isSpot: $1.instanceLifecycle == "spot"), default: 0] += 1
             }
         }
-        let (own, wanted) = (machines { isOwn($0.tags) }, Self.machines(of: cluster.spec))
+        let own = machines { isOwn($0.tags) }
+        let wanted = try await mostMachines(of: cluster.spec, having: own)
         guard wanted.contains(where: { $0.value > own[$0.key] ?? 0 }) else { return nil }
         let others = machines { !isOwn($0.tags) }
         let processors = try await self.processors(of: Set(wanted.keys.map(\.type) + others.keys.map(\.type)))

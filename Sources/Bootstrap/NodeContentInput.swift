@@ -33,6 +33,8 @@ public struct NodeContentInput: Sendable, Hashable {
     public var apiName: String?
     /// The largest packet of a pod; nil: as the machine's links.
     public var podMTU: Int?
+    /// Whether its cloud can take the machine back.
+    public var isSpot = false
     /// Changes when the cluster's secrets do.
     public var secretsVersion: String
     public var late: LateValues
@@ -81,6 +83,7 @@ public struct NodeContentInput: Sendable, Hashable {
         backups = spec.backups ?? BackupSpec()
         region = spec.cloud.place.region
         oidc = spec.access.oidc
+        isSpot = machine.market == .spot
     }
 
     /// The same with symbolic late values, for digests.

@@ -69,6 +69,7 @@ extension MachineDriver {
         for service in effects.reload { lines.append("systemctl try-reload-or-restart \(service.unit)") }
         // All at once, and systemd keeps their order: an API server ends only when those that watch it do.
         if !effects.restart.isEmpty { lines.append("systemctl try-restart \(effects.restart.map(\.unit).joined(separator: " "))") }
+        for unit in effects.starts { lines.append("systemctl restart \(unit)") }
         guard lines.count > 1 else { return }
         if !effects.restart.isEmpty { context.progress("applying: " + effects.restart.map(\.rawValue).joined(separator: ", ")) }
         try await login.run(

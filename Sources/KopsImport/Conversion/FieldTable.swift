@@ -262,7 +262,7 @@ enum FieldTable {
             .lost("machines are not registered with load balancers of yours: use a Service of type LoadBalancer"),
             ["spec.externalLoadBalancers"]),
         Row(
-            .lost("a pool has one instance type, and is all spot or all on demand: split it into several pools"),
+            .lost("a pool is all spot, with types tried in their order, or all on demand, of one type: split it into several pools"),
             ["spec.mixedInstancesPolicy"]),
         Row(
             .lost("there is no Auto Scaling group, and instances have AWS's defaults: check whether you need this"),
