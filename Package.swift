@@ -151,7 +151,7 @@ let package = Package(
         tests("SSH", ["Bootstrap", crypto, subprocess]),
         tests(
             "AWSCloud", ["AWSAPI", "AWSRequests", "Bootstrap", "SpecFormat", subprocess, systemPackage],
-            exclude: ["account.py", "company.py", "key_pair.py", "volume.py", "zones.py"]),
+            exclude: ["account.py", "company.py", "controller.py", "key_pair.py", "volume.py", "zones.py"]),
         tests("LocalCloud", ["Bootstrap", "HostFiles", subprocess]),
         tests("HostsCloud", ["Bootstrap", "Templates", subprocess, systemPackage]),
         tests("Planning", ["Engine"]),

@@ -48,7 +48,7 @@ struct NeededRights: Sendable {
         need("CreateNatGateway", on: .ec2("natgateway", "nat"), if: hasNAT)
         need("ChangeResourceRecordSets", on: zone, if: design.dnsName != nil)
         need("ModifyVpcAttribute", on: .ec2("vpc", "vpc"), if: namesHosts)
-        need("PutRolePolicy", on: role, if: !design.permitted.isEmpty)
+        need("PutRolePolicy", on: role, if: !design.permitted.isEmpty || !design.nodeRights.isEmpty)
         for kind in design.ownPolicies.keys {
             let its = Resource.new(service: "iam", path: "role\(design.rolePath ?? "/")\(names.profile(kind))")
             need("AttachRolePolicy", "ListAttachedRolePolicies", on: its)

@@ -163,7 +163,11 @@ struct NetworkRemoval: Sendable {
                 // Before the profile, whose tags tell of them.
                 try await cloud.revoke(profile.nodeRights.items, from: name)
                 let policies = profile.ownPolicies.items
-                if !policies.isEmpty { try await cloud.unlessDone("NoSuchEntity") { _ = try await cloud.detach(policies, from: name) } }
+                if !policies.isEmpty {
+                    // A role that is in no profile may well be gone: it is not waited for as a new one is.
+                    let patience: Duration? = profile.roles.isEmpty ? Duration.zero : nil
+                    try await cloud.unlessDone("NoSuchEntity") { _ = try await cloud.detach(policies, from: name, patience: patience) }
+                }
                 for its in profile.roles {
                     try await cloud.unlessDone("NoSuchEntity") {
                         _ = try await aws.send(

@@ -18,6 +18,9 @@ struct FencedCloud: Cloud {
     func account() async throws -> String? { try await base.account() }
     func preflight(_ spec: Cluster) async throws { try await base.preflight(spec) }
     func preflight(_ machines: [MachineDesign], of spec: Cluster) async throws { try await base.preflight(machines, of: spec) }
+    func checkRights(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] {
+        try await base.checkRights(toCreate: spec, as: cluster)
+    }
     func remarks(on spec: Cluster) async throws -> [String] { try await base.remarks(on: spec) }
     func remarks(onDeleting cluster: ClusterIdentity) async throws -> [String] { try await base.remarks(onDeleting: cluster) }
     func obstacleToEgress() async -> String? { await base.obstacleToEgress() }

@@ -21,6 +21,9 @@ struct InterruptibleCloud: Cloud {
     func preflight(_ machines: [MachineDesign], of spec: Cluster) async throws {
         try await looking { try await base.preflight(machines, of: spec) }
     }
+    func checkRights(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] {
+        try await looking { try await base.checkRights(toCreate: spec, as: cluster) }
+    }
     func remarks(on spec: Cluster) async throws -> [String] { try await looking { try await base.remarks(on: spec) } }
     func remarks(onDeleting cluster: ClusterIdentity) async throws -> [String] {
         try await looking { try await base.remarks(onDeleting: cluster) }

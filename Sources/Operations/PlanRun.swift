@@ -66,6 +66,9 @@ extension OperationContext {
             var results: [OperationResult] = []
             for (index, planner) in run.planners.enumerated() {
                 var plan = try await planner(open, desired, nil)
+                if index == 0, state.network == nil, state.machines.isEmpty, !plan.newMachines.isEmpty {
+                    plan.warnings += try await open.cloud.checkRights(toCreate: desired, as: state.identity)
+                }
                 let isLast = index == run.planners.count - 1
                 // Where no plan was shown, nobody would hear of a machine that is left as it is.
                 let hasNews = isLast && results.isEmpty && !plan.warnings.isEmpty

@@ -141,11 +141,11 @@ public final class AWSAccount: Sendable {
 
     /// All pages of an answer.
     /// - Throws: as `send`; `.failed` when a page is followed by itself.
-    public func pages<Operation: AWSPagedOperation>(_ request: Operation) async throws -> [Operation.Output] {
+    public func pages<Operation: AWSPagedOperation>(_ request: Operation, patience: Duration? = nil) async throws -> [Operation.Output] {
         var pages: [Operation.Output] = []
         var request = request
         while true {
-            let page = try await send(request)
+            let page = try await send(request, patience: patience)
             pages.append(page)
             guard let next = request.next(after: page) else { return pages }
             guard next != request else {

@@ -20,6 +20,11 @@ public protocol Cloud: Sendable {
     /// The same for the machines that a plan is about to make, on a cloud where each may have faults of its own.
     func preflight(_ machines: [MachineDesign], of spec: Cluster) async throws
 
+    /// Checks that whoever asks may create a cluster of which nothing is there yet. Reads only.
+    /// - Returns: what the user should know about rights that could not be confirmed.
+    /// - Throws: `.refused`, naming those that are certain to be missing.
+    func checkRights(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String]
+
     /// What the user should know before machines of the spec are made here, though none of it is wrong. Reads only.
     func remarks(on spec: Cluster) async throws -> [String]
     /// What goes with the cluster's network without being a part of it, and what stays. Reads only.
@@ -108,6 +113,7 @@ extension Cloud {
     public var isCheckedInPreview: Bool { false }
     public func remarks(onDeleting cluster: ClusterIdentity) async throws -> [String] { [] }
     public func preflight(_ machines: [MachineDesign], of spec: Cluster) async throws {}
+    public func checkRights(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] { [] }
     public func account() async throws -> String? { nil }
     public func obstacleToEgress() async -> String? { nil }
     public func obstacle(to addon: String) async -> String? { nil }
