@@ -150,8 +150,8 @@ let package = Package(
         tests("Assets", [crypto]),
         tests("SSH", ["Bootstrap", crypto, subprocess]),
         tests(
-            "AWSCloud", ["AWSAPI", "AWSRequests", "Bootstrap", "SpecFormat", subprocess, systemPackage],
-            exclude: ["account.py", "company.py", "controller.py", "key_pair.py", "volume.py", "zones.py"]),
+            "AWSCloud", ["AWSAPI", "AWSRequests", "Bootstrap", "PKI", "SpecFormat", crypto, subprocess, systemPackage],
+            exclude: ["account.py", "company.py", "controller.py", "key_pair.py", "pod_role.py", "volume.py", "zones.py"]),
         tests("LocalCloud", ["Bootstrap", "HostFiles", subprocess]),
         tests("HostsCloud", ["Bootstrap", "Templates", subprocess, systemPackage]),
         tests("Planning", ["Engine"]),

@@ -22,6 +22,11 @@ struct DoubledCloud: Cloud {
     func remarks(on spec: Cluster) async throws -> [String] { try await aws.remarks(on: spec) }
     func remarks(onDeleting cluster: ClusterIdentity) async throws -> [String] { try await aws.remarks(onDeleting: cluster) }
     func volumes(_ cluster: ClusterIdentity) async throws -> [VolumeRecord] { try await aws.volumes(cluster) }
+    func lack(ofIssuer request: IssuerRequest) async throws -> String? { try await aws.lack(ofIssuer: request) }
+    func publishIssuer(_ request: IssuerRequest) async throws { try await aws.publishIssuer(request) }
+    func withdrawIssuers(_ cluster: ClusterIdentity, providers: [String], stores: [String]) async throws {
+        try await aws.withdrawIssuers(cluster, providers: providers, stores: stores)
+    }
     func instanceTypes() async throws -> [InstanceOffer] { try await aws.instanceTypes() }
     func observe(_ cluster: ClusterIdentity) async throws -> CloudObservation { try await aws.observe(cluster) }
     func clusters() async throws -> [ClusterFootprint] { try await aws.clusters() }

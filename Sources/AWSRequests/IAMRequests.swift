@@ -703,6 +703,112 @@ extension IAM {
         }
     }
 
+    /// Asks for CreateOpenIDConnectProvider. 3 of its 6 members.
+    public struct CreateOpenIDConnectProviderRequest: AWSOperation, Equatable {
+        public var clientIDList: [String]
+        public var tags: [Tag]
+        public var url: String?
+
+        public init(
+            clientIDList: [String] = [],
+            tags: [Tag] = [],
+            url: String? = nil
+        ) {
+            self.clientIDList = clientIDList
+            self.tags = tags
+            self.url = url
+        }
+
+        public typealias Output = CreateOpenIDConnectProviderResponse
+        public static var service: AWSService { IAM.service }
+        public static let name = "CreateOpenIDConnectProvider"
+        public static let isReadOnly = false
+
+        public func encode(into fields: inout AWSFields) {
+            fields.put("ClientIDList", clientIDList, item: "member")
+            fields.put("Tags", tags, item: "member")
+            fields.put("Url", url)
+        }
+    }
+
+    /// The answer to CreateOpenIDConnectProvider.
+    public struct CreateOpenIDConnectProviderResponse: Equatable, AWSDecodableShape {
+        public var openIDConnectProviderArn: String?
+        public var tags: [Tag]
+
+        public init(
+            openIDConnectProviderArn: String? = nil,
+            tags: [Tag] = []
+        ) {
+            self.openIDConnectProviderArn = openIDConnectProviderArn
+            self.tags = tags
+        }
+
+        public init(_ node: AWSNode) {
+            openIDConnectProviderArn = node.read("OpenIDConnectProviderArn")
+            tags = node.list("Tags", item: "member")
+        }
+    }
+
+    /// Asks for GetOpenIDConnectProvider.
+    public struct GetOpenIDConnectProviderRequest: AWSOperation, Equatable {
+        public var openIDConnectProviderArn: String?
+
+        public init(
+            openIDConnectProviderArn: String? = nil
+        ) {
+            self.openIDConnectProviderArn = openIDConnectProviderArn
+        }
+
+        public typealias Output = GetOpenIDConnectProviderResponse
+        public static var service: AWSService { IAM.service }
+        public static let name = "GetOpenIDConnectProvider"
+        public static let isReadOnly = true
+
+        public func encode(into fields: inout AWSFields) {
+            fields.put("OpenIDConnectProviderArn", openIDConnectProviderArn)
+        }
+    }
+
+    /// The answer to GetOpenIDConnectProvider. 2 of its 8 members.
+    public struct GetOpenIDConnectProviderResponse: Equatable, AWSDecodableShape {
+        public var clientIDList: [String]
+        public var tags: [Tag]
+
+        public init(
+            clientIDList: [String] = [],
+            tags: [Tag] = []
+        ) {
+            self.clientIDList = clientIDList
+            self.tags = tags
+        }
+
+        public init(_ node: AWSNode) {
+            clientIDList = node.list("ClientIDList", item: "member")
+            tags = node.list("Tags", item: "member")
+        }
+    }
+
+    /// Asks for DeleteOpenIDConnectProvider.
+    public struct DeleteOpenIDConnectProviderRequest: AWSOperation, Equatable {
+        public var openIDConnectProviderArn: String?
+
+        public init(
+            openIDConnectProviderArn: String? = nil
+        ) {
+            self.openIDConnectProviderArn = openIDConnectProviderArn
+        }
+
+        public typealias Output = AWSNoOutput
+        public static var service: AWSService { IAM.service }
+        public static let name = "DeleteOpenIDConnectProvider"
+        public static let isReadOnly = false
+
+        public func encode(into fields: inout AWSFields) {
+            fields.put("OpenIDConnectProviderArn", openIDConnectProviderArn)
+        }
+    }
+
     /// Asks for PutRolePermissionsBoundary.
     public struct PutRolePermissionsBoundaryRequest: AWSOperation, Equatable {
         public var permissionsBoundary: String?

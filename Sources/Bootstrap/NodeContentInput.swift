@@ -29,6 +29,8 @@ public struct NodeContentInput: Sendable, Hashable {
     public var region: String?
     /// Whose tokens the API takes besides certificates.
     public var oidc: OIDCSpec?
+    /// Of the tokens of service accounts; the first one signs (`ClusterState.apiIssuers`).
+    public var issuers: [String] = [TokenIssuer.inCluster]
     /// A name of the API that the spec chose, besides those that its network has.
     public var apiName: String?
     /// The largest packet of a pod; nil: as the machine's links.

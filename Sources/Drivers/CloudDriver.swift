@@ -71,6 +71,10 @@ public struct CloudDriver: Driver {
             try await cloud.deleteNetwork(cluster)
             if state.network != nil { try await context.record(.network(nil)) }
             return .changed
+        case .publishIssuer:
+            return try await IssuerSteps(cloud: cloud, context: context).publish(try await secretsCache.secrets())
+        case .withdrawIssuers(let providers, let stores):
+            return try await IssuerSteps(cloud: cloud, context: context).withdraw(providers: providers, stores: stores)
         case .deleteVolume:
             try await cloud.deleteVolume(cluster, id: step.address.name)
             return .changed

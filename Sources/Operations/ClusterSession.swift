@@ -85,7 +85,8 @@ struct ClusterSession: Sendable {
     ) async throws -> Plan {
         let version = try await secretsCache.existing()?.versionID
         let state = try await session.known()
-        let content = try ContentDesign(desired: desired, state: state, secretsVersion: version, digests: digests)
+        var content = try ContentDesign(desired: desired, state: state, secretsVersion: version, digests: digests)
+        content.issuer = try await issuerFacts(state, desired: desired)
         let full = await fullZones.byPool
         let made = try await planned(from: observation) { facts in
             var input = PlanningInput(

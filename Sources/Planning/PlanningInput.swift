@@ -85,6 +85,7 @@ public struct ContentDesign: Sendable {
     public var nextAddons: [AddonDesign]?
     /// Of what each control plane machine keeps for the day on which the state store is lost.
     public var recoveryDigest: String
+    public var issuer = IssuerFacts()
 
     public init(
         specDigest: @escaping @Sendable (MachineDesign) throws -> String, node: @escaping @Sendable (MachineDesign) -> NodeDesign,

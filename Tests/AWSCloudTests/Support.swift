@@ -72,6 +72,11 @@ struct Account: Sendable {
         try await script("controller.py", [cluster]).split(separator: "\n").map { String($0) }
     }
 
+    /// The lines that `pod_role.py` prints.
+    func podRole(_ arguments: [String]) async throws -> [String] {
+        try await script("pod_role.py", arguments).split(separator: "\n").map { String($0) }
+    }
+
     /// Makes a key pair of this name.
     func keyPair(_ name: String) async throws { _ = try await script("key_pair.py", [name]) }
 

@@ -166,6 +166,15 @@ import Testing
         #expect(try Self.begunRecord.line() == journal, "and is written as ever")
     }
 
+    private static let issuersRecord = JournalRecord(
+        sequence: 1, lineage: Sample.lineage, serial: 1, time: Date(timeIntervalSince1970: 1_700_000_000),
+        change: .issuers(IssuerNote().signing(as: "https://id.example.com/0011aabb")), mark: nil)
+
+    @Test func issuersStayReadable() throws {
+        let journal = try Self.fixture("v1/journal-issuers.jsonl") { try Self.issuersRecord.line() }
+        #expect(try Self.issuersRecord.line() == journal, "and is written as ever")
+    }
+
     private static func newMachineRecords() throws -> [JournalRecord] {
         var machine = try Sample.machine(1)
         machine.isNew = true
@@ -316,6 +325,7 @@ import Testing
             case .machineServes: 15
             case .machineUpgrading: 16
             case .machineUpgraded: 17
+            case .issuers: 18
             }
         }
         func kind(_ mark: JournalMark) -> Int {
@@ -327,9 +337,9 @@ import Testing
         }
         let records =
             try Sample.records() + Self.cloudRecords() + Self.machineRecords() + [
-                Self.accountRecord(), Self.rollingRecord(), Self.restoringRecord(), Self.begunRecord,
+                Self.accountRecord(), Self.rollingRecord(), Self.restoringRecord(), Self.begunRecord, Self.issuersRecord,
             ]
-        #expect(Set(records.compactMap { $0.change.map(kind) }) == Set(0...17))
+        #expect(Set(records.compactMap { $0.change.map(kind) }) == Set(0...18))
         #expect(Set(records.compactMap { $0.mark.map(kind) }) == Set(0...2))
     }
 
@@ -439,6 +449,7 @@ import Testing
         underWay.apply(.rolling(["nodes": 3]))
         underWay.apply(.restoring(RestoreNote(id: "a", backup: "b", from: "c")))
         underWay.apply(.planBegun("a"))
+        underWay.apply(.issuers(IssuerNote()))
         let onHosts = try Self.stateOnHosts()
         for state in [try Self.fullState(), try Self.cloudState(), try Self.stateOnAWS(), try Sample.state(), underWay, onHosts] {
             #expect(document.problems(try StateCoding.decode(JSONValue.self, StateDocument(state).bytes())) == [])
@@ -446,7 +457,7 @@ import Testing
         let line = JSONSchemaValidator(StateJSONSchema.journalLine)
         let latest = [
             Self.accountRecord(), Self.rollingRecord(), Self.rollingRecord(nil), Self.restoringRecord(), Self.restoringRecord(nil),
-            Self.begunRecord,
+            Self.begunRecord, Self.issuersRecord,
         ]
         for record in try Sample.records() + Self.cloudRecords() + Self.machineRecords() + latest {
             #expect(line.problems(try StateCoding.decode(JSONValue.self, record.line())) == [])
@@ -485,6 +496,7 @@ import Testing
         (company.controlPlaneSecurityGroups, company.nodeSecurityGroups) = (["sg-1"], ["sg-2"])
         (company.controlPlanePolicies, company.nodePolicies) = (["one"], ["another"])
         (company.apiPrefixLists, company.sshPrefixLists) = (["pl-1"], ["pl-2"])
+        (company.issuerStore, company.issuerURL) = ("s3://tokens", "https://id.example.com")
         onAWS.desired.spec.cloud.aws = company
         onAWS.desired.spec.pools[0].otherInstanceTypes = ["t3a.medium"]
         var newer = state
@@ -505,6 +517,7 @@ import Testing
         newer.rolling = ["nodes": 1]
         newer.restoring = RestoreNote(id: "a", backup: "b", from: "c")
         newer.begunPlan = "a"
+        newer.issuers = IssuerNote()
         newer.desired.spec.images = [ImageSpec(name: "docker.io/library/web:1", sha256: "00")]
         newer.desired.spec.registries = [
             RegistrySpec(

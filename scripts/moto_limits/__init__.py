@@ -15,12 +15,14 @@ before moto, for every request of every service but S3:
 | `switches.py` | how a test chooses what kind of account it has |
 | `accounts.py` | what only some accounts meet: switches of launches, images and zones |
 | `networks.py` | what holds a network, who owns it, and gateways that are not there yet |
+| `web_identity.py` | which tokens STS takes for a role |
 | `company.py` | what a company refuses: things without its tag, roles without a boundary |
 """
 
 from moto.core.responses import BaseResponse
 
 from . import accounts, company, images, launches, models, networks, policy, quotas, simulation, switches, table  # noqa: F401 (some only add hooks)
+from . import web_identity
 from .call import Call, Refusal
 
 OPERATOR = policy.OPERATOR
@@ -34,6 +36,7 @@ def enforce():
     quotas.answer()
     networks.share()
     company.describe_lists()
+    web_identity.serve_documents()
 
     def call_action(self):
         call = Call(self)

@@ -79,6 +79,9 @@ def needs(call):
     elif call.service == "iam":
         kind, name = ("instance-profile", "InstanceProfileName") if "InstanceProfile" in call.operation else ("role", "RoleName")
         resource = f"arn:aws:iam::{call.account}:{kind}{path(call, kind, call.params.get(name))}{call.params.get(name, '')}"
+    if "OpenIDConnectProvider" in call.operation:
+        name = call.params.get("Url", "").removeprefix("https://")
+        resource = call.params.get("OpenIDConnectProviderArn") or f"arn:aws:iam::{call.account}:oidc-provider/{name}"
     if call.service == "route53" and "HostedZoneId" in call.params:
         resource = f"arn:aws:route53:::hostedzone/{call.params['HostedZoneId'].split('/')[-1]}"
     new = created(call)

@@ -171,7 +171,7 @@ enum FieldTable {
             .lost("claims are not checked, so every user of the issuer can log in: bind roles only to named users and groups"),
             ["spec.kubeAPIServer.oidcRequiredClaim"]),
         Row(
-            .lost("pods get no IAM roles: give them credentials in a Secret"),
+            .lost("with aws.issuerStore, slipway export trust-policy prints what a role and its pods need: set both up yourself"),
             [
                 "spec.iam.serviceAccountExternalPermissions", "spec.iam.useServiceAccountExternalPermissions",
                 "spec.serviceAccountIssuerDiscovery", "spec.podIdentityWebhook",

@@ -62,6 +62,10 @@ extension AWSCloudSpec {
         SpecField("pullFromECR", \.pullFromECR, .flag, "Whether nodes pull images from ECR with their machine's role. Default: false."),
         SpecField("apiPrefixLists", \.apiPrefixLists, .lines, "The id of a managed prefix list that may reach the API."),
         SpecField("sshPrefixLists", \.sshPrefixLists, .lines, "The id of a managed prefix list that may reach SSH."),
+        SpecField(
+            "issuerStore", \.issuerStore, .text, "s3://BUCKET/PREFIX, which everybody may read: turns on IAM roles for pods. Absent: none."),
+        SpecField(
+            "issuerURL", \.issuerURL, .text, "Your own address for the documents of IAM roles for pods. Absent: that of issuerStore."),
     ]
 }
 

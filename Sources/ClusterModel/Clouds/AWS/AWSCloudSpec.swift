@@ -45,6 +45,10 @@ public struct AWSCloudSpec: Codable, Sendable, Equatable {
     public var apiPrefixLists: [String]?
     /// The same for SSH.
     public var sshPrefixLists: [String]?
+    /// `s3://BUCKET/PREFIX`: where Slipway puts the documents by which AWS checks the tokens of pods (`TokenIssuer`).
+    public var issuerStore: String?
+    /// Where AWS reads them. Nil: at the bucket's own address.
+    public var issuerURL: String?
     /// Whether nodes pull images from ECR with their machine's role. Nil: they don't.
     public var pullFromECR: Bool?
 
