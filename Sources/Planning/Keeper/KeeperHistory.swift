@@ -1,0 +1,124 @@
+public import Foundation
+
+/// One piece of a keeper's work: machines of one pool that have the same fault.
+public struct KeeperRepair: Codable, Sendable, Equatable {
+    public enum Kind: String, Codable, Sendable, CaseIterable {
+        case gone, stopped, hung
+    }
+
+    public var kind: Kind
+    public var pool: String
+    public var machines: [String]
+    /// The machines that were planned in their place.
+    public var made: [String] = []
+
+    /// As `replace demo-nodes-a-1 (gone)`.
+    public var title: String { "\(kind == .stopped ? "start" : "replace") \(machines.joined(separator: ", ")) (\(kind.rawValue))" }
+}
+
+/// What keepers have done to a cluster lately. It is stored before they act, so limits and unfinished work outlast a restart.
+public struct KeeperHistory: Codable, Sendable, Equatable {
+    struct Act: Codable, Sendable, Equatable {
+        var time: Date
+        var kind: KeeperRepair.Kind
+        var pool: String
+        var machine: String
+    }
+
+    /// Passes in a row that did not end well. One that is killed counts.
+    struct Tries: Codable, Sendable, Equatable {
+        var kind: KeeperRepair.Kind
+        var pool: String
+        var count: Int
+        var time: Date
+        var failure: String?
+        var wasRefused = false
+    }
+
+    var acts: [Act] = []
+    var tries: [Tries] = []
+    /// At most one for each pool.
+    var unfinished: [KeeperRepair] = []
+
+    /// The time that limits count over, in seconds.
+    static let window: TimeInterval = 3600
+
+    public init() {}
+
+    /// Without what has resolved itself, or what a person has resolved: a later fault must not pass for its rest.
+    public func settled(by look: KeeperLook) -> KeeperHistory {
+        guard look.blindness == nil else { return self }
+        var history = self
+        history.unfinished.removeAll { !look.isOpen($0) }
+        history.tries.removeAll { look.isWhole($0.pool) }
+        return history
+    }
+
+    /// A pass begins.
+    public mutating func begin(_ repair: KeeperRepair, at now: Date) {
+        let count = index(of: repair).map { tries.remove(at: $0).count } ?? 0
+        tries.append(Tries(kind: repair.kind, pool: repair.pool, count: count + 1, time: now))
+    }
+
+    /// Its plan is about to be applied.
+    public mutating func apply(_ repair: KeeperRepair, at now: Date) {
+        acts.removeAll { now.timeIntervalSince($0.time) >= Self.window }
+        acts += repair.machines.map { Act(time: now, kind: repair.kind, pool: repair.pool, machine: $0) }
+        // A machine that was started brings up its node by itself.
+        guard repair.kind != .stopped else { return }
+        unfinished.removeAll { $0.pool == repair.pool }
+        unfinished.append(repair)
+    }
+
+    public mutating func finish(_ repair: KeeperRepair) {
+        if let index = index(of: repair) { tries.remove(at: index) }
+        unfinished.removeAll { $0.pool == repair.pool }
+    }
+
+    public mutating func fail(_ repair: KeeperRepair, because cause: String, isRefusal: Bool, at now: Date) {
+        guard let index = index(of: repair) else { return }
+        tries[index].failure = cause
+        tries[index].wasRefused = isRefusal
+        tries[index].time = now
+    }
+
+    /// The pass gave way to somebody, which says nothing against the next one.
+    public mutating func withdraw(_ repair: KeeperRepair) {
+        if let index = index(of: repair) { tries[index].count -= 1 }
+        tries.removeAll { $0.count == 0 }
+    }
+
+    func index(of repair: KeeperRepair) -> Int? { tries.firstIndex { $0.kind == repair.kind && $0.pool == repair.pool } }
+
+    func recent(_ kind: KeeperRepair.Kind, at now: Date) -> [Act] {
+        acts.filter { $0.kind == kind && now.timeIntervalSince($0.time) < Self.window }
+    }
+}
+
+/// Since when one keeper has seen each fault without a gap. It is not stored: nobody knows what happened while nobody looked.
+public struct KeeperWatch: Sendable, Equatable {
+    private struct Fault: Sendable, Equatable {
+        var condition: KeeperLook.Condition
+        var since: Date
+    }
+
+    private var faults: [String: Fault] = [:]
+
+    public init() {}
+
+    public mutating func note(_ look: KeeperLook, at now: Date) {
+        let before = faults
+        faults = [:]
+        guard look.blindness == nil else { return }
+        for machine in look.machines where machine.condition != .healthy {
+            let known = before[machine.name].flatMap { $0.condition == machine.condition ? $0 : nil }
+            faults[machine.name] = known ?? Fault(condition: machine.condition, since: now)
+        }
+    }
+
+    /// In seconds.
+    func age(of machine: KeeperLook.Machine, at now: Date) -> TimeInterval {
+        guard let fault = faults[machine.name], fault.condition == machine.condition else { return 0 }
+        return now.timeIntervalSince(fault.since)
+    }
+}

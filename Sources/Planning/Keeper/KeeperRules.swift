@@ -1,0 +1,168 @@
+import ClusterModel
+public import Foundation
+
+/// What a keeper does next. No text has a countdown in it: it is logged whenever it changes.
+public enum KeeperVerdict: Sendable, Equatable {
+    case calm
+    /// Somebody has stopped the cluster.
+    case stopped
+    /// It will act by itself if the fault stays.
+    case waiting(String)
+    /// Acting could make things worse. It acts again when the reason is gone.
+    case held(String)
+    case needsPerson(String)
+    case repair(KeeperRepair)
+
+    /// Of several, the highest counts.
+    fileprivate var rank: Int {
+        switch self {
+        case .calm, .stopped: 0
+        case .waiting: 1
+        case .held: 2
+        case .needsPerson: 3
+        case .repair: 4
+        }
+    }
+}
+
+/// From a look, the past and the time to a verdict.
+public struct KeeperRules: Sendable {
+    /// Seconds between two looks. A machine is gone, or stopped, when two looks in a row say so.
+    public static let interval: TimeInterval = 15
+    /// Seconds that a machine which runs has to come back by itself.
+    static let patience: TimeInterval = 600
+    /// Starts of one machine, and replacements of hung machines in the cluster.
+    static let mostAnHour = 3
+    /// After so many failed passes a person should look.
+    static let mostTries = 3
+
+    private let look: KeeperLook
+    private let watch: KeeperWatch
+    private let history: KeeperHistory
+    private let now: Date
+
+    public static func verdict(on look: KeeperLook, watch: KeeperWatch, history: KeeperHistory, now: Date) -> KeeperVerdict {
+        let rules = KeeperRules(look: look, watch: watch, history: history.settled(by: look), now: now)
+        return rules.ofCluster ?? rules.ofPersons ?? rules.ofStorm ?? rules.ofWorkers
+    }
+
+    private var update: String { "slipway update cluster \(look.cluster)" }
+    private var validate: String { "slipway validate cluster \(look.cluster)" }
+
+    /// Whether workers can be judged at all, and need to be.
+    private var ofCluster: KeeperVerdict? {
+        if let begun = look.begun { return .needsPerson("\(begun) was begun and is not finished; if it no longer runs, run it again") }
+        if look.machines.contains(where: { $0.condition == .stopped }) {
+            if look.wasStopped || look.machines.allSatisfy({ $0.condition == .stopped || $0.condition == .gone }) { return .stopped }
+        }
+        let unknown = look.machines.filter { $0.condition == .unknown }
+        if !unknown.isEmpty { return .held(text(unknown)) }
+        let others = look.machines.filter { $0.role != .worker && $0.condition != .healthy }
+        // Without the API, only what the cloud says is known.
+        let known = others.filter { look.blindness == nil || $0.condition == .gone || $0.condition == .stopped }
+        if !known.isEmpty { return .needsPerson("\(text(known)), and the keeper repairs only workers; see: \(validate)") }
+        if let blindness = look.blindness { return .held(blindness) }
+        return look.isWhole ? .calm : nil
+    }
+
+    /// Whether a repair would do, or disturb, a person's work.
+    private var ofPersons: KeeperVerdict? {
+        guard look.isSpecApplied else { return .needsPerson("the stored spec was not applied; see: \(update)") }
+        for pool in look.pools {
+            let own = history.unfinished.first { $0.pool == pool }
+            let hasOthers = look.members(of: pool).contains { $0.isNew && own?.made.contains($0.name) != true }
+            if hasOthers || abs(look.surplus(of: pool)) > (own?.machines.count ?? 0) {
+                return .needsPerson("a command has not finished its work on pool \(pool); see: \(update)")
+            }
+        }
+        guard look.makesMachines else { return .needsPerson("\(text(faulty)), and the keeper changes no host; see: \(validate)") }
+        return nil
+    }
+
+    /// Workers that have served, and do not now.
+    private var faulty: [KeeperLook.Machine] { look.machines.filter { $0.role == .worker && $0.condition != .healthy && !$0.isNew } }
+
+    /// Many faults at once have one cause, which new machines would meet as well.
+    private var ofStorm: KeeperVerdict? {
+        let faulty = self.faulty
+        if faulty.count >= 2, faulty.count * 2 > look.counts.values.reduce(0, +) {
+            return .held("more than half of the workers fail at once: \(text(faulty)); see: \(validate)")
+        }
+        for pool in look.pools {
+            // Nothing is lost with a machine that is gone.
+            let down = faulty.filter { $0.pool == pool && $0.condition != .gone }
+            if down.count >= 2, down.count * 5 > look.counts[pool, default: 0] {
+                return .held("more than a fifth of pool \(pool) fails at once: \(text(down)); see: \(validate)")
+            }
+        }
+        return nil
+    }
+
+    /// What was begun comes first, then what costs the least.
+    private var ofWorkers: KeeperVerdict {
+        let free = look.pools.filter { pool in !history.unfinished.contains { $0.pool == pool } }
+        let faulty = self.faulty.filter { free.contains($0.pool) }
+        var verdicts: [KeeperVerdict] = history.unfinished.map { afterBackOff($0) }
+        for pool in free {
+            let gone = faulty.filter { $0.pool == pool && $0.condition == .gone }
+            if !gone.isEmpty { verdicts.append(ofGone(gone, in: pool)) }
+        }
+        verdicts += faulty.filter { $0.condition == .stopped }.map { ofStopped($0) }
+        verdicts += faulty.filter { $0.condition == .hung }.map { ofHung($0) }
+        verdicts += faulty.filter { $0.condition == .notReady }.map { ofNotReady($0) }
+        return verdicts.reduce(KeeperVerdict.calm) { $1.rank > $0.rank ? $1 : $0 }
+    }
+
+    private func ofGone(_ machines: [KeeperLook.Machine], in pool: String) -> KeeperVerdict {
+        guard machines.allSatisfy({ watch.age(of: $0, at: now) >= Self.interval }) else { return .waiting(text(machines)) }
+        let count = look.counts[pool, default: 0]
+        guard replaced(.gone, in: pool) + machines.count <= count else {
+            return .held("\(text(machines)), and pool \(pool) gets no more than \(count) new machines an hour")
+        }
+        return afterBackOff(KeeperRepair(kind: .gone, pool: pool, machines: machines.map(\.name)))
+    }
+
+    private func ofStopped(_ machine: KeeperLook.Machine) -> KeeperVerdict {
+        guard watch.age(of: machine, at: now) >= Self.interval else { return .waiting(text([machine])) }
+        let starts = history.recent(.stopped, at: now).filter { $0.machine == machine.name }
+        guard starts.count < Self.mostAnHour else { return .held("\(text([machine])), after \(starts.count) starts within an hour") }
+        return afterBackOff(KeeperRepair(kind: .stopped, pool: machine.pool, machines: [machine.name]))
+    }
+
+    private func ofHung(_ machine: KeeperLook.Machine) -> KeeperVerdict {
+        guard watch.age(of: machine, at: now) >= Self.patience, !history.unfinished.contains(where: { $0.kind == .hung }) else {
+            return .waiting("\(text([machine])); it is replaced after ten minutes, one at a time")
+        }
+        guard replaced(.hung, in: nil) < Self.mostAnHour else {
+            return .held("\(text([machine])), and \(Self.mostAnHour) hung machines were replaced within an hour")
+        }
+        return afterBackOff(KeeperRepair(kind: .hung, pool: machine.pool, machines: [machine.name]))
+    }
+
+    /// Whoever can log in can find out why, and may be at work there.
+    private func ofNotReady(_ machine: KeeperLook.Machine) -> KeeperVerdict {
+        guard watch.age(of: machine, at: now) >= Self.patience else { return .waiting(text([machine])) }
+        return .needsPerson("\(text([machine])), but answers logins; see: \(validate)")
+    }
+
+    /// Within the last hour. A machine that is still there was not replaced, however often that was tried.
+    private func replaced(_ kind: KeeperRepair.Kind, in pool: String?) -> Int {
+        let names = history.recent(kind, at: now).filter { pool == nil || $0.pool == pool }.map(\.machine)
+        return Set(names).subtracting(look.machines.map(\.name)).count
+    }
+
+    /// A minute after the first failure, then twice as long each time, up to an hour.
+    private func afterBackOff(_ repair: KeeperRepair) -> KeeperVerdict {
+        guard let index = history.index(of: repair) else { return .repair(repair) }
+        let tries = history.tries[index]
+        let pause = min(KeeperHistory.window, TimeInterval(60 << min(tries.count - 1, 6)))
+        guard now.timeIntervalSince(tries.time) < pause else { return .repair(repair) }
+        let text = "could not \(repair.title), and tries again later: \(tries.failure ?? "the keeper ended in the middle of it")"
+        return tries.wasRefused || tries.count >= Self.mostTries ? .needsPerson(text) : .waiting(text)
+    }
+
+    private func text(_ machines: [KeeperLook.Machine]) -> String {
+        let named = machines.prefix(5).map { "\($0.name) is \($0.condition.rawValue)" }.joined(separator: ", ")
+        return machines.count > 5 ? "\(named), and \(machines.count - 5) more" : named
+    }
+}

@@ -1,0 +1,206 @@
+import ClusterModel
+import Foundation
+import TestSupport
+import Testing
+
+@testable import Planning
+
+@Suite struct KeeperRulesTests {
+    /// A keeper and what it sees, without any operation.
+    private struct Scene {
+        var look: KeeperLook
+        var watch = KeeperWatch()
+        var history = KeeperHistory()
+        var now = Date(timeIntervalSince1970: 1_800_000_000)
+        var ordinal: Int
+
+        init(workers: Int) {
+            let control = KeeperLook.Machine(name: "c", pool: MachineRole.controlPlanePool, role: .controlPlane)
+            let nodes: [KeeperLook.Machine] = (1...workers).map { KeeperLook.Machine(name: "w\($0)", pool: "nodes") }
+            look = KeeperLook(cluster: "demo", machines: [control] + nodes, counts: ["nodes": workers])
+            ordinal = workers
+        }
+
+        mutating func set(_ condition: KeeperLook.Condition, _ names: String...) {
+            for index in look.machines.indices where names.contains(look.machines[index].name) {
+                look.machines[index].condition = condition
+            }
+        }
+
+        /// Looks now, and again after so many seconds.
+        mutating func after(_ seconds: TimeInterval) -> KeeperVerdict {
+            watch.note(look, at: now)
+            now += seconds
+            watch.note(look, at: now)
+            history = history.settled(by: look)
+            return KeeperRules.verdict(on: look, watch: watch, history: history, now: now)
+        }
+
+        mutating func phase(after seconds: TimeInterval) -> String {
+            switch after(seconds) {
+            case .calm: "calm"
+            case .stopped: "stopped"
+            case .waiting: "waiting"
+            case .held: "held"
+            case .needsPerson: "person"
+            case .repair(let repair): repair.title
+            }
+        }
+
+        mutating func succeed(_ repair: KeeperRepair) {
+            history.begin(repair, at: now)
+            history.apply(repair, at: now)
+            history.finish(repair)
+            for index in look.machines.indices where repair.machines.contains(look.machines[index].name) {
+                look.machines[index].condition = .healthy
+                guard repair.kind != .stopped else { continue }
+                ordinal += 1
+                look.machines[index].name = "w\(ordinal)"
+            }
+        }
+
+        mutating func fail(_ repair: KeeperRepair) {
+            history.begin(repair, at: now)
+            history.fail(repair, because: "no capacity", isRefusal: false, at: now)
+        }
+    }
+
+    private func phases(_ scene: Scene, after times: TimeInterval...) -> [String] {
+        var scene = scene
+        return times.map { scene.phase(after: $0) }
+    }
+
+    @Test func eachFaultHasItsTime() {
+        var scene = Scene(workers: 3)
+        #expect(phases(scene, after: 0) == ["calm"])
+        scene.set(.gone, "w1")
+        #expect(phases(scene, after: 0, 15) == ["waiting", "replace w1 (gone)"])
+        scene.set(.stopped, "w1")
+        #expect(phases(scene, after: 0, 15) == ["waiting", "start w1 (stopped)"])
+        scene.set(.hung, "w1")
+        #expect(phases(scene, after: 599, 1) == ["waiting", "replace w1 (hung)"])
+        scene.set(.notReady, "w1")
+        #expect(phases(scene, after: 599, 1) == ["waiting", "person"])
+        scene.set(.unknown, "w1")
+        #expect(phases(scene, after: 600) == ["held"])
+    }
+
+    @Test func timeWithoutSightDoesNotCount() {
+        var scene = Scene(workers: 3)
+        scene.set(.hung, "w1")
+        _ = scene.after(590)
+        scene.look.blindness = "cut off"
+        let blind = scene.after(600)
+        #expect(blind == .held("cut off"))
+        scene.look.blindness = nil
+        #expect(phases(scene, after: 599, 1) == ["waiting", "replace w1 (hung)"])
+    }
+
+    @Test func aStormIsMeasuredByThePool() {
+        var scene = Scene(workers: 10)
+        scene.set(.hung, "w1", "w2")
+        #expect(phases(scene, after: 600) == ["replace w1 (hung)"])
+        scene.set(.notReady, "w3")
+        #expect(phases(scene, after: 600) == ["held"])
+        scene.set(.gone, "w1", "w2", "w3", "w4", "w5")
+        #expect(phases(scene, after: 15) == ["replace w1, w2, w3, w4, w5 (gone)"])
+        scene.set(.gone, "w6")
+        #expect(phases(scene, after: 15) == ["held"])
+    }
+
+    @Test func whatIsNotAWorkersFaultIsAPersons() {
+        let changes: [(inout Scene) -> Void] = [
+            { $0.look.begun = "an upgrade" }, { $0.look.isSpecApplied = false }, { $0.look.counts["nodes"] = 4 },
+            { $0.look.machines[3].isNew = true }, { $0.look.makesMachines = false }, { $0.set(.stopped, "c") },
+        ]
+        for change in changes {
+            var scene = Scene(workers: 3)
+            scene.set(.gone, "w1")
+            change(&scene)
+            #expect(phases(scene, after: 600) == ["person"], "\(scene.look)")
+        }
+    }
+
+    @Test func failuresAreTriedAgainEverLater() {
+        var scene = Scene(workers: 3)
+        scene.set(.gone, "w1")
+        let repair = KeeperRepair(kind: .gone, pool: "nodes", machines: ["w1"])
+        let pauses: [TimeInterval] = [60, 120, 240, 480, 960, 1920, 3600, 3600]
+        for (number, pause) in pauses.enumerated() {
+            scene.fail(repair)
+            let wanted: [String] = [number < 2 ? "waiting" : "person", repair.title]
+            #expect(phases(scene, after: pause - 1, 1) == wanted)
+        }
+    }
+
+    /// A person has finished it, and later its new machine hangs.
+    @Test func aLaterFaultIsNoRestOfARepair() {
+        var scene = Scene(workers: 3)
+        scene.history.apply(KeeperRepair(kind: .hung, pool: "nodes", machines: ["w0"], made: ["w1"]), at: scene.now)
+        scene.set(.hung, "w1")
+        #expect(phases(scene, after: 15) == ["waiting"])
+    }
+
+    @Test(arguments: Array(UInt64(1)...(Length.isLong ? 20 : 1))) func thirtyDaysKeepTheLimits(_ seed: UInt64) throws {
+        var random = SeededGenerator(seed: seed)
+        var scene = Scene(workers: 5)
+        var done: [(time: Date, repair: KeeperRepair)] = []
+        var kinds: Set<KeeperRepair.Kind> = []
+        var holds = 0
+        let faults: [KeeperLook.Condition] = [.gone, .gone, .stopped, .hung, .hung]
+        let end = scene.now.addingTimeInterval(30 * 86400)
+        while scene.now < end {
+            // Faults come in bad hours, between which nothing happens.
+            for _ in 0..<40 {
+                let index = Int.random(in: 1...5, using: &random)
+                let isHealthy = scene.look.machines[index].condition == .healthy
+                if random.chance(isHealthy ? 50 : 15) { scene.look.machines[index].condition = isHealthy ? random.pick(faults) : .healthy }
+                scene.look.blindness = random.chance(3) ? "cut off" : nil
+                let verdict = scene.after(random.chance(70) ? 15 : 600)
+                if case .held = verdict { holds += 1 }
+                guard case .repair(let repair) = verdict else { continue }
+                let faulty = scene.look.machines.filter { $0.condition != .healthy }
+                let down = faulty.filter { $0.condition != .gone }
+                try #require(scene.look.blindness == nil && faulty.count <= 2 && down.count <= 1, "seed \(seed)")
+                if random.chance(10) {
+                    scene.fail(repair)
+                    continue
+                }
+                scene.succeed(repair)
+                kinds.insert(repair.kind)
+                let now = scene.now
+                done.append((now, repair))
+                done.removeAll { now.timeIntervalSince($0.time) >= 3600 }
+                let hour: [String] = done.filter { $0.repair.kind == repair.kind }.flatMap { $0.repair.machines }
+                let count: Int = repair.kind == .stopped ? hour.filter { repair.machines.contains($0) }.count : hour.count
+                let limit: Int = repair.kind == .gone ? 5 : 3
+                try #require(count <= limit, "seed \(seed): \(done)")
+                // A restart, with what was stored.
+                guard random.chance(10) else { continue }
+                scene.watch = KeeperWatch()
+                scene.history = try JSONDecoder().decode(KeeperHistory.self, from: JSONEncoder().encode(scene.history))
+            }
+            for index in 1...5 { scene.look.machines[index].condition = .healthy }
+            scene.look.blindness = nil
+            let verdict = scene.after(3 * 3600)
+            try #require(verdict == .calm && scene.history.tries.isEmpty && scene.history.acts.count < 50, "seed \(seed)")
+        }
+        #expect(kinds.count == 3 && holds > 0)
+    }
+
+    @Test(arguments: KeeperRepair.Kind.allCases) func eachLimitEndsWithItsHour(_ kind: KeeperRepair.Kind) throws {
+        var scene = Scene(workers: 3)
+        let condition = try #require(KeeperLook.Condition(rawValue: kind.rawValue))
+        var repairs = 0
+        for _ in 1...4 {
+            scene.look.machines[1].condition = condition
+            guard case .repair(let repair) = scene.after(600) else { break }
+            scene.succeed(repair)
+            repairs += 1
+            _ = scene.after(0)
+        }
+        #expect(repairs == 3)
+        let later = phases(scene, after: 1799, 1)
+        #expect(later[0] == "held" && later[1].hasSuffix("(\(kind.rawValue))"), "\(later)")
+    }
+}
