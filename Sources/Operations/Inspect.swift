@@ -24,6 +24,17 @@ public struct Inspect: Sendable {
         public var network: NetworkRecord?
         /// Why the state cannot be read.
         public var problem: String?
+        /// Nil for a cluster without one.
+        public var keeper: KeeperSummary?
+    }
+
+    public struct KeeperSummary: Codable, Sendable, Equatable {
+        /// As `KeeperStatus.Phase`, or `silent`.
+        public var phase: String
+        public var detail: String
+        public var who: String
+        /// When it last said so.
+        public var time: Date
     }
 
     public struct MachineSummary: Codable, Sendable, Equatable {
@@ -58,7 +69,7 @@ public struct Inspect: Sendable {
         var all: [ClusterSummary] = []
         for name in try await context.store.clusters() {
             do {
-                if let state = try await context.store.readState(name) { all.append(summary(state)) }
+                if let state = try await context.store.readState(name) { all.append(await summary(state)) }
             } catch let error as SlipwayError {
                 all.append(
                     ClusterSummary(
@@ -69,7 +80,7 @@ public struct Inspect: Sendable {
         return all
     }
 
-    public func cluster(_ name: String) async throws -> ClusterSummary { summary(try await context.recoveredState(of: name)) }
+    public func cluster(_ name: String) async throws -> ClusterSummary { await summary(try await context.recoveredState(of: name)) }
     public func spec(_ name: String) async throws -> Cluster { try await context.recoveredState(of: name).desired }
 
     /// Every machine of the state and of the cloud.
@@ -176,12 +187,18 @@ public struct Inspect: Sendable {
         }
     }
 
-    private func summary(_ state: ClusterState) -> ClusterSummary {
+    private func summary(_ state: ClusterState) async -> ClusterSummary {
+        let status = await KeeperFiles(state.name, in: context.store).status(uid: state.uid)
+        let keeper = status.map { status in
+            KeeperSummary(
+                phase: status.isSilent(at: context.run.now()) ? "silent" : status.phase.rawValue, detail: status.detail, who: status.who,
+                time: status.time)
+        }
         return ClusterSummary(
             name: state.name, uid: state.uid, provider: state.desired.spec.cloud.provider,
             kubernetesVersion: state.desired.spec.kubernetesVersion.map { "\($0)" } ?? "",
             controlPlane: state.desired.spec.controlPlane.count,
             workers: state.desired.spec.pools.map(\.count).reduce(0, +), phase: phase(state),
-            api: state.apiURL, network: state.network)
+            api: state.apiURL, network: state.network, keeper: keeper)
     }
 }

@@ -54,10 +54,8 @@ public struct OperationContext: Sendable {
         _ cluster: String, _ operation: String, whileMoving: Bool = false, _ body: (any StateSession) async throws -> Result
     ) async throws -> Result {
         let owner = LockInfo.current(operation: "\(operation) cluster \(cluster)", version: SlipwayVersion.text, context: run)
-        return try await store.withLock(
-            cluster, as: owner, timeout: lockTimeout,
-            waiting: { holder in say("waiting for the lock" + (holder.map { ", held by \($0)" } ?? "")) }
-        ) { session in
+        let session = try await lock(cluster, as: owner)
+        return try await session.releasing { () async throws -> Result in
             if !whileMoving, let destination = await session.state?.movingTo { throw Self.isMoving(cluster, to: destination) }
             return try await body(session)
         }

@@ -26,7 +26,9 @@ public struct ValidateCluster: Sendable {
             ).with(
                 endOfCAs: CertificateRenewal.end(
                     ofCAs: try await clients.secretsCache.existing()?.caExpiry, of: name, now: context.run.now()))
-            return try await older(than: observation, name).map(report.led) ?? report
+            let keeper = await KeeperFiles(name, in: context.store).status(uid: state.uid)
+            let whole = try await older(than: observation, name).map(report.led) ?? report
+            return whole.with(keeper, now: context.run.now())
         }
     }
 

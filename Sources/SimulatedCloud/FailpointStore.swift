@@ -18,6 +18,7 @@ public struct FailpointStore: StateStore {
     public func readSecrets(_ cluster: String) async throws -> [String: Secret]? { try await base.readSecrets(cluster) }
     public var backups: any KeptFiles { base.backups }
     public var images: any KeptFiles { base.images }
+    public var keepers: any KeptFiles { base.keepers }
     public func sealedSecrets(_ cluster: String) async throws -> [UInt8]? { try await base.sealedSecrets(cluster) }
     public func openSecrets(_ sealed: [UInt8], cluster: String) async throws -> [String: Secret] {
         try await base.openSecrets(sealed, cluster: cluster)

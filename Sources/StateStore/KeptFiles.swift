@@ -41,6 +41,7 @@ extension KeptFiles {
 extension FileStateStore {
     public var backups: any KeptFiles { KeptFolder(root: "\(root)/\(BackupSpec.storeFolder)", files: files) }
     public var images: any KeptFiles { KeptFolder(root: "\(root)/.images", files: files) }
+    public var keepers: any KeptFiles { KeptFolder(root: "\(root)/.keepers", files: files) }
 }
 
 private struct KeptFolder: KeptFiles {
@@ -109,6 +110,7 @@ private struct KeptFolder: KeptFiles {
 extension S3StateStore {
     public var backups: any KeptFiles { keptObjects(BackupSpec.storeFolder) }
     public var images: any KeptFiles { keptObjects(".images") }
+    public var keepers: any KeptFiles { keptObjects(".keepers") }
 
     private func keptObjects(_ folder: String) -> KeptObjects {
         KeptObjects(root: "\(prefix.isEmpty ? "" : "\(prefix)/")\(folder)/", location: "\(location)/\(folder)", objects: objects)

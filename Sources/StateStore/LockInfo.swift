@@ -35,7 +35,7 @@ public struct LockInfo: Codable, Sendable, Equatable {
     public var who: String { "\(user)@\(host)" }
 
     /// True when the process is of this host and does not run any more.
-    var isOfDeadProcess: Bool {
+    public var isOfDeadProcess: Bool {
         host == LockInfo.hostName() && kill(pid, 0) != 0 && errno == ESRCH
     }
 

@@ -45,6 +45,9 @@ public protocol StateStore: Sendable {
     /// Archives of images that clusters' users have loaded.
     var images: any KeptFiles { get }
 
+    /// What keepers note of the clusters that they look after.
+    var keepers: any KeptFiles { get }
+
     /// The cluster's secrets as they are stored, encrypted. Nil when none were ever saved.
     func sealedSecrets(_ cluster: String) async throws -> [UInt8]?
 
@@ -91,12 +94,19 @@ extension StateStore {
         _ body: (any StateSession) async throws -> Result
     ) async throws -> Result {
         let session = try await lock(cluster, as: owner, timeout: timeout, waiting: waiting)
+        return try await session.releasing { try await body(session) }
+    }
+}
+
+extension StateSession {
+    /// Releases the lock after `body`, also when that throws.
+    public func releasing<Result: Sendable>(after body: () async throws -> Result) async throws -> Result {
         do {
-            let result = try await body(session)
-            await session.release()
+            let result = try await body()
+            await release()
             return result
         } catch {
-            await session.release()
+            await release()
             throw error
         }
     }

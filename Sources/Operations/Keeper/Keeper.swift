@@ -1,0 +1,102 @@
+public import ClusterModel
+import Foundation
+import Planning
+public import StateStore
+import Synchronization
+
+/// Looks after clusters of a store until it is told to stop, each in a loop of its own.
+public struct Keeper: Sendable {
+    /// The ways to the world for one round. Each round has new ones: connections, credentials and resolved images get old, and an interrupt
+    /// works once.
+    public struct Ways: Sendable {
+        var context: OperationContext
+        var close: @Sendable () async -> Void
+
+        public init(_ context: OperationContext, close: @escaping @Sendable () async -> Void) {
+            self.context = context
+            self.close = close
+        }
+    }
+
+    public let board: KeeperBoard
+    let store: any StateStore
+    let run: RunContext
+    /// Without it nothing is written anywhere, and no lock is taken.
+    let acts: Bool
+    let stop: Interrupt
+    let emit: @Sendable (RunEvent) -> Void
+    let open: @Sendable (Interrupt) -> Ways
+    var identity: LockInfo
+    /// How often a pass looks whether somebody wants it to end, in real time: it is about other processes.
+    var glance = Duration.seconds(1)
+
+    /// How often the store is asked for new clusters.
+    private static let listing = Duration.seconds(60)
+
+    public init(
+        store: any StateStore, run: RunContext, acts: Bool, stop: Interrupt, emit: @escaping @Sendable (RunEvent) -> Void,
+        open: @escaping @Sendable (Interrupt) -> Ways
+    ) {
+        board = KeeperBoard(now: run.now)
+        self.store = store
+        self.run = run
+        self.acts = acts
+        self.stop = stop
+        self.emit = emit
+        self.open = open
+        identity = LockInfo.current(operation: "serve", version: SlipwayVersion.text, context: run)
+    }
+
+    /// Returns once `stop` is requested and all passes have ended.
+    /// - Parameter names: empty for every cluster that the store has, or gets.
+    /// - Throws: `.notFound` for a name that the store does not have at the start.
+    public func serve(_ names: [String]) async throws {
+        let ways = open(stop)
+        for name in names { _ = try await ways.context.recoveredState(of: name) }
+        await ways.close()
+        let which = names.isEmpty ? "all clusters" : names.joined(separator: ", ")
+        say(acts ? "keeping \(which) of \(store.location)" : "looking at \(which) of \(store.location); without --yes nothing is repaired")
+        let kept = Names()
+        await withDiscardingTaskGroup { group in
+            repeat {
+                for name in await clusters(among: names) where kept.insert(name) {
+                    group.addTask {
+                        await KeptCluster(name, by: self).keep()
+                        kept.remove(name)
+                    }
+                }
+            } while await rest(Self.listing)
+        }
+    }
+
+    private func clusters(among names: [String]) async -> [String] {
+        do {
+            return try await store.clusters().filter { names.isEmpty || names.contains($0) }
+        } catch {
+            say("\(SlipwayError(wrapping: error, doing: "listing the clusters"))")
+            return []
+        }
+    }
+
+    /// False when it is time to end.
+    func rest(_ time: Duration) async -> Bool {
+        do {
+            try await stop.cancelling { try await run.sleep(time) }
+            return true
+        } catch {
+            return false
+        }
+    }
+
+    func say(_ message: String, of cluster: String? = nil) {
+        emit(RunEvent(time: run.now(), elapsed: 0, kind: .message, address: cluster.map { Address(.cluster, $0) }, message: message))
+    }
+}
+
+private final class Names: Sendable {
+    private let names = Mutex<Set<String>>([])
+
+    /// False when it was there already.
+    func insert(_ name: String) -> Bool { names.withLock { $0.insert(name).inserted } }
+    func remove(_ name: String) { names.withLock { _ = $0.remove(name) } }
+}

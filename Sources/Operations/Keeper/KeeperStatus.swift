@@ -1,0 +1,48 @@
+public import Foundation
+import Planning
+public import StateStore
+
+/// What a keeper last said of a cluster.
+public struct KeeperStatus: Codable, Sendable, Equatable {
+    public enum Phase: String, Codable, Sendable, CaseIterable {
+        case watching, waiting, repairing, held, paused, stopped, ended
+        case needsPerson = "needs-person"
+        /// These two are never stored: the store has the word of the keeper that works.
+        case wouldRepair = "would-repair"
+        case standingBy = "standing-by"
+    }
+
+    /// The cluster's.
+    public var uid: String
+    public var keeper: LockInfo
+    public var time: Date
+    public var phase: Phase
+    public var detail: String
+
+    /// Seconds after which a keeper says the same again.
+    static let heartbeat: TimeInterval = 60
+
+    /// Whether its keeper has missed three heartbeats.
+    public func isSilent(at now: Date) -> Bool { now.timeIntervalSince(time) > 3 * Self.heartbeat }
+
+    var text: String { detail.isEmpty ? phase.rawValue : "\(phase.rawValue): \(detail)" }
+    var who: String { "\(keeper.who) (process \(keeper.pid))" }
+}
+
+extension ValidationReport {
+    /// The same for a cluster without a keeper. One that gave up fails only a cluster that is not healthy anyway: its word may be from
+    /// before the command that has just fixed everything.
+    func with(_ status: KeeperStatus?, now: Date) -> ValidationReport {
+        guard let status else { return self }
+        var problem: (cause: String, remedy: String)?
+        if status.isSilent(at: now) {
+            problem = (
+                "its keeper \(status.who) has been silent since \(status.time.formatted(.iso8601))",
+                "start it again: slipway serve \(cluster) --yes; a keeper that ends by Ctrl-C or SIGTERM signs off"
+            )
+        } else if !isHealthy, status.phase == .held || status.phase == .needsPerson {
+            problem = ("its keeper repairs nothing: \(status.detail)", "fix that, and the keeper continues by itself")
+        }
+        return with(keeper: "\(status.keeper.who): \(status.phase.rawValue)", problem: problem)
+    }
+}

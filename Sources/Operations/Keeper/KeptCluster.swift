@@ -1,0 +1,241 @@
+import ClusterModel
+import Engine
+import Foundation
+import Planning
+import StateStore
+import Synchronization
+
+/// One keeper's loop for one cluster: look, decide, and if there is something to do, lock, look and decide again, and do it.
+final class KeptCluster: Sendable {
+    private struct Memory: Sendable {
+        var status: KeeperStatus
+        var watch = KeeperWatch()
+        /// Whether this keeper is the one that works.
+        var leads = false
+        /// What the store has of it.
+        var stored: KeeperStatus?
+        var said = ""
+    }
+
+    private let name: String
+    private let keeper: Keeper
+    private let files: KeeperFiles
+    private let memory: Mutex<Memory>
+
+    init(_ name: String, by keeper: Keeper) {
+        self.name = name
+        self.keeper = keeper
+        files = KeeperFiles(name, in: keeper.store)
+        let status = KeeperStatus(uid: "", keeper: keeper.identity, time: keeper.run.now(), phase: .watching, detail: "")
+        memory = Mutex(Memory(status: status))
+    }
+
+    var status: KeeperStatus { memory.withLock { $0.status } }
+    private var now: Date { keeper.run.now() }
+
+    /// Until the keeper ends, or the cluster.
+    func keep() async {
+        while await round(), await keeper.rest(.seconds(KeeperRules.interval)) {}
+        try? await report(.ended)
+        keeper.board.forget(name)
+    }
+
+    /// - Returns: false when the cluster is no more.
+    @discardableResult
+    func round() async -> Bool {
+        let interrupt = Interrupt()
+        let ways = keeper.open(interrupt)
+        let exists = await withTaskGroup(of: Void.self, returning: Bool.self) { group in
+            group.addTask {
+                await self.keeper.stop.wait()
+                interrupt.request()
+            }
+            defer { group.cancelAll() }
+            do {
+                return try await Interrupt.$current.withValue(interrupt) { try await self.attend(ways.context) }
+            } catch {
+                if !interrupt.isRequested { try? await self.standBack(.held, Self.text(Self.known(error))) }
+                return true
+            }
+        }
+        await ways.close()
+        return exists
+    }
+
+    private func attend(_ context: OperationContext) async throws -> Bool {
+        memory.withLock { $0.leads = false }
+        guard let state = try await keeper.store.readState(name) else {
+            if keeper.acts { try await files.removeAll() }
+            return false
+        }
+        memory.withLock { $0.status.uid = state.uid }
+        if keeper.acts, let other = try await claim(state.uid) {
+            try await standBack(.standingBy, "\(other.who) keeps it")
+        } else if let end = try await files.pause(uid: state.uid, at: now) {
+            try await standBack(.paused, "until \(end.formatted(.iso8601))")
+        } else {
+            let (verdict, _, isSettled) = try await decide(state, context)
+            let wantsRepair = if case .repair = verdict { true } else { false }
+            if keeper.acts, wantsRepair || !isSettled { try await pass(context) } else { try await report(verdict) }
+        }
+        return true
+    }
+
+    /// Of two that begin at once, the one that wrote last stays. Until then the cluster's lock keeps them apart.
+    /// - Returns: the word of another keeper that works.
+    private func claim(_ uid: String) async throws -> KeeperStatus? {
+        let last = try await files.lastStatus(uid: uid)
+        let isOwn = last?.keeper.id == keeper.identity.id
+        if let last, !isOwn, last.phase != .ended, !last.isSilent(at: now), !last.keeper.isOfDeadProcess { return last }
+        memory.withLock { memory in
+            memory.leads = true
+            if !isOwn { (memory.stored, memory.status.phase, memory.status.detail) = (nil, .watching, "") }
+        }
+        // Before any pass: commands ask only a keeper that they know of for the lock.
+        try await beat()
+        return nil
+    }
+
+    private func decide(
+        _ state: ClusterState, _ context: OperationContext
+    ) async throws -> (verdict: KeeperVerdict, history: KeeperHistory, isSettled: Bool) {
+        let look = try await context.look(at: state)
+        let stored = try await files.history(uid: state.uid)
+        let time = now
+        let watch = memory.withLock { memory -> KeeperWatch in
+            memory.watch.note(look, at: time)
+            return memory.watch
+        }
+        let history = stored.settled(by: look)
+        return (KeeperRules.verdict(on: look, watch: watch, history: history, now: time), history, history == stored)
+    }
+
+    // MARK: Under the lock
+
+    private func pass(_ context: OperationContext) async throws {
+        let request = try await files.request()
+        let owner = LockInfo.current(operation: files.operation, version: SlipwayVersion.text, context: keeper.run)
+        let session: any StateSession
+        do {
+            session = try await keeper.store.lock(name, as: owner, timeout: .zero, waiting: { _ in })
+        } catch let error as SlipwayError where error.code == .tryAgain {
+            return try await report(.waiting, "another command has the lock")
+        }
+        try await session.releasing {
+            try await withThrowingTaskGroup(of: Void.self) { group in
+                group.addTask { await self.giveWay(after: request, by: context.interrupt) }
+                defer { group.cancelAll() }
+                try await self.work(in: session, context)
+            }
+        }
+    }
+
+    /// Interrupts the pass when a command wants the lock, or a person a pause. Keeps up the heartbeat meanwhile.
+    private func giveWay(after request: [UInt8], by interrupt: Interrupt) async {
+        while (try? await Task.sleep(for: keeper.glance)) != nil {
+            let latest = try? await files.request()
+            let pause = try? await files.pause(uid: status.uid, at: now)
+            if (latest ?? request) != request || pause != nil { interrupt.request() }
+            try? await beat()
+        }
+    }
+
+    private func work(in session: any StateSession, _ context: OperationContext) async throws {
+        guard let state = await session.state, try await files.pause(uid: state.uid, at: now) == nil else { return }
+        let decided = try await decide(state, context)
+        var history = decided.history
+        guard case .repair(var repair) = decided.verdict else {
+            if !decided.isSettled { try await files.save(history, uid: state.uid) }
+            return try await report(decided.verdict)
+        }
+        history.begin(repair, at: now)
+        try await files.save(history, uid: state.uid)
+        try await report(.repairing, repair.title)
+        let planner: PlanRun.PlanMaker = { open, desired, _ in
+            let plan = try await open.plan(desired) { [repair] in try Planner.keep($0, repair: repair) }
+            try await open.refuseLosses(plan, accepting: "slipway reconcile cluster \(self.name) --yes")
+            let made = repair.made
+            repair.made += plan.newMachines.map(\.name).filter { !made.contains($0) }
+            history.apply(repair, at: self.now)
+            try await self.files.save(history, uid: state.uid)
+            await context.tell(repair.machines, of: state, reason: "Repairing", message: "about to \(repair.title)", isWarning: true)
+            return plan
+        }
+        var outcome = KeeperBoard.Outcome.done
+        var detail = "done: \(repair.title)"
+        do {
+            let run = PlanRun(operation: "serve", planners: [planner], storesSpec: false)
+            _ = try await context.execute(run, in: session, yes: true, preview: { _ in })
+            history.finish(repair)
+            let serving = repair.kind == .stopped ? repair.machines : repair.made
+            await context.tell(serving, of: state, reason: "Repaired", message: detail, isWarning: false)
+        } catch  where context.interrupt.isRequested {
+            history.withdraw(repair)
+            outcome = .interrupted
+            detail = "interrupted: \(repair.title)"
+        } catch {
+            let failure = Self.known(error)
+            history.fail(repair, because: Self.text(failure), isRefusal: failure.code == .refused, at: now)
+            outcome = .failed
+            detail = "could not \(repair.title): \(Self.text(failure))"
+        }
+        keeper.board.count(repair.kind, outcome, of: name)
+        // Whoever has lost the lock must not write over what its next holder notes.
+        try await session.ensureHeld(for: .zero)
+        try await files.save(history, uid: state.uid)
+        try await report(outcome == .done ? .watching : .waiting, detail)
+    }
+
+    private static func known(_ error: any Error) -> SlipwayError {
+        (error as? RunFailure)?.report.errors.first ?? SlipwayError(wrapping: error, doing: "keeping the cluster")
+    }
+
+    private static func text(_ error: SlipwayError) -> String { "\(error)" + (error.hint.map { "; \($0)" } ?? "") }
+
+    // MARK: Telling
+
+    private func report(_ verdict: KeeperVerdict) async throws {
+        switch verdict {
+        case .calm: try await report(.watching)
+        case .stopped: try await report(.stopped, "slipway start cluster \(name) --yes starts it")
+        case .waiting(let why): try await report(.waiting, why)
+        case .held(let why): try await report(.held, why)
+        case .needsPerson(let why): try await report(.needsPerson, why)
+        case .repair(let repair): try await report(.wouldRepair, repair.title)
+        }
+    }
+
+    /// For a round without a look: how long faults have lasted is counted from the next one.
+    private func standBack(_ phase: KeeperStatus.Phase, _ detail: String) async throws {
+        memory.withLock { $0.watch = KeeperWatch() }
+        try await report(phase, detail)
+    }
+
+    private func report(_ phase: KeeperStatus.Phase, _ detail: String = "") async throws {
+        let news = memory.withLock { memory -> String? in
+            memory.status.phase = phase
+            memory.status.detail = detail
+            guard memory.said != memory.status.text else { return nil }
+            memory.said = memory.status.text
+            return memory.said
+        }
+        if let news { keeper.say(news, of: name) }
+        try await beat()
+    }
+
+    /// The store hears of a change at once, and of the same once in a while.
+    private func beat() async throws {
+        let time = now
+        let known = memory.withLock { memory -> Memory in
+            memory.status.time = time
+            return memory
+        }
+        keeper.board.note(known.status, of: name)
+        guard known.leads else { return }
+        if let stored = known.stored, stored.text == known.status.text, time.timeIntervalSince(stored.time) < KeeperStatus.heartbeat {
+            return
+        }
+        try await files.save(known.status)
+        memory.withLock { $0.stored = known.status }
+    }
+}

@@ -1,0 +1,78 @@
+import Bootstrap
+import ClusterModel
+import Drivers
+import Foundation
+import PKI
+import Planning
+import StateStore
+
+/// A keeper's ways to a cluster, besides running plans.
+extension OperationContext {
+    /// Machines and nodes. Only if something is wrong with them does it log in: to the control plane, and to what is not healthy.
+    func look(at state: ClusterState) async throws -> KeeperLook {
+        let clients = try await keepersClients(state)
+        return try await clients.closing { () async throws -> KeeperLook in
+            let secrets = try await clients.secretsCache.existing()
+            let digest = RecoveryKit.digest(cluster: state.identity, desired: state.desired, secretsVersion: secrets?.versionID ?? "")
+            let isRotating = secrets?.rotation != nil
+            var seen = try await RunContext.waiting { try await clients.machinesAndNodes(state) }
+            var look = KeeperLook(state, seen: seen, isRotating: isRotating, recoveryDigest: digest)
+            if !look.isWhole, look.blindness == nil, look.begun == nil {
+                let concerned = look.machines.filter { $0.role == .controlPlane || $0.condition != .healthy }.map(\.name)
+                seen.hosts = try await clients.observe(state, only: Set(concerned)).hosts
+                look = KeeperLook(state, seen: seen, isRotating: isRotating, recoveryDigest: digest)
+            }
+            // A stop that was interrupted looks like machines that have crashed.
+            if look.machines.contains(where: { $0.condition == .stopped }) {
+                look.wasStopped = try await store.runs(state.name).last?.hasSuffix("-stop") == true
+            }
+            return look
+        }
+    }
+
+    /// Leaves an Event on each node, where `kubectl describe node` shows it. No repair fails for that.
+    func tell(_ nodes: [String], of state: ClusterState, reason: String, message: String, isWarning: Bool) async {
+        do {
+            let clients = try await keepersClients(state)
+            let events = nodes.map { event(on: $0, reason: reason, message: message, isWarning: isWarning) }
+            try await clients.closing {
+                try await RunContext.waiting {
+                    let access = try await clients.api.access(state)
+                    for event in events { try await access.apply(event) }
+                }
+            }
+        } catch {
+            say("no event was left on \(nodes.joined(separator: ", ")): \(SlipwayError(wrapping: error, doing: "leaving it").cause)")
+        }
+    }
+
+    private func event(on node: String, reason: String, message: String, isWarning: Bool) -> JSONValue {
+        let time = JSONValue.string(run.now().formatted(.iso8601))
+        let metadata: JSONValue = ["name": .string("\(node).\(run.randomHex(16))"), "namespace": "default"]
+        // Kubelet gives a node's name as its uid, too, and kubectl looks for that.
+        let object: JSONValue = ["kind": "Node", "name": .string(node), "uid": .string(node)]
+        let source: JSONValue = ["component": "slipway-keeper"]
+        return [
+            "apiVersion": "v1", "kind": "Event", "metadata": metadata, "involvedObject": object, "source": source,
+            "type": .string(isWarning ? "Warning" : "Normal"), "reason": .string(reason), "message": .string(message),
+            "firstTimestamp": time, "lastTimestamp": time, "count": 1,
+        ]
+    }
+
+    private func keepersClients(_ state: ClusterState) async throws -> ClusterClients {
+        let secrets = try await store.readSecrets(state.name)
+        return ClusterClients(try infrastructure(state.place), secrets: secrets, run: run)
+    }
+}
+
+extension ClusterClients {
+    fileprivate func machinesAndNodes(_ state: ClusterState) async throws -> Observation {
+        var seen = Observation(cloud: try await infrastructure.cloud.observe(state.identity))
+        let runs = seen.cloud.machines.contains { $0.role == .controlPlane && $0.status == .running }
+        guard runs, state.etcd.isInitialised else { return seen }
+        let access = try await api.access(state.refreshed(by: seen.cloud))
+        seen.cluster = ClusterObservation(api: await access.health())
+        if seen.cluster.api.status == .ready { seen.cluster.nodes = try await access.nodes() }
+        return seen
+    }
+}
