@@ -29,7 +29,7 @@ struct Slipway: AsyncParsableCommand {
                 name: "Clusters",
                 subcommands: [
                     Create.self, Replace.self, SetCommand.self, Edit.self, Update.self, RollingUpdate.self, Upgrade.self, Rotate.self,
-                    Reconcile.self,
+                    Reconcile.self, Serve.self,
                     Apply.self,
                     Stop.self, Start.self, Backup.self, Restore.self, Delete.self, Import.self,
                 ]),

@@ -66,7 +66,7 @@ enum CommandContext {
 }
 
 /// The ways to each cloud, made once.
-private final class Ways: Sendable {
+final class Ways: Sendable {
     private let make: @Sendable (CloudPlace) throws -> Infrastructure
     private let created = Mutex<[CloudPlace: Infrastructure]>([:])
 

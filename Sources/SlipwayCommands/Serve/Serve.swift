@@ -1,0 +1,123 @@
+import ArgumentParser
+import ClusterModel
+import Foundation
+import Operations
+
+struct Serve: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Watch clusters and repair their workers, until it is stopped.",
+        discussion: """
+            The keeper starts a worker that has stopped, replaces one that is gone at once, and one that hangs after ten minutes. It \
+            applies no spec, finishes no command of yours, and gives way to every command that wants the lock. Without --yes it only says \
+            what it would do.
+
+            Examples:
+              slipway serve                    # watches all clusters of the store
+              slipway serve demo --yes --port 9478
+              slipway serve pause demo --for 2h
+              slipway serve resume demo
+            """,
+        subcommands: [ServeRun.self, ServePause.self, ServeResume.self], defaultSubcommand: ServeRun.self)
+}
+
+struct ServeRun: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "run", abstract: "Run the keeper. The word run can be left out.",
+        usage: "slipway serve [<names> ...] [--yes] [--port <port>] [options]",
+        discussion: "Ctrl-C or SIGTERM lets running steps finish, and ends it with 0. It never asks for a passphrase or a password.")
+
+    @Argument(help: "The clusters. Default: all that the store has or gets.", completion: LiveNames.clusters) var names: [String] = []
+    @Flag(name: .long, help: "Repair. Without --yes, only say what would be done.") var yes = false
+    @Option(name: .long, help: "Answer /healthz and /metrics at this port of 127.0.0.1; 0 for any free one.") var port: Int?
+    @Option(name: .shortAndLong, help: "Format of the log on standard error: table or json.") var output: OutputFormat = .table
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
+
+    mutating func validate() throws {
+        guard (0...65535).contains(port ?? 0) else { throw ValidationError("--port is a number from 0 to 65535") }
+        guard output != .yaml else { throw ValidationError("the log is table or json") }
+        guard store.timeout == nil else { throw ValidationError("serve takes no --timeout: it runs until Ctrl-C or SIGTERM") }
+        guard !store.recover else { throw ValidationError("serve takes no --recover: run slipway update cluster NAME --recover first") }
+    }
+
+    func run() async throws {
+        var surroundings = Surroundings.current
+        surroundings.answer = { nil }
+        surroundings.hiddenAnswer = { _ in nil }
+        if output == .json { surroundings.console.json = JSONLines() }
+        try await Surroundings.$current.withValue(surroundings) { try await serve(in: Surroundings.current) }
+    }
+
+    private func serve(in surroundings: Surroundings) async throws {
+        let console = surroundings.console
+        let lines = EventLines(console: console, json: output == .json, level: store.logLevel)
+        let show: @Sendable (RunEvent) -> Void = { event in
+            // What the keeper says belongs to no run, and so has no time since its start.
+            guard !lines.json, event.kind == .message else { return lines.show(event) }
+            if lines.level >= .info { console.say((event.address.map { "\($0): " } ?? "") + event.message) }
+        }
+        let stop = Interrupt()
+        let signals = surroundings.handlesSignals ? Signals(stop, say: { console.say($0) }) : nil
+        defer { signals?.stop() }
+        let stage = try surroundings.stage(try store.store()) { surroundings.variable($0) }
+        let keeper = Keeper(store: stage.store, run: surroundings.run, acts: yes, stop: stop, emit: show) { interrupt in
+            let ways = Ways { place in try stage.infrastructure(place) ?? surroundings.infrastructure(place, { console.say($0) }) }
+            let context = OperationContext(
+                run: surroundings.run, store: stage.store, infrastructure: { try ways.infrastructure($0) }, interrupt: interrupt, emit: show
+            )
+            return Keeper.Ways(context) { await ways.close() }
+        }
+        var server: StatusServer?
+        if let port {
+            let started = try await StatusServer(port: port, board: keeper.board)
+            console.say("answering /healthz and /metrics at http://127.0.0.1:\(started.port)")
+            server = started
+        }
+        defer { server?.close() }
+        try await keeper.serve(names)
+    }
+}
+
+struct ServePause: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "pause", abstract: "Have keepers leave a cluster alone for a while.",
+        usage: "slipway serve pause <name> --for <duration> [options]",
+        discussion: "A repair that runs is interrupted, and continues after the pause.")
+
+    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Option(name: .customLong("for"), help: ArgumentHelp("How long, for example 2h.", valueName: "duration")) var time: Seconds
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
+
+    mutating func validate() throws {
+        guard time.value > 0 else { throw ValidationError("--for is longer than 0s") }
+    }
+
+    func run() async throws {
+        let console = Console.current
+        let end = try await CommandContext.with(store) { try await PauseKeeper($0)(name, for: time) }
+        console.say("keepers leave cluster \(name) alone until \(end.formatted(.iso8601)); slipway serve resume \(name) ends that sooner")
+    }
+}
+
+struct ServeResume: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "resume", abstract: "End a pause.", usage: "slipway serve resume <name> [options]")
+
+    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
+
+    func run() async throws {
+        let console = Console.current
+        try await CommandContext.with(store) { try await PauseKeeper($0).resume(name) }
+        console.say("cluster \(name) is not paused")
+    }
+}
+
+extension Table {
+    /// With a last column for the keepers, if any cluster has one. The rows are those of `clusters`.
+    func withKeepers(of clusters: [Inspect.ClusterSummary]) -> Table {
+        guard clusters.contains(where: { $0.keeper != nil }) else { return self }
+        var table = Table(headings + ["KEEPER"])
+        for (row, cluster) in zip(rows, clusters) { table.rows.append(row + [cluster.keeper?.phase ?? "-"]) }
+        return table
+    }
+}

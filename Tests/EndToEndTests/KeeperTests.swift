@@ -1,0 +1,65 @@
+import Foundation
+import Glibc
+import TestSupport
+import Testing
+
+/// `slipway serve` beside a real cluster: `make test-long`.
+@Suite("KeeperTests", .serialized, .bench("keeper"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+struct KeeperTests {
+    @Test("the keeper starts a killed worker, replaces a removed one, gives way to a command, and ends by SIGTERM")
+    func workersComeBack() async throws {
+        try await onBench { bench in
+            let store = bench.store("state")
+            let rough = Rough(store: store)
+            try await rough.create(workers: 2)
+            let workers = try await rough.workers()
+            let host = try await HostMachines(Rough.name, of: store)
+            let port = try ReservedPort()
+            let served = try await store.slipway("serve", "--yes", "--port", "\(port.number)", "-o", "json") { keeper in
+                try await said("watching", by: keeper)
+                let health = try await get("/healthz", at: port, bench)
+                try check(health == "ok\n", "/healthz says \(health)")
+
+                kill(try unwrap(host.leaders()[workers[0]], "\(workers[0]) has no process 1"), SIGKILL)
+                try await said("done: start \(workers[0])", by: keeper)
+
+                try await rough.lose(workers[1])
+                let lost = ContinuousClock.now
+                try await said("done: replace \(workers[1])", by: keeper)
+                bench.say("from a worker that is gone to a ready node: \(text(seconds(since: lost)))")
+                try await store.expectHealthy(Rough.name, wait: "2m")
+                let metrics = try await get("/metrics", at: port, bench)
+                try check(metrics.contains("fault=\"gone\",result=\"done\"} 1"), "/metrics says \(metrics)")
+                let reasons = try await rough.kubectl(
+                    "get", "events", "--field-selector=source=slipway-keeper", "-o", "jsonpath={..reason}")
+                try check(reasons.contains("Repairing") && reasons.contains("Repaired"), "the events are: \(reasons)")
+
+                try await rough.lose(workers[0])
+                try await said("repairing: replace \(workers[0])", by: keeper)
+                try await store.slipway("plan", "cluster", Rough.name).expect(0)
+                try await said("interrupted: replace \(workers[0])", by: keeper)
+                try await said("done: replace \(workers[0])", by: keeper)
+                let listed = try await store.slipway("get", "clusters").expect(0).output
+                try check(listed.contains("KEEPER"), "get clusters says: \(listed)")
+                keeper.send(SIGTERM)
+            }
+            try served.expect(0)
+            for line in served.errors.split(separator: "\n") { _ = try JSONSerialization.jsonObject(with: Data(line.utf8)) }
+            let listed = try await store.slipway("get", "clusters").expect(0).output
+            try check(!listed.contains("KEEPER"), "the keeper has not signed off: \(listed)")
+            try await rough.expectSettled()
+            try await store.slipway("delete", "cluster", Rough.name, "--yes").expect(0)
+        }
+    }
+
+    private func said(_ words: String, by keeper: RunningProgram) async throws {
+        _ = try await until(within: .seconds(240), "the keeper says '\(words)':\n\(keeper.errors.suffix(3000))") { () throws -> Bool? in
+            try check(keeper.isRunning, "the keeper has ended:\n\(keeper.errors.suffix(3000))")
+            return keeper.errors.contains(words) ? true : nil
+        }
+    }
+
+    private func get(_ path: String, at port: ReservedPort, _ bench: Bench) async throws -> String {
+        try await bench.run("curl", ["--silent", "--show-error", "--fail", "http://127.0.0.1:\(port.number)\(path)"]).expect(0).output
+    }
+}

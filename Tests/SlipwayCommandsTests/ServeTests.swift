@@ -1,0 +1,72 @@
+import ClusterModel
+import Foundation
+import Planning
+import StateStore
+import Testing
+
+@testable import Operations
+@testable import SlipwayCommands
+
+@Suite struct ServeTests {
+    @Test(arguments: [
+        ["serve", "--port", "70000"], ["serve", "-o", "yaml"], ["serve", "--timeout", "1h"], ["serve", "--recover"],
+        ["serve", "pause", "demo"], ["serve", "pause", "demo", "--for", "0s"],
+    ])
+    func wrongOptionsAre64(_ arguments: [String]) async throws {
+        try await Shell.with { shell in
+            let run = await shell.run(arguments)
+            #expect(run.code == 64, "\(run.messages)")
+        }
+    }
+
+    @Test(arguments: [["serve", "other", "--yes"], ["serve", "pause", "other", "--for", "2h"], ["serve", "resume", "other"]])
+    func anUnknownClusterIs66(_ arguments: [String]) async throws {
+        try await Shell.with { shell in
+            let run = await shell.run(arguments)
+            #expect(run.code == 66, "\(run.messages)")
+        }
+    }
+
+    @Test func onlyAClusterWithAKeeperShowsOne() async throws {
+        try await Shell.withCluster { shell in
+            let paused = await shell.run("serve", "pause", "demo", "--for", "2h")
+            #expect(paused.code == 0 && paused.messages.contains("until"), "\(paused.messages)")
+            let commands = [["get", "clusters"], ["get", "clusters", "-o", "json"], ["validate", "cluster", "demo"]]
+            for command in commands {
+                let run = await shell.run(command)
+                #expect(!run.output.lowercased().contains("keeper"))
+            }
+            let store = FileStateStore(root: "\(shell.folder)/state", keyFile: KeyFile(path: "\(shell.folder)/key"))
+            let status = KeeperStatus(
+                uid: try shell.uid, keeper: LockInfo.current(operation: "serve", version: "0"), time: shell.clock.now, phase: .paused,
+                detail: "")
+            try await KeeperFiles("demo", in: store).save(status)
+            for command in commands {
+                let run = await shell.run(command)
+                #expect(run.code == 0 && run.output.lowercased().contains("keeper") && run.output.contains("paused"), "\(run.output)")
+            }
+        }
+    }
+
+    @Test func theBoardHasMetricsAndKnowsALoopThatStands() {
+        let now = Date(timeIntervalSince1970: 1_800_000_000)
+        let board = KeeperBoard(now: { now })
+        var status = KeeperStatus(uid: "", keeper: LockInfo.current(operation: "serve", version: "0"), time: now, phase: .held, detail: "")
+        board.note(status, of: "demo")
+        board.count(.gone, .done, of: "demo")
+        #expect(board.stuck.isEmpty)
+        #expect(board.metrics.contains("slipway_keeper_phase{cluster=\"demo\",phase=\"held\"} 1\n"))
+        #expect(board.metrics.contains("slipway_keeper_repairs_total{cluster=\"demo\",fault=\"gone\",result=\"done\"} 1\n"))
+        status.time = now.addingTimeInterval(-181)
+        board.note(status, of: "demo")
+        #expect(board.stuck == ["demo"])
+    }
+
+    @Test func aPortThatIsTakenIsAnError() async throws {
+        let board = KeeperBoard(now: { Date() })
+        let server = try await StatusServer(port: 0, board: board)
+        defer { server.close() }
+        #expect(server.port > 0)
+        await #expect(throws: SlipwayError.self) { _ = try await StatusServer(port: server.port, board: board) }
+    }
+}
