@@ -91,6 +91,7 @@ let package = Package(
             [
                 "Operations", "Engine", "Planning", "LocalCloud", "AWSCloud", "HostsCloud", "AWSAPI", "SSH", "KubernetesAPI", "Assets",
                 "StateStore", "PKI", "KopsImport", "SpecFormat", "Bootstrap", "Addons", "HostFiles", "ClusterModel", argumentParser, yams,
+                nioCore, nioPosix, nioHTTP1,
                 subprocess,
             ]),
         target(

@@ -42,7 +42,7 @@ struct GetClusters: AsyncParsableCommand {
             let problems = list.items.compactMap { cluster in
                 cluster.problem.map { "\(cluster.name): \($0)\n  slipway get cluster \(cluster.name) says what to try" }
             }
-            return table.text + problems.map { "\n\($0)\n" }.joined()
+            return table.withKeepers(of: list.items).text + problems.map { "\n\($0)\n" }.joined()
         }
     }
 }
