@@ -197,7 +197,7 @@ struct ClusterSession: Sendable {
                 context.emit(event)
             })
         do {
-            let report = try await InterruptibleCloud.$isApplying.withValue(true) { try await engine.run(plan) }
+            let report = try await GuardedCloud.$isApplying.withValue(true) { try await engine.run(plan) }
             await log.close()
             return report
         } catch {

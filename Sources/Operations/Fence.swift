@@ -56,8 +56,7 @@ extension Infrastructure {
     /// The same ways, with the fence before everything that changes something.
     func behind(_ fence: Fence?) -> Infrastructure {
         guard let fence else { return self }
-        var infrastructure = self
-        infrastructure.cloud = FencedCloud(base: cloud, fence: fence)
+        var infrastructure = guardingCloud(with: fence)
         infrastructure.hosts = FencedHosts(base: hosts, fence: fence)
         infrastructure.connect = { [connect] in FencedCluster(base: try connect($0), fence: fence) }
         return infrastructure

@@ -41,7 +41,7 @@ public struct OperationContext: Sendable {
         self.run = run
         self.store = store
         self.infrastructure = { place in
-            try infrastructure(CloudPlace(place.provider, region: place.region)).with(place.inventory).interruptible
+            try infrastructure(CloudPlace(place.provider, region: place.region)).with(place.inventory).guardingCloud()
         }
         self.interrupt = interrupt
         self.emit = emit

@@ -193,9 +193,9 @@ import Testing
     @Test func aLookOfAStepComesToItsEnd() async throws {
         let interrupt = Interrupt()
         interrupt.request()
-        let cloud = InterruptibleCloud(base: FakeCloud { answers in answers.clusters = { [] } })
+        let cloud = GuardedCloud(base: FakeCloud { answers in answers.clusters = { [] } })
         let found: [ClusterFootprint] = try await Interrupt.$current.withValue(interrupt) {
-            try await InterruptibleCloud.$isApplying.withValue(true) { try await cloud.clusters() }
+            try await GuardedCloud.$isApplying.withValue(true) { try await cloud.clusters() }
         }
         #expect(found.isEmpty)
     }

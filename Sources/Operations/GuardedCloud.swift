@@ -1,14 +1,27 @@
 import ClusterModel
 
-/// A cloud whose looks end at an interrupt, as long as no plan is applied. A step decides for itself: its look may be part of an act.
-struct InterruptibleCloud: Cloud {
+/// A cloud whose changing calls ask the fence first, and whose looks end at an interrupt as long as no plan is applied. A step decides
+/// for itself: its look may be part of an act.
+struct GuardedCloud: Cloud {
     let base: any Cloud
+    /// Nil where the lock cannot be lost.
+    var fence: Fence?
 
     @TaskLocal static var isApplying = false
+
+    /// A request to a cloud's API.
+    private static let request = Duration.seconds(30)
+    /// Until a machine has come up or gone down.
+    private static let machine = Duration.seconds(300)
 
     private func looking<Value: Sendable>(_ look: @Sendable () async throws -> Value) async throws -> Value {
         guard !Self.isApplying else { return try await look() }
         return try await RunContext.waiting(look)
+    }
+
+    private func acting<Value: Sendable>(for time: Duration, _ act: @escaping @Sendable () async throws -> Value) async throws -> Value {
+        guard let fence else { return try await act() }
+        return try await fence.acting(for: time, act)
     }
 
     // MARK: Looks
@@ -61,45 +74,69 @@ struct InterruptibleCloud: Cloud {
     func consoleTail(_ cluster: ClusterIdentity, name: String, lines: Int) async throws -> [String] {
         try await base.consoleTail(cluster, name: name, lines: lines)
     }
-    func ensureNetwork(_ request: NetworkRequest) async throws -> NetworkRecord { try await base.ensureNetwork(request) }
-    func tagNetwork(_ cluster: ClusterIdentity, tags: [String: String]) async throws { try await base.tagNetwork(cluster, tags: tags) }
-    func deleteNetwork(_ cluster: ClusterIdentity) async throws { try await base.deleteNetwork(cluster) }
-    func deleteVolume(_ cluster: ClusterIdentity, id: String) async throws { try await base.deleteVolume(cluster, id: id) }
-    func publishIssuer(_ request: IssuerRequest) async throws { try await base.publishIssuer(request) }
+
+    // MARK: Acts
+
+    func ensureNetwork(_ request: NetworkRequest) async throws -> NetworkRecord {
+        try await acting(for: Self.request) { try await base.ensureNetwork(request) }
+    }
+    func tagNetwork(_ cluster: ClusterIdentity, tags: [String: String]) async throws {
+        try await acting(for: Self.request) { try await base.tagNetwork(cluster, tags: tags) }
+    }
+    func deleteNetwork(_ cluster: ClusterIdentity) async throws {
+        try await acting(for: Self.request) { try await base.deleteNetwork(cluster) }
+    }
+    func deleteVolume(_ cluster: ClusterIdentity, id: String) async throws {
+        try await acting(for: Self.machine) { try await base.deleteVolume(cluster, id: id) }
+    }
+    func publishIssuer(_ request: IssuerRequest) async throws {
+        try await acting(for: Self.request) { try await base.publishIssuer(request) }
+    }
     func withdrawIssuers(_ cluster: ClusterIdentity, providers: [String], stores: [String]) async throws {
-        try await base.withdrawIssuers(cluster, providers: providers, stores: stores)
+        try await acting(for: Self.request) { try await base.withdrawIssuers(cluster, providers: providers, stores: stores) }
     }
-    func createMachine(_ request: MachineRequest) async throws -> MachineRecord { try await base.createMachine(request) }
+    func createMachine(_ request: MachineRequest) async throws -> MachineRecord {
+        try await acting(for: Self.machine) { try await base.createMachine(request) }
+    }
     func startMachine(_ cluster: ClusterIdentity, name: String) async throws -> MachineRecord {
-        try await base.startMachine(cluster, name: name)
+        try await acting(for: Self.machine) { try await base.startMachine(cluster, name: name) }
     }
-    func stopMachine(_ cluster: ClusterIdentity, name: String) async throws { try await base.stopMachine(cluster, name: name) }
+    func stopMachine(_ cluster: ClusterIdentity, name: String) async throws {
+        try await acting(for: Self.machine) { try await base.stopMachine(cluster, name: name) }
+    }
     func resizeMachine(_ cluster: ClusterIdentity, name: String, instanceType: String) async throws {
-        try await base.resizeMachine(cluster, name: name, instanceType: instanceType)
+        try await acting(for: Self.request) { try await base.resizeMachine(cluster, name: name, instanceType: instanceType) }
     }
-    func deleteMachine(_ cluster: ClusterIdentity, name: String) async throws { try await base.deleteMachine(cluster, name: name) }
+    func deleteMachine(_ cluster: ClusterIdentity, name: String) async throws {
+        try await acting(for: Self.machine) { try await base.deleteMachine(cluster, name: name) }
+    }
     func tagMachine(_ cluster: ClusterIdentity, name: String, tags: [String: String]) async throws {
-        try await base.tagMachine(cluster, name: name, tags: tags)
+        try await acting(for: Self.request) { try await base.tagMachine(cluster, name: name, tags: tags) }
     }
-    func joinEndpoint(_ cluster: ClusterIdentity, machine: String) async throws { try await base.joinEndpoint(cluster, machine: machine) }
-    func leaveEndpoint(_ cluster: ClusterIdentity, machine: String) async throws { try await base.leaveEndpoint(cluster, machine: machine) }
+    func joinEndpoint(_ cluster: ClusterIdentity, machine: String) async throws {
+        try await acting(for: Self.request) { try await base.joinEndpoint(cluster, machine: machine) }
+    }
+    func leaveEndpoint(_ cluster: ClusterIdentity, machine: String) async throws {
+        try await acting(for: Self.request) { try await base.leaveEndpoint(cluster, machine: machine) }
+    }
     func setRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR, machine: String) async throws {
-        try await base.setRoute(cluster, podCIDR: podCIDR, machine: machine)
+        try await acting(for: Self.request) { try await base.setRoute(cluster, podCIDR: podCIDR, machine: machine) }
     }
-    func deleteRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR) async throws { try await base.deleteRoute(cluster, podCIDR: podCIDR) }
+    func deleteRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR) async throws {
+        try await acting(for: Self.request) { try await base.deleteRoute(cluster, podCIDR: podCIDR) }
+    }
 }
 
 extension Infrastructure {
-    /// The same ways, where an interrupt ends each look at the cloud.
-    var interruptible: Infrastructure {
+    /// The same ways, with a guard before the cloud.
+    func guardingCloud(with fence: Fence? = nil) -> Infrastructure {
         var infrastructure = self
-        infrastructure.cloud = InterruptibleCloud(base: cloud)
+        infrastructure.cloud = GuardedCloud(base: bareCloud, fence: fence)
         return infrastructure
     }
 
     /// Nil for a cloud that makes its machines.
-    var hostChecking: (any HostChecking)? {
-        let bare: any Cloud = (cloud as? InterruptibleCloud)?.base ?? cloud
-        return bare as? any HostChecking
-    }
+    var hostChecking: (any HostChecking)? { bareCloud as? any HostChecking }
+
+    private var bareCloud: any Cloud { (cloud as? GuardedCloud)?.base ?? cloud }
 }
