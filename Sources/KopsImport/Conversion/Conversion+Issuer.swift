@@ -2,7 +2,7 @@ import ClusterModel
 
 extension Conversion {
     /// The new cluster's documents go into a folder of its uid, so both clusters can share the bucket.
-    mutating func convertIssuer() {
+    mutating func convertTokenIssuer() {
         let field = old["serviceAccountIssuerDiscovery.discoveryStore"]
         guard let store = field.text else { return }
         if let objection = Self.objection(to: { $0.spec.cloud.aws?.issuerStore = store }) {

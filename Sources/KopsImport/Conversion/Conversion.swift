@@ -24,7 +24,7 @@ struct Conversion {
         convertAccess()
         convertTags()
         convertCompanyRules()
-        convertIssuer()
+        convertTokenIssuer()
         convertManifests()
         convertRegistries()
         cluster.spec.cloud.aws = aws
