@@ -79,7 +79,7 @@ extension AWSCloud {
     /// The issuer's URL; if that is the bucket's own, then at the endpoint that the settings name for S3.
     private func readAddress(_ request: IssuerRequest) throws -> String {
         let issuer = request.issuer
-        guard let store = issuer.store, issuer.url.hasPrefix(S3Folder.address(of: store.bucket, region: aws.region).server + "/") else {
+        guard let store = issuer.store, issuer.url == TokenIssuer.url(of: store, uid: request.cluster.uid, region: aws.region) else {
             return issuer.url
         }
         return try aws.bucket(store.bucket).address + "/" + TokenIssuer.folder(in: store, uid: request.cluster.uid)

@@ -35,6 +35,13 @@ extension Converge {
         let note = input.state.issuerNote
         let lack = input.content.issuer.lack
         guard lack != nil || note.publishing(issuer) != note else { return }
+        if let store = issuer.store?.url, note.stores == [store], let signer = note.accepted.first, signer != issuer.url,
+            note.providers.contains(signer)
+        {
+            warnings.append(
+                "the new issuer's documents replace those in \(store): AWS may refuse the tokens that pods have, for up to an hour; "
+                    + "to avoid that, give issuerStore another prefix")
+        }
         let secrets = builder.steps.filter { $0.action.name == .ensureSecrets }.map(\.id)
         let first = builder.steps.filter { step in !secrets.contains(step.id) && Set(step.after).isSubset(of: secrets) }.map(\.id)
         let published = builder.add(
@@ -51,7 +58,9 @@ extension Converge {
     private mutating func planWithdrawal(keeping issuer: TokenIssuer?) {
         let note = input.state.issuerNote
         let providers = note.providers.filter { $0 != issuer?.url }
-        let stores = note.stores.filter { $0 != issuer?.store?.url }
+        // Whoever serves the documents may do so from a folder that was the store.
+        let isUsers: Bool = issuer != nil && issuer?.store == nil
+        let stores: [String] = isUsers ? [] : note.stores.filter { $0 != issuer?.store?.url }
         guard !providers.isEmpty || !stores.isEmpty else { return }
         // Both steps write the state's note.
         let published = builder.steps.filter { $0.action.name == .publishIssuer }.map(\.id)

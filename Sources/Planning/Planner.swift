@@ -90,7 +90,9 @@ public enum Planner {
         }
         let isPartial = fleet.isFirstPart || !asleep.isEmpty || isHeldUp || isBlind
         var switchesIssuer = false
-        if asleep.isEmpty, [.create, .update, .roll, .restore].contains(intent) {
+        // A publication that fails would keep a roll from beginning its replacements.
+        let publishes: Bool = [.create, .update, .restore].contains(intent) || (intent == .roll && !converge.mark.isInitialised)
+        if asleep.isEmpty, publishes {
             // A roll that was planned again might replace its machines twice.
             switchesIssuer = converge.planIssuer(switches: !isPartial && [.create, .update].contains(intent))
         }

@@ -53,6 +53,47 @@ import Testing
         #expect(!roll.steps.contains { $0.action.name == .useIssuer })
     }
 
+    @Test func aFolderThatTheUserTookOverKeepsItsDocuments() throws {
+        var served = cluster(store: "s3://tokens")
+        served.spec.cloud.aws?.issuerURL = "https://id.example.com"
+        var world = World(served)
+        try world.converge()
+        world.desired.spec.cloud.aws?.issuerStore = nil
+        var facts = IssuerFacts()
+        facts.endsOldKey = true
+        let ending = try plan(world, facts)
+        #expect(ending.isEmpty)
+    }
+
+    @Test func aRollDoesNotDependOnTheIssuer() throws {
+        var world = World(cluster(store: "s3://tokens"))
+        try world.converge()
+        var input = world.input
+        input.content.issuer.lack = "gone"
+        let roll = try Planner.roll(input, .differing)
+        #expect(!roll.steps.contains { $0.action.name == .publishIssuer })
+    }
+
+    @Test func anIssuerThatIsCorrectedBeforeTheCreateIsNoSwitch() throws {
+        var world = World(cluster(store: "s3://misspelt", minor: 20))
+        world.desired = cluster(store: "s3://tokens", minor: 20)
+        world.state.apply(.desired(world.desired))
+        #expect(world.state.apiIssuers(for: world.desired.spec) == [Self.url, TokenIssuer.inCluster])
+        let plan = try world.plan()
+        #expect(!plan.steps.contains { $0.action.name == .useIssuer })
+    }
+
+    @Test func anotherAddressForTheSameFolderIsWarnedOf() throws {
+        var world = World(cluster(store: "s3://tokens"))
+        try world.converge()
+        world.desired.spec.cloud.aws?.issuerURL = "https://id.example.com"
+        let same: [String] = try world.plan().warnings
+        world.desired.spec.cloud.aws?.issuerStore = "s3://tokens/new"
+        let other: [String] = try world.plan().warnings
+        #expect(same.contains { $0.contains("another prefix") })
+        #expect(!other.contains { $0.contains("another prefix") })
+    }
+
     @Test func whatIsLackingIsPublishedAgain() throws {
         var world = World(cluster(store: "s3://tokens"))
         try world.converge()

@@ -30,6 +30,14 @@ extension ClusterState {
     /// Also for a cluster that never named an issuer.
     public var issuerNote: IssuerNote { issuers ?? IssuerNote() }
 
+    /// While nothing of the cluster exists, it has no tokens to keep valid.
+    mutating func signFromTheStart(as spec: ClusterSpec) {
+        guard etcd == EtcdMark.none, network == nil, machines.isEmpty, let next = nextIssuer(for: spec) else { return }
+        var note = issuerNote
+        note.accepted = IssuerNote().signing(as: next).accepted
+        issuers = note
+    }
+
     /// The issuer that `spec` asks for, if API servers do not sign as it yet.
     public func nextIssuer(for spec: ClusterSpec) -> String? {
         let wanted = TokenIssuer(spec, uid: uid)?.url ?? TokenIssuer.inCluster

@@ -23,12 +23,17 @@ public struct TokenIssuer: Sendable, Equatable {
         if let given = aws.issuerURL {
             url = "\(given)/\(uid)"
         } else if let folder {
-            let address = S3Folder.address(of: folder.bucket, region: aws.region)
-            url = "\(address.server)\(address.root)/\(Self.folder(in: folder, uid: uid))"
+            url = Self.url(of: folder, uid: uid, region: aws.region)
         } else {
             return nil
         }
         store = folder
+    }
+
+    /// Where the bucket itself serves a cluster's documents.
+    public static func url(of store: S3Folder, uid: String, region: String) -> String {
+        let address = S3Folder.address(of: store.bucket, region: region)
+        return "\(address.server)\(address.root)/\(folder(in: store, uid: uid))"
     }
 
     /// What the keys of a cluster's documents begin with, without a slash at its end.
