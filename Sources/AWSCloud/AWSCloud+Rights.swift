@@ -10,7 +10,7 @@ extension AWSCloud {
         let principal: String
         let denials: [RightsSimulation.Denial]
         do {
-            guard let simulation = try await simulationOfCaller() else { return [] }
+            guard let simulation = try await simulationOfCaller(for: cluster) else { return [] }
             principal = simulation.principal
             denials = try await simulation.denials(of: needed)
         } catch let error as AWSError {
@@ -39,7 +39,7 @@ extension AWSCloud {
     }
 
     /// Nil for an account's root user, who has no policies and needs none.
-    private func simulationOfCaller() async throws -> RightsSimulation? {
+    private func simulationOfCaller(for cluster: ClusterIdentity) async throws -> RightsSimulation? {
         let caller: String = try await aws.send(STS.GetCallerIdentityRequest()).arn ?? ""
         // arn:PARTITION:SERVICE::ACCOUNT:KIND/NAME
         let parts: [String] = caller.split(separator: ":", maxSplits: 5, omittingEmptySubsequences: false).map { String($0) }
@@ -55,6 +55,6 @@ extension AWSCloud {
         } else {
             throw SlipwayError(.failed, doing: "checking your rights on AWS", cause: "IAM simulates only users and roles, not \(caller)")
         }
-        return RightsSimulation(aws: aws, principal: principal, partition: parts[1], account: parts[4])
+        return RightsSimulation(aws: aws, principal: principal, partition: parts[1], account: parts[4], cluster: cluster)
     }
 }

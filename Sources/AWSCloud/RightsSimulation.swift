@@ -15,8 +15,9 @@ struct RightsSimulation: Sendable {
     let principal: String
     let partition: String
     let account: String
+    let cluster: ClusterIdentity
 
-    /// Conditions of the documented policy ask for them, and no request of a create has them: that they are missing is no doubt.
+    /// Conditions of the documented policy ask for them, and a create has them only where `simulate` tells them: their lack is no doubt.
     private static func isAbsent(_ key: String) -> Bool {
         let others: [String] = ["iam:awsservicename", "aws:resourcetag/guarddutymanaged", "aws:resourcetag/\(ClusterModel.Tag.clusterUID)"]
         return key.hasPrefix("kms:") || others.contains(key)
@@ -47,6 +48,11 @@ struct RightsSimulation: Sendable {
             request.contextEntries = [
                 IAM.ContextEntry(contextKeyName: "aws:RequestedRegion", contextKeyType: "string", contextKeyValues: [region])
             ]
+        }
+        // What Slipway creates has the cluster's tag before anything else is done to it.
+        if case .new = resource {
+            let key = "aws:ResourceTag/\(ClusterModel.Tag.clusterUID)"
+            request.contextEntries.append(IAM.ContextEntry(contextKeyName: key, contextKeyType: "string", contextKeyValues: [cluster.uid]))
         }
         return try await aws.pages(request).flatMap(\.evaluationResults)
     }

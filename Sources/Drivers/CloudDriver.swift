@@ -162,6 +162,8 @@ public struct CloudDriver: Driver {
     private func binaries(
         for design: MachineDesign, _ spec: ClusterSpec
     ) async throws -> (files: [String: AssetFile], notes: [String: String]) {
+        // Only a disk on this host can be filled before the first boot. Other machines fetch their binaries, or are brought them later.
+        guard cloud.provider.traits.sharesHost else { return ([:], [:]) }
         guard design.role.isOfNodes, let version = design.version ?? spec.kubernetesVersion else { return ([:], [:]) }
         let source = try assets(spec.assets.source, try await cloud.architecture(of: design.instanceType))
         var files: [String: AssetFile] = [:]

@@ -28,7 +28,11 @@ extension ClusterSession {
     /// Before anything is made or stopped: the binaries and images that new and upgraded machines need match their checksums.
     /// - Throws: what the asset source throws, or `CancellationError` when the person interrupts; nothing was changed then.
     func checkAssets(for plan: Plan) async throws {
-        let machines = plan.newMachines + (await session.state.map(plan.upgradedMachines) ?? [])
+        var machines: [MachineDesign] = plan.newMachines
+        if let known = await session.state, plan.steps.contains(where: { $0.action.name == .installBinaries }) {
+            let hosts = try await lastObservation().hosts
+            machines += plan.suppliedMachines(of: known, seen: Set(hosts.filter { $0.value.facts != nil }.keys))
+        }
         let addons = plan.steps.compactMap { step -> KubernetesVersion?? in
             guard case .cluster(.applyAddon(_, let version)) = step.action else { return nil }
             return version
@@ -82,13 +86,14 @@ extension ClusterSession {
 }
 
 extension Plan {
-    /// Those that get the binaries of another release where they are.
-    fileprivate func upgradedMachines(of state: ClusterState) -> [MachineDesign] {
+    /// Those that get binaries where they are: of another release, or some that they were seen to lack.
+    /// - Parameter seen: those that have answered. A stopped one has the step too, and most likely needs nothing.
+    fileprivate func suppliedMachines(of state: ClusterState, seen: Set<String>) -> [MachineDesign] {
         steps.compactMap { step in
             guard case .machine(.installBinaries(let version)) = step.action, let entry = state.machines[step.address.name] else {
                 return nil
             }
-            return state.version(of: entry) == version ? nil : entry.design
+            return state.version(of: entry) == version && !seen.contains(entry.name) ? nil : entry.design
         }
     }
 }

@@ -105,6 +105,11 @@ struct RightsTests {
         let scoped = try await session(account, role: "scoped", narrow)
         #expect(try await check(scoped) == [])
 
+        let ours = #"{"Null":{"aws:ResourceTag/slipway.dev/cluster-uid":"false"}}"#
+        let modify = "ec2:ModifyInstanceAttribute"
+        let hardened = try await session(account, role: "hardened", [all(but: modify), statement("Allow", [modify], where: ours)])
+        #expect(try await check(hardened) == [])
+
         let conditions: [String] = [
             all(but: "ec2:CreateVpc"), statement("Allow", ["ec2:CreateVpc"], where: #"{"StringEquals":{"aws:RequestTag/team":"a"}}"#),
             statement("Deny", ["ec2:CreateSubnet"], where: #"{"Null":{"aws:RequestTag/team":"true"}}"#),

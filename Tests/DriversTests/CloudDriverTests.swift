@@ -61,6 +61,19 @@ import Testing
         #expect(entry.hostKeyFingerprint == request.tags[Tag.hostKey])
     }
 
+    @Test(arguments: [CloudProvider.aws, .hosts]) func nothingIsDownloadedForADiskThatIsElsewhere(provider: CloudProvider) async throws {
+        let bench = StepBench(Fixtures.state([]))
+        let cloud = FakeCloud { answers in
+            answers.provider = provider
+            answers.tagNetwork = { _, _ in }
+            answers.createMachine = { record($0.name) }
+        }
+        let source = FakeAssets(versions: [Fixtures.version], isPublic: true)
+        let driver = CloudDriver(cloud: cloud, secretsCache: try Sample.secretsCache(), assets: { _, _ in source }, store: "file:///store")
+        _ = try await driver.perform(Sample.step(.machine, design.name, .cloud(.createMachine(design: design))), in: bench.context)
+        #expect(source.log.all == [])
+    }
+
     @Test func theUsersKeysAreLetInToo() async throws {
         var state = Fixtures.state([])
         state.desired.spec.access.sshPublicKeys = ["ssh-ed25519 AAAA me"]

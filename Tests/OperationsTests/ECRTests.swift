@@ -52,6 +52,41 @@ import Testing
         }
     }
 
+    /// A mirror that was made without `--ecr`.
+    private struct WithoutECR: AssetSource {
+        let name = "/mirror"
+        let base: SimulatedAssets
+
+        func newestVersion() async throws -> KubernetesVersion { try await base.newestVersion() }
+        func has(_ image: ContainerImage) async throws -> Bool { try await base.has(image) }
+        func image(_ image: ContainerImage) async throws -> AssetFile { try await base.image(image) }
+        func pauseImage(named name: String, for version: KubernetesVersion) async throws -> AssetFile {
+            try await base.pauseImage(named: name, for: version)
+        }
+        func binary(_ binary: NodeBinary) async throws -> AssetFile {
+            guard binary.upstream != .ecrCredentialProvider else { throw SlipwayError(.failed, doing: "reading", cause: "it is not there") }
+            return try await base.binary(binary)
+        }
+    }
+
+    @Test func aMirrorWithoutTheProgramIsFoundBeforeAnythingChanges() async throws {
+        try await Self.made.copy(movesTags: true) { (bench: Bench) async throws -> Void in
+            let world = bench.world
+            let source = WithoutECR(base: world.assets)
+            var context = bench.context
+            context.infrastructure = { _ in
+                Infrastructure(cloud: world, hosts: world, assets: { _, _ in source }, connect: { world.connect($0) })
+            }
+            world.changes.clear()
+            // A step that fails would throw a `RunFailure`.
+            let error = try await expectError(.failed) { [context] in
+                _ = try await UpdateCluster(context)("demo", spec: Self.cluster(ecr: true), yes: true) { _ in }
+            }
+            #expect(error.cause == "it is not there")
+            #expect(world.changes.all.isEmpty)
+        }
+    }
+
     private func expectSettled(_ bench: Bench) async throws {
         let problems: [String: [String]] = try await bench.validate()
         #expect(problems.isEmpty, "\(problems)")
