@@ -100,6 +100,12 @@ extension AWSCloud {
 
     private static let lackOfAudience = "its identity provider in IAM lacks the audience \(TokenIssuer.audience)"
 
+    /// False also where IAM does not say.
+    func hasProvider(for issuer: TokenIssuer?) async -> Bool {
+        guard let issuer, let arn = try? await providerARN(issuer.url) else { return false }
+        return (try? await identityProvider(arn)) != nil
+    }
+
     private func providerARN(_ url: String) async throws -> String {
         let caller = try await aws.send(STS.GetCallerIdentityRequest())
         return TokenIssuer.providerARN(of: url, account: try answered(caller.account, "the account"), region: aws.region)

@@ -6,7 +6,8 @@ extension AWSCloud {
     /// EC2's dry runs are not used: most need the ids of what is not there yet, and an endpoint that ignores the flag would create
     /// things in a preview.
     public func checkRights(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] {
-        let needed = try NeededRights(spec.spec, cluster: cluster)
+        let isProvided = await hasProvider(for: TokenIssuer(spec.spec, uid: cluster.uid))
+        let needed = try NeededRights(spec.spec, cluster: cluster, hasProvider: isProvided)
         let principal: String
         let denials: [RightsSimulation.Denial]
         do {

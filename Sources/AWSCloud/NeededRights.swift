@@ -18,7 +18,8 @@ struct NeededRights: Sendable {
     /// Actions, as policies call them.
     private(set) var actions: [Resource: Set<String>] = [:]
 
-    init(_ spec: ClusterSpec, cluster: ClusterIdentity) throws {
+    /// - Parameter hasProvider: whether IAM has an identity provider for the spec's issuer already.
+    init(_ spec: ClusterSpec, cluster: ClusterIdentity, hasProvider: Bool = false) throws {
         let design = try AWSNetworkDesign(spec)
         let names = AWSNames(cluster: cluster)
         let named = "\(design.rolePath ?? "/")\(names.profile(.controlPlane))"
@@ -48,11 +49,19 @@ struct NeededRights: Sendable {
         need("CreateNatGateway", on: .ec2("natgateway", "nat"), if: hasNAT)
         need("ChangeResourceRecordSets", on: zone, if: design.dnsName != nil)
         need("ModifyVpcAttribute", on: .ec2("vpc", "vpc"), if: namesHosts)
-        need("PutRolePolicy", on: role, if: !design.permitted.isEmpty || !design.nodeRights.isEmpty)
-        for kind in design.ownPolicies.keys {
+        need("PutRolePolicy", on: role, if: !design.permitted.isEmpty)
+        for kind in MachineRole.ofNodes {
             let its = Resource.new(service: "iam", path: "role\(design.rolePath ?? "/")\(names.profile(kind))")
-            need("AttachRolePolicy", "ListAttachedRolePolicies", on: its)
+            need("AttachRolePolicy", "ListAttachedRolePolicies", on: its, if: design.ownPolicies[kind] != nil)
+            need("PutRolePolicy", on: its, if: !design.nodeRights.isEmpty)
         }
+        guard let issuer = TokenIssuer(spec, uid: cluster.uid) else { return }
+        let provider = Resource.new(service: "iam", path: "oidc-provider/\(TokenIssuer.name(of: issuer.url))")
+        need("GetOpenIDConnectProvider", on: provider)
+        need("CreateOpenIDConnectProvider", "TagOpenIDConnectProvider", on: provider, if: !hasProvider)
+        guard let store = issuer.store else { return }
+        let folder = "\(store.bucket)/\(TokenIssuer.folder(in: store, uid: cluster.uid))"
+        for path in TokenIssuer.paths { need("PutObject", on: .existing(service: "s3", path: "\(folder)/\(path)")) }
     }
 
     /// - Parameter operations: those without a service are of the resource's.

@@ -54,7 +54,14 @@ struct RightsSimulation: Sendable {
             let key = "aws:ResourceTag/\(ClusterModel.Tag.clusterUID)"
             request.contextEntries.append(IAM.ContextEntry(contextKeyName: key, contextKeyType: "string", contextKeyValues: [cluster.uid]))
         }
-        return try await aws.pages(request).flatMap(\.evaluationResults)
+        do {
+            return try await aws.pages(request).flatMap(\.evaluationResults)
+        } catch let error as AWSError where error.code == "InvalidInput" && actions.count > 1 {
+            // IAM refuses actions in one call that "require different authorization information", and documents no list of them.
+            var results: [IAM.EvaluationResult] = []
+            for action in actions.sorted() { results += try await simulate([action], on: resource) }
+            return results
+        }
     }
 
     /// Certain is only that no statement allows it. The simulator does not say which keys the conditions of an organization or a

@@ -20,13 +20,16 @@ extension ClusterSession {
         guard !context.interrupt.isRequested, errors.allSatisfy(\.lacksCapacity) else { return false }
         let names = Set(errors.compactMap { $0.address?.name })
         let refused = plan.newMachines.filter { names.contains($0.name) }
-        await fullZones.note(refused)
+        // An intent may be older than its pool's `spot: false`. Its successor needs no spare capacity, so its zone is not full.
+        let onDemand = Set(desired.spec.pools.filter { !$0.spot }.map(\.name))
+        await fullZones.note(refused.filter { !onDemand.contains($0.pool) })
         let full = await fullZones.byPool
         var isAnyLeft = false
         for machine in refused {
             let zones: [String] = desired.spec.pools.first { $0.name == machine.pool }?.zones ?? []
             guard !Set(zones).isSubset(of: full[machine.pool] ?? []) else { continue }
-            context.say("no capacity for \(machine.name) in \(machine.zone): planning a machine in another zone")
+            let other = onDemand.contains(machine.pool) ? "an on-demand machine" : "a machine in another zone"
+            context.say("no capacity for \(machine.name) in \(machine.zone): planning \(other)")
             if try await session.known().machines[machine.name] != nil { try await session.record(.machineGone(name: machine.name)) }
             isAnyLeft = true
         }

@@ -119,6 +119,10 @@ extension ClusterSession {
                 return try await execute(plan, of: run, towards: desired)
             } catch let failure as RunFailure {
                 guard run.triesOtherZones, try await leaveFullZones(after: failure, of: plan, towards: desired) else { throw failure }
+                // The next plan goes by what was done, not by what was meant.
+                let meant = plan.changedInPlace
+                plan.steps.removeAll { failure.report.outcomes[$0.id] == nil }
+                if run.rollsAll { try await notePoolsChangedInPlace(by: plan, left: meant.subtracting(plan.changedInPlace)) }
             }
             plan = try await planner(self, desired, plan)
             if !plan.isEmpty { preview(plan) }
@@ -147,9 +151,11 @@ extension ClusterSession {
     }
 
     /// A pool is changed in place by one plan. Its machines keep their ordinals, so each later part of a roll of all would take them again.
-    private func notePoolsChangedInPlace(by plan: Plan) async throws {
+    /// - Parameter left: machines whose turn has not come. Their pools are not done.
+    private func notePoolsChangedInPlace(by plan: Plan, left: Set<String> = []) async throws {
         let state = try await session.known()
-        let done = Set(plan.changedInPlace.compactMap { state.machines[$0]?.design.pool })
+        func pools(_ names: Set<String>) -> Set<String> { Set(names.compactMap { state.machines[$0]?.design.pool }) }
+        let done = pools(plan.changedInPlace).subtracting(pools(left))
         guard !done.isEmpty, let rolling = state.rolling else { return }
         try await session.record(.rolling(rolling.filter { !done.contains($0.key) }))
     }

@@ -122,11 +122,38 @@ struct RightsTests {
         #expect(try await check(tagged) == doubts)
     }
 
+    @Test func `ECR needs both roles, and an issuer its provider unless that is there`() async throws {
+        let account = try await Account()
+        var spec = Sample.spec()
+        spec.cloud.aws?.pullFromECR = true
+        spec.cloud.aws?.issuerStore = "s3://example-tokens"
+        #expect(try await check(try account.cloud(), spec) == [])
+
+        let plain = try NeededRights(Sample.spec(), cluster: Sample.identity).allActions.subtracting(["iam:PutRolePolicy"])
+        let first = AWSNames(cluster: Sample.identity).profile(.controlPlane)
+        let statements: [String] = [
+            statement("Allow", plain.sorted() + ["iam:GetOpenIDConnectProvider"]),
+            statement("Allow", ["iam:PutRolePolicy"], on: "arn:aws:iam::*:role/\(first)"),
+        ]
+        let cloud = try await session(account, role: "plain", statements)
+        let refused = await #expect(throws: SlipwayError.self) { try await check(cloud, spec) }
+        let missing = "allows iam:CreateOpenIDConnectProvider, iam:PutRolePolicy, iam:TagOpenIDConnectProvider;"
+        #expect(refused?.cause.contains(missing) == true)
+
+        let url: String? = TokenIssuer(spec, uid: Sample.identity.uid)?.url
+        _ = try await account.owner().send(IAM.CreateOpenIDConnectProviderRequest(clientIDList: [TokenIssuer.audience], url: url))
+        spec.cloud.aws?.pullFromECR = nil
+        let remarks = try await check(cloud, spec)
+        #expect(remarks == ["IAM does not confirm your right to s3:PutObject: it may be allowed on certain resources only"])
+    }
+
     @Test func `Whoever the simulator cannot judge is told so, and goes on`() async throws {
         let account = try await Account()
         let closed = try await check(try account.cloud(lacking: "SimulatePrincipalPolicy"))
         #expect(closed.count == 1 && closed.joined().hasSuffix("that needs iam:SimulatePrincipalPolicy"))
         let cloud = try account.cloud()
+        try await account.turn("unmixed")
+        #expect(try await check(cloud) == [])
         try await account.turn("region-lock")
         let locked = try await check(cloud)
         #expect(locked.count == 1 && locked.joined().hasSuffix("a service control policy may deny it"))

@@ -37,7 +37,7 @@ struct SpotLifeTests {
         first.design.market = .spot
         var second = first
         second.design.instanceType = "t3.large"
-        let refused = await #expect(throws: SlipwayError.self) { [first] in try await cloud.createMachine(first) }
+        let refused = await #expect(throws: SlipwayError.self) { try await cloud.createMachine(first) }
         #expect(refused?.lacksCapacity == true)
         let made = try await cloud.createMachine(second)
         #expect(made.instanceType == "t3.large" && cloud.calls?["EC2.RunInstances"] == 2)

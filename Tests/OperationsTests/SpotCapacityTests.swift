@@ -58,6 +58,18 @@ import Testing
         }
     }
 
+    @Test func aRollOfAllDoesNotChooseAgainWhatItHasResized() async throws {
+        try await Self.made.copy { bench in
+            var cluster = Self.spec(1)
+            cluster.spec.controlPlane.instanceType = "local.medium"
+            bench.world.sellOut(Self.types, in: "local-a")
+            let options = RollCluster.Options(selection: .all)
+            let last = try await RollCluster(bench.context)("demo", spec: cluster, options: options, yes: true) { _ in }.plan
+            #expect(last.newMachines.map(\.zone) == ["local-b"])
+            #expect(!last.warnings.joined().contains("is the only control plane node"))
+        }
+    }
+
     @Test func anotherZoneIsTakenAndNothingMovesBack() async throws {
         try await Self.made.copy { bench in
             bench.world.sellOut(Self.types, in: "local-b")
@@ -66,6 +78,33 @@ import Testing
             #expect(names == ["demo-nodes-a-1 local.small", "demo-nodes-a-3 local.small"])
             bench.world.sellOut([], in: "local-b")
             try await expectAtRest(bench)
+        }
+    }
+
+    @Test func aPoolOfOneZoneGetsItsMachineOnceItIsNoLongerSpot() async throws {
+        try await Self.made.copy { bench in
+            var cluster = Self.spec(2)
+            cluster.spec.pools[0].zones = ["local-a"]
+            bench.world.sellOut(Self.types, in: "local-a")
+            await #expect(throws: RunFailure.self) { try await bench.update(cluster) }
+            cluster.spec.pools[0].spot = false
+            cluster.spec.pools[0].otherInstanceTypes = nil
+            try await bench.update(cluster)
+            let names = try await workers(bench)
+            #expect(names == ["demo-nodes-a-1 local.small", "demo-nodes-a-3 local.small"])
+        }
+    }
+
+    @Test func whatWasChangedInPlaceIsNotChangedAgainForAnotherZone() async throws {
+        try await Self.made.copy { bench in
+            var cluster = Self.spec(1)
+            cluster.spec.controlPlane.update = ControlPlaneUpdateSpec(strategy: .inPlace)
+            bench.world.sellOut(Self.types, in: "local-a")
+            let options = RollCluster.Options(selection: .all)
+            _ = try await RollCluster(bench.context)("demo", spec: cluster, options: options, yes: true) { _ in }
+            let drains: [RunEvent] = bench.events.all.filter { $0.kind == .stepDone && $0.action == .drainNode }
+            let others: [RunEvent] = drains.filter { $0.address?.name != Bench.worker }
+            #expect(drains.count == 2 && others.count == 1)
         }
     }
 

@@ -23,6 +23,9 @@ def simulate(call):
     who = principal(call, call.params["PolicySourceArn"])
     context = {entry["ContextKeyName"]: entry["ContextKeyValues"][0] for entry in call.params.get("ContextEntries", [])}
     resources = call.params.get("ResourceArns") or ["*"]
+    # IAM does not document which actions go together: with `unmixed`, none do.
+    if value(call, "unmixed") and resources != ["*"] and len(call.params["ActionNames"]) > 1:
+        raise Refusal("InvalidInput", "Invalid Input Actions: they require different authorization information.")
     results = [result(who, action, resources, context, bool(value(call, "region-lock"))) for action in call.params["ActionNames"]]
     start = int(call.params.get("Marker", 0))
     end = start + call.params.get("MaxItems", 100)

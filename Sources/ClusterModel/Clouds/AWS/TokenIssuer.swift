@@ -64,7 +64,8 @@ public struct TokenIssuer: Sendable, Equatable {
         return "arn:\(partition):iam::\(account):oidc-provider/\(name(of: url))"
     }
 
-    private static func name(of url: String) -> String { String(url.dropFirst("https://".count)) }
+    /// What IAM calls the issuer at `url`.
+    public static func name(of url: String) -> String { String(url.dropFirst("https://".count)) }
 
     /// Lets the pods of one service account take on the role that has it.
     public func trustPolicy(namespace: String, serviceAccount: String, account: String, region: String) -> JSONValue {
