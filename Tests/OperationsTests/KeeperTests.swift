@@ -198,6 +198,30 @@ import Testing
         }
     }
 
+    @Test func oneThatIsCutOffMakesWay() async throws {
+        try await withCluster { bench in
+            let first = bench.keeper { context in
+                context.infrastructure = { _ in throw SlipwayError(.unreachable, doing: "asking the cloud", cause: "no route") }
+            }
+            let second = bench.keeper()
+            #expect(try await bench.turn(first) == .held)
+            #expect(try await bench.turn(second) == .watching)
+            #expect(try await bench.turn(first) == .standingBy)
+        }
+    }
+
+    @Test func aWordFromTheFutureFallsSilent() async throws {
+        try await withCluster { bench in
+            let word = KeeperStatus(
+                uid: try await bench.uid, keeper: LockInfo.current(operation: "serve", version: "0"),
+                time: bench.clock.context.now().addingTimeInterval(86400), phase: .watching, detail: "")
+            try await KeeperFiles("demo", in: bench.store).save(word)
+            let keeper = bench.keeper()
+            #expect(try await bench.turn(keeper) == .standingBy)
+            #expect(try await bench.turn(keeper, after: 200) == .watching)
+        }
+    }
+
     @Test func itWaitsForAnOperator() async throws {
         try await withCluster { bench in
             let keeper = bench.keeper()

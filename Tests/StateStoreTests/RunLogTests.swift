@@ -31,9 +31,21 @@ import Testing
             try FileManager.default.createDirectory(atPath: fixture.folder.runs, withIntermediateDirectories: true)
             let names = (1000..<1000 + FileStateSession.keptLogs + 5).map { "2026\($0)" }
             for name in names { try Data().write(to: URL(fileURLWithPath: fixture.folder.run(name))) }
+            _ = await (try await session.runLog("20269998-serve")).close()
+            #expect(try await fixture.store.runs("demo") == names + ["20269998-serve"], "a keeper's log drives out nobody's")
+            try FileManager.default.removeItem(atPath: fixture.folder.run("20269998-serve"))
             _ = await (try await session.runLog("20269999")).close()
             #expect(try await fixture.store.runs("demo") == names.suffix(FileStateSession.keptLogs - 1) + ["20269999"])
             await session.release()
+        }
+    }
+
+    @Test func aStoreKnowsItsOwner() async throws {
+        try await Fixture.with { fixture in
+            let session = try await fixture.lock()
+            await session.release()
+            try fixture.store.checkOwner()
+            #expect(throws: SlipwayError.self) { try fixture.store.checkOwner(is: 1_234_567) }
         }
     }
 

@@ -51,6 +51,8 @@ public struct Keeper: Sendable {
     /// - Parameter names: empty for every cluster that the store has, or gets.
     /// - Throws: `.notFound` for a name that the store does not have at the start.
     public func serve(_ names: [String]) async throws {
+        // A keeper that cannot read its store would look healthy, and have nothing to alert on.
+        if try await store.clusters().isEmpty, names.isEmpty { say("\(store.location) has no cluster yet (is --state right?)") }
         let ways = open(stop)
         for name in names { _ = try await ways.context.recoveredState(of: name) }
         await ways.close()

@@ -18,6 +18,8 @@ public struct KeeperStatus: Codable, Sendable, Equatable {
     public var time: Date
     public var phase: Phase
     public var detail: String
+    /// Whether its last look failed, or said nothing of nodes.
+    var isBlind: Bool?
 
     /// Seconds after which a keeper says the same again.
     static let heartbeat: TimeInterval = 60

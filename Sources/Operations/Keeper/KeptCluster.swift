@@ -15,6 +15,8 @@ final class KeptCluster: Sendable {
         /// What the store has of it.
         var stored: KeeperStatus?
         var said = ""
+        /// The last word of another keeper, and since when this one has known it.
+        var heard: (status: KeeperStatus, since: Date)?
     }
 
     private let name: String
@@ -69,7 +71,7 @@ final class KeptCluster: Sendable {
             return false
         }
         memory.withLock { $0.status.uid = state.uid }
-        if keeper.acts, let other = try await claim(state.uid) {
+        if keeper.acts, let other = try await claim(state, context) {
             try await standBack(.standingBy, "\(other.who) keeps it")
         } else if let end = try await files.pause(uid: state.uid, at: now) {
             try await standBack(.paused, "until \(end.formatted(.iso8601))")
@@ -83,10 +85,15 @@ final class KeptCluster: Sendable {
 
     /// Of two that begin at once, the one that wrote last stays. Until then the cluster's lock keeps them apart.
     /// - Returns: the word of another keeper that works.
-    private func claim(_ uid: String) async throws -> KeeperStatus? {
-        let last = try await files.lastStatus(uid: uid)
+    private func claim(_ state: ClusterState, _ context: OperationContext) async throws -> KeeperStatus? {
+        let last = try await files.lastStatus(uid: state.uid)
         let isOwn = last?.keeper.id == keeper.identity.id
-        if let last, !isOwn, last.phase != .ended, !last.isSilent(at: now), !last.keeper.isOfDeadProcess { return last }
+        if let last, !isOwn, last.phase != .ended, !isSilent(last), !last.keeper.isOfDeadProcess {
+            // One that is cut off makes way for one that is not.
+            guard last.phase == .held, last.isBlind == true, let look = try? await context.look(at: state), look.blindness == nil else {
+                return last
+            }
+        }
         memory.withLock { memory in
             memory.leads = true
             if !isOwn { (memory.stored, memory.status.phase, memory.status.detail) = (nil, .watching, "") }
@@ -96,10 +103,25 @@ final class KeptCluster: Sendable {
         return nil
     }
 
+    /// Its clock may have been ahead: a word that does not change is silence, too.
+    private func isSilent(_ other: KeeperStatus) -> Bool {
+        let time = now
+        let since = memory.withLock { memory -> Date in
+            if let heard = memory.heard, heard.status == other { return heard.since }
+            memory.heard = (status: other, since: time)
+            return time
+        }
+        var known = other
+        known.time = min(other.time, since)
+        return known.isSilent(at: time)
+    }
+
     private func decide(
         _ state: ClusterState, _ context: OperationContext
     ) async throws -> (verdict: KeeperVerdict, history: KeeperHistory, isSettled: Bool) {
+        memory.withLock { $0.status.isBlind = true }
         let look = try await context.look(at: state)
+        memory.withLock { $0.status.isBlind = look.blindness != nil }
         let stored = try await files.history(uid: state.uid)
         let time = now
         let watch = memory.withLock { memory -> KeeperWatch in
@@ -232,7 +254,7 @@ final class KeptCluster: Sendable {
         }
         keeper.board.note(known.status, of: name)
         guard known.leads else { return }
-        if let stored = known.stored, stored.text == known.status.text, time.timeIntervalSince(stored.time) < KeeperStatus.heartbeat {
+        if let stored = known.stored, stored.text == known.status.text, abs(time.timeIntervalSince(stored.time)) < KeeperStatus.heartbeat {
             return
         }
         try await files.save(known.status)

@@ -32,7 +32,8 @@ extension OperationContext {
                 if holder?.operation == files.operation {
                     forKeeper += Self.turn
                     guard forKeeper < max(Self.keepersTime, lockTimeout) else { throw error }
-                    try await files.request(run.randomHex(12))
+                    // On a full disk the pass ends by itself, and this may be the delete that makes room.
+                    try? await files.request(run.randomHex(12))
                 } else {
                     forOthers += Self.turn
                     guard forOthers < lockTimeout else { throw error }

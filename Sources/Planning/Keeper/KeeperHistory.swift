@@ -62,7 +62,7 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
 
     /// Its plan is about to be applied.
     public mutating func apply(_ repair: KeeperRepair, at now: Date) {
-        acts.removeAll { now.timeIntervalSince($0.time) >= Self.window }
+        acts.removeAll { abs(now.timeIntervalSince($0.time)) >= Self.window }
         acts += repair.machines.map { Act(time: now, kind: repair.kind, pool: repair.pool, machine: $0) }
         // A machine that was started brings up its node by itself.
         guard repair.kind != .stopped else { return }
@@ -91,7 +91,7 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
     func index(of repair: KeeperRepair) -> Int? { tries.firstIndex { $0.kind == repair.kind && $0.pool == repair.pool } }
 
     func recent(_ kind: KeeperRepair.Kind, at now: Date) -> [Act] {
-        acts.filter { $0.kind == kind && now.timeIntervalSince($0.time) < Self.window }
+        acts.filter { $0.kind == kind && abs(now.timeIntervalSince($0.time)) < Self.window }
     }
 }
 

@@ -2,6 +2,7 @@ import ArgumentParser
 import ClusterModel
 import Foundation
 import Operations
+import StateStore
 
 struct Serve: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -56,9 +57,11 @@ struct ServeRun: AsyncParsableCommand {
             if lines.level >= .info { console.say((event.address.map { "\($0): " } ?? "") + event.message) }
         }
         let stop = Interrupt()
-        let signals = surroundings.handlesSignals ? Signals(stop, say: { console.say($0) }) : nil
+        let signals = surroundings.handlesSignals ? Signals(stop, outlivesTerminal: yes, say: { console.say($0) }) : nil
         defer { signals?.stop() }
-        let stage = try surroundings.stage(try store.store()) { surroundings.variable($0) }
+        let opened = try store.store()
+        if yes, let folder = opened as? FileStateStore { try folder.checkOwner() }
+        let stage = try surroundings.stage(opened) { surroundings.variable($0) }
         let keeper = Keeper(store: stage.store, run: surroundings.run, acts: yes, stop: stop, emit: show) { interrupt in
             let ways = Ways { place in try stage.infrastructure(place) ?? surroundings.infrastructure(place, { console.say($0) }) }
             let context = OperationContext(

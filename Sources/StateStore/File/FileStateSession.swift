@@ -145,7 +145,9 @@ public actor FileStateSession: StateSession {
         try FileName.check(id, "run")
         try files.createFolder(folder.runs)
         // Their names begin with the time.
-        let logs = try files.list(folder.runs).filter { $0.hasSuffix(".jsonl") }
+        // A keeper's count apart, or a busy one would drive out people's.
+        let isKeepers = id.hasSuffix("-serve")
+        let logs = try files.list(folder.runs).filter { $0.hasSuffix(".jsonl") && $0.hasSuffix("-serve.jsonl") == isKeepers }
         for name in logs.dropLast(Self.keptLogs - 1) { try files.remove("\(folder.runs)/\(name)") }
         return try FileRunLog(path: folder.run(id), files)
     }

@@ -43,11 +43,12 @@ extension S3StateStore {
                 continue
             }
             let left = timeout - (clock() - began)
-            guard left > .zero else { throw held(document, endsIn: endsIn, cluster: cluster) }
-            if !told {
+            // Also when one try took all the time: callers go by who holds it.
+            if !told, timeout > .zero {
                 told = true
                 waiting(document.holder)
             }
+            guard left > .zero else { throw held(document, endsIn: endsIn, cluster: cluster) }
             // Not all at the same moment, when many wait, and not as often when it takes long.
             let patience = min(4, 1 + (clock() - began) / .seconds(20))
             let pause = Self.pollInterval * (patience * Double.random(in: 0.5..<1.5))
