@@ -41,7 +41,7 @@ import Testing
     }
 
     @Test func withoutYesItOnlySays() async throws {
-        try await withCluster { bench in
+        try await withCluster { bench throws in
             let keeper = bench.keeper(acts: false)
             bench.remove(Bench.worker)
             #expect(try await bench.turn(keeper, times: 2) == .wouldRepair)
@@ -199,7 +199,7 @@ import Testing
     }
 
     @Test func oneThatIsCutOffMakesWay() async throws {
-        try await withCluster { bench in
+        try await withCluster { bench throws in
             let first = bench.keeper { context in
                 context.infrastructure = { _ in throw SlipwayError(.unreachable, doing: "asking the cloud", cause: "no route") }
             }
