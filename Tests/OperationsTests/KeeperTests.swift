@@ -74,6 +74,24 @@ import Testing
         }
     }
 
+    @Test func aHungWorkerThatComesBackStays() async throws {
+        try await withCluster { bench in
+            let keeper = bench.keeper()
+            bench.freeze(Bench.worker)
+            bench.world.fail { what, _ in what.hasPrefix("createMachine") ? SlipwayError(.failed, doing: what, cause: "no room") : nil }
+            #expect(try await bench.turn(keeper, times: 2, after: 600) == .waiting, "\(keeper.status.detail)")
+            #expect(try await bench.workers.contains(Self.successor))
+            bench.world.fail(nil)
+            bench.world.machine(Bench.worker) { thawed in
+                thawed.hangs = false
+                thawed.services[.kubelet] = "active"
+            }
+            #expect(try await bench.turn(keeper, times: 2, after: 600) == .watching, "\(keeper.status.detail)")
+            #expect(try await bench.workers == [Bench.worker, "demo-nodes-a-2", "demo-nodes-a-3"])
+            #expect(try await bench.validate() == [:])
+        }
+    }
+
     /// A whole update would log in to the other one and rewrite its file.
     @Test func aRepairTouchesNoOtherMachine() async throws {
         try await withCluster { bench in
@@ -83,6 +101,20 @@ import Testing
             #expect(try await bench.turn(keeper, times: 2) == .watching, "\(keeper.status.detail)")
             let left = try await bench.update(yes: false).plan.steps
             #expect(!left.isEmpty && left.allSatisfy { $0.address.name.hasPrefix("demo-nodes-a-2") })
+        }
+    }
+
+    @Test func aHungWorkerGetsItsOwnSuccessorBesideOneThatIsGone() async throws {
+        try await withCluster { bench in
+            try await bench.update(Fixtures.cluster(workers: 4))
+            let keeper = bench.keeper()
+            bench.freeze(Bench.worker)
+            try await bench.turn(keeper)
+            try await bench.turn(keeper, after: 570)
+            bench.remove("demo-nodes-a-2")
+            try await bench.turn(keeper, times: 3, after: 30)
+            let replaced: [String] = try await bench.state().machines.values.compactMap { $0.design.replaces }
+            #expect(replaced.sorted() == [Bench.worker, "demo-nodes-a-2"], "\(keeper.status.detail)")
         }
     }
 

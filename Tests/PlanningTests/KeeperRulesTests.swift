@@ -108,6 +108,15 @@ import Testing
         #expect(phases(scene, after: 15) == ["held"])
     }
 
+    @Test func spotMachinesThatWereTakenBackAreNoStorm() {
+        var scene = Scene(workers: 3)
+        for index in 1...3 { scene.look.machines[index].isSpot = true }
+        scene.set(.gone, "w1", "w2", "w3")
+        #expect(phases(scene, after: 15) == ["replace w1, w2, w3 (gone)"])
+        scene.set(.hung, "w1", "w2", "w3")
+        #expect(phases(scene, after: 600) == ["held"])
+    }
+
     @Test func whatIsNotAWorkersFaultIsAPersons() {
         let changes: [(inout Scene) -> Void] = [
             { $0.look.begun = "an upgrade" }, { $0.look.isSpecApplied = false }, { $0.look.counts["nodes"] = 4 },
@@ -131,6 +140,17 @@ import Testing
             let wanted: [String] = [number < 2 ? "waiting" : "person", repair.title]
             #expect(phases(scene, after: pause - 1, 1) == wanted)
         }
+    }
+
+    @Test func aRetryThatGaveWayDoesNotWaitAgain() {
+        var scene = Scene(workers: 3)
+        scene.set(.gone, "w1")
+        let repair = KeeperRepair(kind: .gone, pool: "nodes", machines: ["w1"])
+        scene.fail(repair)
+        _ = scene.after(60)
+        scene.history.begin(repair, at: scene.now)
+        scene.history.withdraw(repair)
+        #expect(phases(scene, after: 15) == [repair.title])
     }
 
     /// A person has finished it, and later its new machine hangs.

@@ -34,6 +34,23 @@ import Testing
         }
     }
 
+    @Test func aSlowAnswerStillNamesTheHolder() async throws {
+        try await with { fixture, _ in
+            let first = try await fixture.lock()
+            var store = fixture.store
+            store.clock = { [clock = fixture.clock] in
+                clock.advance(.seconds(2))
+                return clock.now
+            }
+            let (slow, told) = (store, Shared(false))
+            try await expectError(.tryAgain) {
+                _ = try await slow.lock("demo", as: Sample.owner("second"), timeout: .seconds(1)) { _ in told.change { $0 = true } }
+            }
+            #expect(told.value)
+            await first.release()
+        }
+    }
+
     @Test func aLockEndsByItselfAndNotBefore() async throws {
         try await with { fixture, _ in
             let first = try await fixture.lock()

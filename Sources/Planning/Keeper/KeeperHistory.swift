@@ -84,7 +84,10 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
 
     /// The pass gave way to somebody, which says nothing against the next one.
     public mutating func withdraw(_ repair: KeeperRepair) {
-        if let index = index(of: repair) { tries[index].count -= 1 }
+        guard let index = index(of: repair) else { return }
+        tries[index].count -= 1
+        // It had waited its time already.
+        tries[index].time = Date(timeIntervalSince1970: 0)
         tries.removeAll { $0.count == 0 }
     }
 

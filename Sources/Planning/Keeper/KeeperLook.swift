@@ -18,6 +18,7 @@ public struct KeeperLook: Sendable, Equatable {
         public var condition = Condition.healthy
         /// Its node was never opened to pods.
         public var isNew = false
+        public var isSpot = false
     }
 
     public var cluster: String
@@ -68,7 +69,7 @@ extension KeeperLook {
             return Machine(
                 name: entry.name, pool: entry.pool, role: entry.role,
                 condition: Self.condition(of: entry, record: records[entry.name], node: node, host: seen.hosts[entry.name]),
-                isNew: entry.isNew == true || entry.providerID == nil || isTainted)
+                isNew: entry.isNew == true || entry.providerID == nil || isTainted, isSpot: entry.design.market == .spot)
         }
         self.init(
             cluster: state.name, machines: machines,

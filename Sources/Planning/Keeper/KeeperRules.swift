@@ -84,7 +84,8 @@ public struct KeeperRules: Sendable {
 
     /// Many faults at once have one cause, which new machines would meet as well.
     private var ofStorm: KeeperVerdict? {
-        let faulty = self.faulty
+        // A cloud takes spot machines back many at a time, and that says nothing against new ones.
+        let faulty = self.faulty.filter { !$0.isSpot || $0.condition != .gone }
         if faulty.count >= 2, faulty.count * 2 > look.counts.values.reduce(0, +) {
             return .held("more than half of the workers fail at once: \(text(faulty)); see: \(validate)")
         }

@@ -12,7 +12,10 @@ extension Planner {
         }
         var plan: Plan
         if repair.kind == .hung, let hung = repair.machines.first(where: { input.state.machines[$0] != nil }) {
-            plan = try roll(input, .machine(hung))
+            // One that has come back, maybe by a person's work, is worth more than a successor that never served.
+            let isBack = input.state.machines[hung].map { MachineHealth.isReady($0, input: input) } == true
+            let unproven = repair.made.first { input.state.machines[$0]?.isNew == true }
+            plan = try roll(input, .machine(isBack ? unproven ?? hung : hung))
         } else {
             // Not `repair`: once a lost machine has left the state, only an update misses it.
             plan = try converge(input, intent: .repair)
@@ -25,7 +28,10 @@ extension Planner {
         let fresh = plan.newMachines.filter { $0.pool == repair.pool && input.state.machines[$0.name] == nil }
         var own = Set(repair.machines)
         own.formUnion(repair.made.filter { input.state.machines[$0] != nil })
-        own.formUnion(fresh.prefix(room).map(\.name))
+        // The plan also has successors for other machines that are gone, and those stand first.
+        let successors = fresh.filter { repair.machines.contains($0.replaces ?? "") }
+        let rest = fresh.filter { !repair.machines.contains($0.replaces ?? "") }
+        own.formUnion((successors + rest).prefix(room).map(\.name))
         func isOwn(_ step: Step) -> Bool { own.contains(String(step.address.name.prefix { $0 != "/" })) }
 
         let others = Dictionary(plan.steps.filter { !isOwn($0) }.map { ($0.id, $0) }, uniquingKeysWith: { first, _ in first })
