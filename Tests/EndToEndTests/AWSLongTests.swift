@@ -18,12 +18,14 @@ struct AWSLongTests {
         }
     }
 
-    @Test("a spot pool takes the type and zone that AWS has, and a notice moves its pods")
+    @Test("a spot pool takes the type and zone that AWS has, a notice moves its pods, and STS takes their tokens")
     func aSpotPoolLives() async throws {
         try await onBench { bench in
             try await AWSWorld.with(bench) { world in
                 let cluster = AWSCluster(store: Store(bench: bench, name: "state-spot", world: world), world: world)
+                try await cluster.makeIssuerBucket()
                 try await cluster.createShortOfCapacity()
+                try await cluster.expectRoleForPods()
                 try await cluster.expectNoticeMovesPods()
                 try await cluster.delete()
             }

@@ -23,7 +23,7 @@ import Testing
     }
 
     @Test func aGoneWorkerIsReplacedAtTheSecondLook() async throws {
-        try await withCluster { bench in
+        try await withCluster { bench throws in
             let keeper = bench.keeper()
             #expect(try await Inspect(bench.context).cluster("demo").keeper == nil)
             bench.remove(Bench.worker)
@@ -52,7 +52,7 @@ import Testing
     }
 
     @Test func aStoppedWorkerIsStarted() async throws {
-        try await withCluster { bench in
+        try await withCluster { bench throws in
             let keeper = bench.keeper()
             try await bench.halt(Bench.worker)
             #expect(try await bench.turn(keeper, times: 2) == .watching, "\(keeper.status.detail)")
@@ -62,7 +62,7 @@ import Testing
     }
 
     @Test func aFrozenWorkerIsReplacedAfterTenMinutes() async throws {
-        try await withCluster { bench in
+        try await withCluster { bench throws in
             let keeper = bench.keeper()
             bench.freeze(Bench.worker)
             try await bench.turn(keeper)
@@ -75,7 +75,7 @@ import Testing
     }
 
     @Test func aHungWorkerThatComesBackStays() async throws {
-        try await withCluster { bench in
+        try await withCluster { bench throws in
             let keeper = bench.keeper()
             bench.freeze(Bench.worker)
             bench.world.fail { what, _ in what.hasPrefix("createMachine") ? SlipwayError(.failed, doing: what, cause: "no room") : nil }
@@ -94,7 +94,7 @@ import Testing
 
     /// A whole update would log in to the other one and rewrite its file.
     @Test func aRepairTouchesNoOtherMachine() async throws {
-        try await withCluster { bench in
+        try await withCluster { bench throws in
             bench.world.machine("demo-nodes-a-2") { $0.damagedFiles = ["/etc/kubernetes/kubelet.yaml"] }
             bench.remove(Bench.worker)
             let keeper = bench.keeper()
@@ -105,7 +105,7 @@ import Testing
     }
 
     @Test func aHungWorkerGetsItsOwnSuccessorBesideOneThatIsGone() async throws {
-        try await withCluster { bench in
+        try await withCluster { bench throws in
             try await bench.update(Fixtures.cluster(workers: 4))
             let keeper = bench.keeper()
             bench.freeze(Bench.worker)
@@ -123,7 +123,7 @@ import Testing
     }
 
     @Test(arguments: Cause.allCases) func itTouchesNothing(_ cause: Cause) async throws {
-        try await withCluster { bench in
+        try await withCluster { bench throws in
             let wanted: KeeperStatus.Phase
             switch cause {
             case .storm:
@@ -163,7 +163,7 @@ import Testing
     }
 
     @Test func aPauseEndsByResumeAndByItself() async throws {
-        try await withCluster { bench in
+        try await withCluster { bench throws in
             let (keeper, pause) = (bench.keeper(), PauseKeeper(bench.context))
             _ = try await pause("demo", for: Seconds(100))
             #expect(try await bench.turn(keeper) == .paused)
@@ -175,7 +175,7 @@ import Testing
     }
 
     @Test func ofTwoOneWorksAndTheOtherFollowsWithItsLimits() async throws {
-        try await withCluster { bench in
+        try await withCluster { bench throws in
             let (first, second) = (bench.keeper(), bench.keeper())
             for _ in 1...3 {
                 try await bench.halt(Bench.worker)
@@ -196,7 +196,7 @@ import Testing
     }
 
     @Test func anOperatorGetsTheLockAndTheRepairContinues() async throws {
-        try await withCluster { bench in
+        try await withCluster { bench throws in
             let (made, signal) = AsyncStream<Void>.makeStream()
             bench.world.fail { [world = bench.world] what, isAfter in
                 guard isAfter, what == "createMachine \(Self.successor)" else { return nil }
@@ -243,7 +243,7 @@ import Testing
     }
 
     @Test func aWordFromTheFutureFallsSilent() async throws {
-        try await withCluster { bench in
+        try await withCluster { bench throws in
             let word = KeeperStatus(
                 uid: try await bench.uid, keeper: LockInfo.current(operation: "serve", version: "0"),
                 time: bench.clock.context.now().addingTimeInterval(86400), phase: .watching, detail: "")
@@ -255,7 +255,7 @@ import Testing
     }
 
     @Test func itWaitsForAnOperator() async throws {
-        try await withCluster { bench in
+        try await withCluster { bench throws in
             let keeper = bench.keeper()
             bench.remove(Bench.worker)
             let phase = try await bench.context.locked("demo", "update") { _ in try await bench.turn(keeper, times: 2) }
@@ -268,7 +268,7 @@ import Testing
         var point = Length.isLong ? 1 : 14
         while true {
             let failpoints = Failpoints(last: point)
-            try await withCluster { bench in
+            try await withCluster { bench throws in
                 if hangs { bench.freeze(Bench.worker) } else { bench.remove(Bench.worker) }
                 let world = SimulatedWorld(copying: bench.world, failpoints: failpoints)
                 let dying = Bench(folder: bench.folder, world: world, store: "state", clock: bench.clock)
@@ -290,7 +290,7 @@ import Testing
     }
 
     @Test func servingEndsWhenAskedAndSignsOff() async throws {
-        try await withCluster { bench in
+        try await withCluster { bench throws in
             let keeper = bench.server()
             try await expectError(.notFound) { try await keeper.serve(["other"]) }
             bench.remove(Bench.worker)
@@ -303,7 +303,7 @@ import Testing
     }
 
     @Test(.enabled(if: Length.isLong)) func thirtyDaysOfFaultsEndHealthy() async throws {
-        try await withCluster { bench in
+        try await withCluster { bench throws in
             var random = SeededGenerator(seed: 7)
             var keeper = bench.keeper()
             for _ in 1...60 {
@@ -326,7 +326,7 @@ import Testing
 
     /// The process's memory says nothing beside other tests, so it counts what rounds leave behind.
     @Test(.enabled(if: Length.isLong)) func tenThousandRoundsLeaveNothingBehind() async throws {
-        try await withCluster { bench in
+        try await withCluster { bench throws in
             let census = Census()
             let keeper = bench.keeper { context in
                 let member = Census.Member(census)

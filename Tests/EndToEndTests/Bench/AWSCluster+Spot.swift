@@ -18,7 +18,7 @@ extension AWSCluster {
             kind: Cluster
             metadata: {name: \(Self.name)}
             spec:
-              cloud: {provider: aws}
+              cloud: {provider: aws, aws: {issuerStore: "s3://tokens", pullFromECR: true}}
               access: {api: [10.0.0.0/8], ssh: [10.0.0.0/8]}
               controlPlane: {zones: [us-east-1a], count: 1}
               pools:
