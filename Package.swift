@@ -29,6 +29,8 @@ let http: Target.Dependency = .product(name: "AsyncHTTPClient", package: "async-
 let nioCore: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
 let nioPosix: Target.Dependency = .product(name: "NIOPosix", package: "swift-nio")
 let nioHTTP1: Target.Dependency = .product(name: "NIOHTTP1", package: "swift-nio")
+let nioHTTP2: Target.Dependency = .product(name: "NIOHTTP2", package: "swift-nio-http2")
+let nioHPACK: Target.Dependency = .product(name: "NIOHPACK", package: "swift-nio-http2")
 let nioSSL: Target.Dependency = .product(name: "NIOSSL", package: "swift-nio-ssl")
 let x509: Target.Dependency = .product(name: "X509", package: "swift-certificates")
 let crypto: Target.Dependency = .product(name: "Crypto", package: "swift-crypto")
@@ -72,6 +74,7 @@ let package = Package(
         .package(url: "https://github.com/jpsim/Yams", from: "6.2.0"),
         .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.0"),
+        .package(url: "https://github.com/apple/swift-nio-http2.git", from: "1.36.0"),
         .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.0"),
         .package(url: "https://github.com/apple/swift-certificates", from: "1.21.0"),
         .package(url: "https://github.com/apple/swift-crypto", from: "4.5.0"),
@@ -91,7 +94,7 @@ let package = Package(
             [
                 "Operations", "Engine", "Planning", "LocalCloud", "AWSCloud", "HostsCloud", "AWSAPI", "SSH", "KubernetesAPI", "Assets",
                 "StateStore", "PKI", "KopsImport", "SpecFormat", "Bootstrap", "Addons", "HostFiles", "ClusterModel", argumentParser, yams,
-                nioCore, nioPosix, nioHTTP1,
+                "UnaryRPC", nioCore, nioPosix, nioHTTP1,
                 subprocess,
             ]),
         target(
@@ -114,6 +117,7 @@ let package = Package(
             ["ProxiedHTTP", "HostFiles", "ClusterModel", http, nioCore, nioPosix, nioHTTP1, nioSSL, crypto, subprocess, systemPackage]),
         target("KubernetesAPI", ["ClusterModel", http, nioCore, nioPosix, nioHTTP1, nioSSL]),
         target("Assets", ["ProxiedHTTP", "HostFiles", "ClusterModel", http, nioCore, nioHTTP1, crypto, subprocess, systemPackage]),
+        target("UnaryRPC", ["ClusterModel", nioCore, nioPosix, nioHTTP2, nioHPACK]),
         target("ProxiedHTTP", ["ClusterModel", http, nioCore, nioHTTP1]),
         target("SSH", ["ClusterModel", "CLibSSH2", crypto]),
         .systemLibrary(name: "CLibSSH2", pkgConfig: "libssh2", providers: [.apt(["libssh2-1-dev"])]),
@@ -148,6 +152,7 @@ let package = Package(
         tests("AWSRequests", ["AWSAPI"], exclude: ["Golden"]),
         tests("AWSAPI", [crypto], exclude: ["SignatureVectors.json"]),
         tests("KubernetesAPI", [nioCore, nioPosix, nioHTTP1, nioSSL]),
+        tests("UnaryRPC", []),
         tests("Assets", [crypto]),
         tests("SSH", ["Bootstrap", crypto, subprocess]),
         tests(
@@ -171,7 +176,7 @@ let package = Package(
             "SlipwayCommands",
             [
                 "Assets", argumentParser, "Engine", "Operations", "PKI", "Planning", "SimulatedCloud", "SimulatedProgram", "SpecFormat",
-                "StateStore", yams,
+                "StateStore", "UnaryRPC", subprocess, yams,
             ],
             exclude: ["Golden"]),
         .testTarget(

@@ -1,0 +1,136 @@
+import ClusterModel
+import Foundation
+import NIOCore
+import NIOHPACK
+import NIOHTTP2
+import NIOPosix
+
+/// Answers unary gRPC calls on a unix socket, without TLS and compression. Only its user can reach the socket.
+public struct RPCServer: Sendable {
+    /// Runs on an event loop, so it must not wait. Returns nil for a method that it does not have.
+    public typealias Answer = @Sendable (_ path: String, _ request: ProtobufMessage) throws -> ProtobufMessage?
+
+    private let channel: any Channel
+
+    /// Takes the place of a socket that nobody listens at.
+    /// - Throws: `.refused` for a folder that others can enter, `.exists` when somebody listens there; what the system throws.
+    public init(path: String, answer: @escaping Answer) async throws {
+        let files = FileManager.default
+        let doing = "listening at \(path)"
+        let folder = URL(fileURLWithPath: path).deletingLastPathComponent().resolvingSymlinksInPath().path
+        try files.createDirectory(atPath: folder, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+        // The socket is there before its mode can be set.
+        var about = stat()
+        guard lstat(folder, &about) == 0, about.st_uid == geteuid(), about.st_mode & 0o077 == 0 else {
+            throw SlipwayError(.refused, doing: doing, cause: "others can enter \(folder)", hint: "name a folder of your own with mode 700")
+        }
+        guard path.utf8.count <= 107 else {
+            throw SlipwayError(.usage, doing: doing, cause: "a socket's path has at most 107 bytes", hint: "name a shorter folder")
+        }
+        let group = MultiThreadedEventLoopGroup.singleton
+        if let other = try? await ClientBootstrap(group: group).connect(unixDomainSocketPath: path).get() {
+            other.close(promise: nil)
+            throw SlipwayError(.exists, doing: doing, cause: "another process listens there", hint: "end it, or name another folder")
+        }
+        let bootstrap = ServerBootstrap(group: group).childChannelInitializer { connection in
+            connection.eventLoop.makeCompletedFuture { try Self.configure(connection, answer: answer) }
+        }
+        channel = try await bootstrap.bind(unixDomainSocketPath: path, cleanupExistingSocketFile: true).get()
+        chmod(path, 0o600)
+    }
+
+    private static func configure(_ connection: any Channel, answer: @escaping Answer) throws {
+        let pipeline = connection.pipeline.syncOperations
+        _ = try pipeline.configureHTTP2Pipeline(
+            mode: .server, connectionConfiguration: NIOHTTP2Handler.ConnectionConfiguration(),
+            streamConfiguration: NIOHTTP2Handler.StreamConfiguration(),
+            inboundStreamInitializer: { stream in
+                stream.eventLoop.makeCompletedFuture { try stream.pipeline.syncOperations.addHandler(Call(answer)) }
+            })
+        try pipeline.addHandler(NIOCloseOnErrorHandler())
+    }
+
+    /// Removes the socket, too.
+    public func close() async { try? await channel.close().get() }
+}
+
+/// One stream: headers and a message, which gets headers, a message and trailers.
+private final class Call: ChannelInboundHandler {
+    typealias InboundIn = HTTP2Frame.FramePayload
+    typealias OutboundOut = HTTP2Frame.FramePayload
+
+    /// gRPC's usual limit.
+    private static let largest = 4 << 20
+
+    private let answer: RPCServer.Answer
+    private var path = ""
+    private var body = ByteBuffer()
+
+    init(_ answer: @escaping RPCServer.Answer) { self.answer = answer }
+
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        switch unwrapInboundIn(data) {
+        case .headers(let frame):
+            path = frame.headers.first(name: ":path") ?? path
+            if frame.endStream { respond(context) }
+        case .data(let frame):
+            guard case .byteBuffer(let bytes) = frame.data, body.readableBytes + bytes.readableBytes <= Self.largest else {
+                return context.close(promise: nil)
+            }
+            body.writeImmutableBuffer(bytes)
+            if frame.endStream { respond(context) }
+        default: break
+        }
+    }
+
+    func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
+
+    private func respond(_ context: ChannelHandlerContext) {
+        let head: HPACKHeaders = [":status": "200", "content-type": "application/grpc"]
+        context.write(wrapOutboundOut(.headers(HTTP2Frame.FramePayload.Headers(headers: head))), promise: nil)
+        // UNIMPLEMENTED
+        var trailers: HPACKHeaders = ["grpc-status": "12"]
+        do {
+            if let bytes = try answer(path, try request())?.encoded {
+                var message = ByteBuffer()
+                message.writeInteger(UInt8(0))
+                message.writeInteger(UInt32(bytes.count))
+                message.writeBytes(bytes)
+                context.write(wrapOutboundOut(.data(HTTP2Frame.FramePayload.Data(data: .byteBuffer(message)))), promise: nil)
+                trailers = ["grpc-status": "0"]
+            }
+        } catch {
+            let failure = SlipwayError(wrapping: error, doing: "answering")
+            trailers = ["grpc-status": "\(Self.status(of: failure))", "grpc-message": Self.escaped("\(failure)")]
+        }
+        context.writeAndFlush(wrapOutboundOut(.headers(HTTP2Frame.FramePayload.Headers(headers: trailers, endStream: true))), promise: nil)
+    }
+
+    private func request() throws -> ProtobufMessage {
+        guard body.readInteger(as: UInt8.self) == 0, let length = body.readInteger(as: UInt32.self), Int(length) == body.readableBytes
+        else {
+            throw SlipwayError(.usage, doing: "reading the request", cause: "it is not one uncompressed message")
+        }
+        return try ProtobufMessage(decoding: [UInt8](body.readableBytesView))
+    }
+
+    private static func status(of error: SlipwayError) -> Int {
+        switch error.code {
+        case .usage: 3  // INVALID_ARGUMENT
+        case .notFound: 5  // NOT_FOUND
+        case .refused: 9  // FAILED_PRECONDITION
+        case .tryAgain: 14  // UNAVAILABLE
+        default: 13  // INTERNAL
+        }
+    }
+
+    /// With percent signs, as gRPC wants its messages.
+    private static func escaped(_ text: String) -> String {
+        var escaped = ""
+        for byte in text.utf8.prefix(1000) {
+            let isPlain = byte > 0x20 && byte < 0x7F && byte != UInt8(ascii: "%")
+            escaped += isPlain ? String(UnicodeScalar(byte)) : String(format: "%%%02X", Int(byte))
+        }
+        return escaped
+    }
+}
