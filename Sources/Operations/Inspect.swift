@@ -125,7 +125,7 @@ public struct Inspect: Sendable {
         ] + [bastion].compactMap { $0 }
             + state.desired.spec.pools.map {
                 PoolSummary(
-                    name: $0.name, count: $0.count, machines: count($0.name), instanceType: $0.instanceType, market: $0.market,
+                    name: $0.name, count: state.size(of: $0), machines: count($0.name), instanceType: $0.instanceType, market: $0.market,
                     zones: $0.zones)
             }
     }

@@ -16,6 +16,8 @@ public struct PlanningInput: Sendable {
     public var drain = DrainOverrides()
     /// By pool, the zones in which its cloud has just had no machine to spare.
     public var fullZones: [String: Set<String>] = [:]
+    /// Workers that go, whichever would be chosen otherwise. Their pool's count is without them.
+    var unneeded: Set<String> = []
     /// The observation by name.
     private(set) var seen: ObservationIndex
 
@@ -23,7 +25,7 @@ public struct PlanningInput: Sendable {
         desired: Cluster, state: ClusterState, observation: Observation, hasSecrets: Bool, content: ContentDesign, now: Date,
         drain: DrainOverrides = DrainOverrides()
     ) {
-        self.desired = desired.spec.cloud.provider.traits.makesMachines ? desired : desired.changedInPlace
+        self.desired = desired.spec.cloud.provider.traits.makesMachines ? desired.sized(by: state) : desired.changedInPlace
         var state = state.refreshed(by: observation.cloud)
         state.keepVersions(before: desired)
         // A machine without a release of its own has this one from here on.
@@ -63,6 +65,12 @@ extension PlanningInput {
 }
 
 extension Cluster {
+    fileprivate func sized(by state: ClusterState) -> Cluster {
+        var copy = self
+        for (index, pool) in spec.pools.enumerated() { copy.spec.pools[index].count = state.size(of: pool) }
+        return copy
+    }
+
     fileprivate var changedInPlace: Cluster {
         var copy = self
         copy.spec.controlPlane.update = ControlPlaneUpdateSpec(strategy: .inPlace)

@@ -114,12 +114,13 @@ public enum Validation {
             }
             for pool in desired.spec.pools {
                 let members = entries.filter { $0.pool == pool.name }
-                if members.count != pool.count {
+                let size = state.size(of: pool)
+                if members.count != size {
                     // Those that are too many stay until machines of the right size serve.
-                    let isRolled = members.count > pool.count && members.contains { !pool.instanceTypes.contains($0.instanceType) }
+                    let isRolled = members.count > size && members.contains { !pool.instanceTypes.contains($0.instanceType) }
                     problems.append(
                         problem(
-                            Address(.cluster, state.name), "pool \(pool.name) has \(members.count) machines and should have \(pool.count)",
+                            Address(.cluster, state.name), "pool \(pool.name) has \(members.count) machines and should have \(size)",
                             isRolled ? "run: slipway rolling-update cluster \(state.name) --yes" : nil))
                 }
             }

@@ -52,6 +52,70 @@ struct KeeperTests {
         }
     }
 
+    @Test("a pool grows for a pod that waits, and shrinks when the pod is gone")
+    func aPoolGrowsAndShrinks() async throws {
+        try await onBench { bench in
+            let store = bench.store("state")
+            let rough = Rough(store: store)
+            try await rough.create(workers: 1)
+            let first = try await rough.workers()
+            try await store.slipway("set", "cluster", Rough.name, "pools.nodes.max=2", "pools.nodes.zones=[local-a]").expect(0)
+            try await store.slipway("update", "cluster", Rough.name, "--yes").expect(0)
+            // A socket's path has at most 107 bytes.
+            let sockets = "/tmp/slipway-\(UUID().uuidString)"
+            defer { try? FileManager.default.removeItem(atPath: sockets) }
+            let script = Manual.root.appendingPathComponent("Tests/Autoscaler/autoscaler.py").path
+            func autoscaler(_ verb: String) async throws -> String {
+                let arguments = ["-B", script, "\(sockets)/\(Rough.name).sock", verb, Rough.name]
+                return try await bench.run("python3", arguments, environment: store.environment).expect(0).output
+            }
+            let served = try await store.slipway("serve", "--yes", "--sockets", sockets) { keeper in
+                try await said("answering cluster-autoscaler", by: keeper)
+                _ = try await autoscaler("template")
+                let idle = try await autoscaler("loop")
+                try check(idle.isEmpty, "the autoscaler had nothing to do, and did: \(idle)")
+
+                try await rough.kubectl("apply", "-f", "-", input: Self.twoPodsApart)
+                _ = try await until("the autoscaler asks for a machine") { try await autoscaler("loop").contains("grow") ? true : nil }
+                let wished = ContinuousClock.now
+                try await said("done: grow pool nodes to 2", by: keeper)
+                bench.say("from a wish to a ready node: \(text(seconds(since: wished)))")
+                try await rough.kubectl("wait", "--for=condition=Ready", "pod/a", "pod/b", "--timeout=200s")
+                try await store.expectHealthy(Rough.name, wait: "2m")
+
+                let pods = try await rough.kubectl(
+                    "get", "pods", "--field-selector=spec.nodeName!=\(first[0])", "-o", "jsonpath={.items[*].metadata.name}")
+                try await rough.kubectl("delete", "pod", pods)
+                let removal = try await autoscaler("loop")
+                try check(removal.contains("remove"), "the autoscaler did: \(removal)")
+                let named = ContinuousClock.now
+                try await said("done: remove", by: keeper)
+                bench.say("from a node that is named to a machine that is gone: \(text(seconds(since: named)))")
+                keeper.send(SIGTERM)
+            }
+            try served.expect(0)
+            let left = try await rough.workers()
+            try check(left == first, "the workers are \(left), and were \(first)")
+            try await rough.expectSettled()
+            try await store.slipway("delete", "cluster", Rough.name, "--yes").expect(0)
+        }
+    }
+
+    /// Their port keeps them off each other's node.
+    private static let twoPodsApart: String = ["a", "b"].map { (name: String) -> String in
+        """
+        apiVersion: v1
+        kind: Pod
+        metadata: {name: \(name)}
+        spec:
+          terminationGracePeriodSeconds: 1
+          hostNetwork: true
+          containers:
+            - {name: wait, image: "slipway.dev/pause:1", imagePullPolicy: Never, ports: [{containerPort: 8099}]}
+
+        """
+    }.joined(separator: "---\n")
+
     private func said(_ words: String, by keeper: RunningProgram) async throws {
         _ = try await until(within: .seconds(240), "the keeper says '\(words)':\n\(keeper.errors.suffix(3000))") { () throws -> Bool? in
             try check(keeper.isRunning, "the keeper has ended:\n\(keeper.errors.suffix(3000))")

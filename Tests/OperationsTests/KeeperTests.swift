@@ -362,7 +362,7 @@ private final class Census: Sendable {
 }
 
 extension Bench {
-    fileprivate func server(
+    func server(
         acts: Bool = true, store other: (any StateStore)? = nil, change: @escaping @Sendable (inout OperationContext) -> Void = { _ in }
     ) -> Keeper {
         let used: any StateStore = other ?? store
@@ -383,7 +383,7 @@ extension Bench {
         return keeper
     }
 
-    fileprivate func keeper(
+    func keeper(
         acts: Bool = true, store other: (any StateStore)? = nil, change: @escaping @Sendable (inout OperationContext) -> Void = { _ in }
     ) -> KeptCluster {
         KeptCluster("demo", by: server(acts: acts, store: other, change: change))
@@ -393,7 +393,7 @@ extension Bench {
 
     /// Rounds, each after so many seconds.
     @discardableResult
-    fileprivate func turn(_ keeper: KeptCluster, times: Int = 1, after seconds: Int = 15) async throws -> KeeperStatus.Phase {
+    func turn(_ keeper: KeptCluster, times: Int = 1, after seconds: Int = 15) async throws -> KeeperStatus.Phase {
         for _ in 0..<times {
             try await pass(seconds)
             await keeper.round()

@@ -208,7 +208,7 @@ import Testing
         #expect(kinds.count == 3 && holds > 0)
     }
 
-    @Test(arguments: KeeperRepair.Kind.allCases) func eachLimitEndsWithItsHour(_ kind: KeeperRepair.Kind) throws {
+    @Test(arguments: [KeeperRepair.Kind.gone, .stopped, .hung]) func eachLimitEndsWithItsHour(_ kind: KeeperRepair.Kind) throws {
         var scene = Scene(workers: 3)
         let condition = try #require(KeeperLook.Condition(rawValue: kind.rawValue))
         var repairs = 0

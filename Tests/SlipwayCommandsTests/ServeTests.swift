@@ -11,7 +11,7 @@ import Testing
 @Suite struct ServeTests {
     @Test(arguments: [
         ["serve", "--port", "70000"], ["serve", "-o", "yaml"], ["serve", "--timeout", "1h"], ["serve", "--recover"],
-        ["serve", "pause", "demo"], ["serve", "pause", "demo", "--for", "0s"],
+        ["serve", "--sockets", "/nonexistent"], ["serve", "pause", "demo"], ["serve", "pause", "demo", "--for", "0s"],
     ])
     func wrongOptionsAre64(_ arguments: [String]) async throws {
         try await Shell.with { shell in

@@ -499,6 +499,8 @@ import Testing
         (company.issuerStore, company.issuerURL) = ("s3://tokens", "https://id.example.com")
         onAWS.desired.spec.cloud.aws = company
         onAWS.desired.spec.pools[0].otherInstanceTypes = ["t3a.medium"]
+        onAWS.desired.spec.pools[0].minimum = onAWS.desired.spec.pools[0].count
+        onAWS.desired.spec.pools[0].maximum = 10
         var newer = state
         newer.desired.spec.addons = [AddonSpec(name: AddonSpec.dns)]
         // The files are read before anything is stored.

@@ -224,8 +224,11 @@ public enum UpdateStrategy: String, Codable, Sendable, CaseIterable {
 public struct PoolSpec: Codable, Sendable, Equatable {
     public var name: String
     public var zones: [String]
-    /// Machines in all, spread over the zones.
+    /// Machines in all, spread over the zones. In a pool that scales it is `minimum`, and `ClusterState.size(of:)` has the size.
     public var count: Int
+    /// Both are nil in a pool that does not scale.
+    public var minimum: Int?
+    public var maximum: Int?
     public var instanceType: String
     public var labels: [String: String]
     public var taints: [Taint]

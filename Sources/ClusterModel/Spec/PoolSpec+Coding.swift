@@ -8,6 +8,8 @@ extension PoolSpec {
             labels: try fields.decode([String: String].self, forKey: .labels), taints: try fields.decode([Taint].self, forKey: .taints),
             spot: try fields.decodeIfPresent(Bool.self, forKey: .spot) ?? false,
             update: try fields.decode(UpdateSpec.self, forKey: .update))
+        minimum = try fields.decodeIfPresent(Int.self, forKey: .min)
+        maximum = try fields.decodeIfPresent(Int.self, forKey: .max)
         otherInstanceTypes = try fields.decodeIfPresent([String].self, forKey: .otherInstanceTypes)
         hosts = try fields.decodeIfPresent([HostSpec].self, forKey: .hosts)
     }
@@ -17,6 +19,8 @@ extension PoolSpec {
         try fields.encode(name, forKey: .name)
         try fields.encode(zones, forKey: .zones)
         try fields.encode(count, forKey: .count)
+        try fields.encodeIfPresent(minimum, forKey: .min)
+        try fields.encodeIfPresent(maximum, forKey: .max)
         try fields.encode(instanceType, forKey: .instanceType)
         try fields.encodeIfPresent(otherInstanceTypes, forKey: .otherInstanceTypes)
         try fields.encode(labels, forKey: .labels)
@@ -26,5 +30,7 @@ extension PoolSpec {
         try fields.encodeIfPresent(hosts, forKey: .hosts)
     }
 
-    private enum CodingKeys: CodingKey { case name, zones, count, instanceType, otherInstanceTypes, labels, taints, spot, update, hosts }
+    private enum CodingKeys: CodingKey {
+        case name, zones, count, min, max, instanceType, otherInstanceTypes, labels, taints, spot, update, hosts
+    }
 }

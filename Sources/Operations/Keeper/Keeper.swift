@@ -19,6 +19,8 @@ public struct Keeper: Sendable {
     }
 
     public let board: KeeperBoard
+    /// Opens a cluster's scaler to cluster-autoscaler, and returns what closes it again.
+    public var listen: (@Sendable (_ cluster: String, PoolScaler) async throws -> @Sendable () async -> Void)?
     let store: any StateStore
     let run: RunContext
     /// Without it nothing is written anywhere, and no lock is taken.

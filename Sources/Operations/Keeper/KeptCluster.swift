@@ -19,6 +19,7 @@ final class KeptCluster: Sendable {
         var heard: (status: KeeperStatus, since: Date)?
     }
 
+    let scaler = PoolScaler()
     private let name: String
     private let keeper: Keeper
     private let files: KeeperFiles
@@ -37,7 +38,14 @@ final class KeptCluster: Sendable {
 
     /// Until the keeper ends, or the cluster.
     func keep() async {
-        while await round(), await keeper.rest(.seconds(KeeperRules.interval)) {}
+        var door = ScalerDoor(cluster: name, scaler: scaler, keeper: keeper)
+        repeat {
+            let bell = scaler.newBell()
+            guard await round() else { break }
+            await door.open()
+            _ = try? await bell.cancelling { await self.keeper.rest(.seconds(KeeperRules.interval)) }
+        } while !keeper.stop.isRequested && !Task.isCancelled
+        await door.close?()
         try? await report(.ended)
         keeper.board.forget(name)
     }
@@ -119,10 +127,12 @@ final class KeptCluster: Sendable {
     private func decide(
         _ state: ClusterState, _ context: OperationContext
     ) async throws -> (verdict: KeeperVerdict, history: KeeperHistory, isSettled: Bool) {
-        memory.withLock { $0.status.isBlind = true }
-        let look = try await context.look(at: state)
-        memory.withLock { $0.status.isBlind = look.blindness != nil }
         let stored = try await files.history(uid: state.uid)
+        await scaler.learnTypes(of: state, by: context)
+        scaler.note(state, leaving: stored.leaving)
+        memory.withLock { $0.status.isBlind = true }
+        let look = try await context.look(at: state, wishes: scaler.wishes)
+        memory.withLock { $0.status.isBlind = look.blindness != nil }
         let time = now
         let watch = memory.withLock { memory -> KeeperWatch in
             memory.watch.note(look, at: time)
@@ -145,19 +155,20 @@ final class KeptCluster: Sendable {
         }
         try await session.releasing {
             try await withThrowingTaskGroup(of: Void.self) { group in
-                group.addTask { await self.giveWay(after: request, by: context.interrupt) }
+                group.addTask { await self.giveWay(in: session, after: request, by: context.interrupt) }
                 defer { group.cancelAll() }
                 try await self.work(in: session, context)
             }
         }
     }
 
-    /// Interrupts the pass when a command wants the lock, or a person a pause. Keeps up the heartbeat meanwhile.
-    private func giveWay(after request: [UInt8], by interrupt: Interrupt) async {
+    /// Interrupts the pass when a command wants the lock, or a person a pause. Keeps up the heartbeat and the scaler's answers meanwhile.
+    private func giveWay(in session: any StateSession, after request: [UInt8], by interrupt: Interrupt) async {
         while (try? await Task.sleep(for: keeper.glance)) != nil {
             let latest = try? await files.request()
             let pause = try? await files.pause(uid: status.uid, at: now)
             if (latest ?? request) != request || pause != nil { interrupt.request() }
+            scaler.follow(await session.state)
             try? await beat()
         }
     }
@@ -173,6 +184,7 @@ final class KeptCluster: Sendable {
         history.begin(repair, at: now)
         try await files.save(history, uid: state.uid)
         try await report(.repairing, repair.title)
+        scaler.begin(repair)
         let planner: PlanRun.PlanMaker = { open, desired, _ in
             let plan = try await open.plan(desired) { [repair] in try Planner.keep($0, repair: repair) }
             try await open.refuseLosses(plan, accepting: "slipway reconcile cluster \(self.name) --yes")
@@ -180,17 +192,18 @@ final class KeptCluster: Sendable {
             repair.made += plan.newMachines.map(\.name).filter { !made.contains($0) }
             history.apply(repair, at: self.now)
             try await self.files.save(history, uid: state.uid)
+            if repair.kind.scales { return plan }
             await context.tell(repair.machines, of: state, reason: "Repairing", message: "about to \(repair.title)", isWarning: true)
             return plan
         }
         var outcome = KeeperBoard.Outcome.done
         var detail = "done: \(repair.title)"
         do {
-            let run = PlanRun(operation: "serve", planners: [planner], storesSpec: false)
+            let run = PlanRun(operation: "serve", planners: [planner], storesSpec: false, checksCloud: repair.kind != .shrink)
             _ = try await context.execute(run, in: session, yes: true, preview: { _ in })
             history.finish(repair)
             let serving = repair.kind == .stopped ? repair.machines : repair.made
-            await context.tell(serving, of: state, reason: "Repaired", message: detail, isWarning: false)
+            if !repair.kind.scales { await context.tell(serving, of: state, reason: "Repaired", message: detail, isWarning: false) }
         } catch  where context.interrupt.isRequested {
             history.withdraw(repair)
             outcome = .interrupted
@@ -198,9 +211,13 @@ final class KeptCluster: Sendable {
         } catch {
             let failure = Self.known(error)
             history.fail(repair, because: Self.text(failure), isRefusal: failure.code == .refused, at: now)
+            scaler.follow(await session.state)
+            scaler.fail(repair, because: failure)
             outcome = .failed
             detail = "could not \(repair.title): \(Self.text(failure))"
         }
+        scaler.follow(await session.state)
+        if outcome == .done, !scaler.wishes.isEmpty { scaler.ring() }
         keeper.board.count(repair.kind, outcome, of: name)
         // Whoever has lost the lock must not write over what its next holder notes.
         try await session.ensureHeld(for: .zero)
@@ -241,6 +258,7 @@ final class KeptCluster: Sendable {
             memory.said = memory.status.text
             return memory.said
         }
+        scaler.note(status)
         if let news { keeper.say(news, of: name) }
         try await beat()
     }

@@ -9,18 +9,18 @@ import StateStore
 /// A keeper's ways to a cluster, besides running plans.
 extension OperationContext {
     /// Machines and nodes. Only if something is wrong with them does it log in: to the control plane, and to what is not healthy.
-    func look(at state: ClusterState) async throws -> KeeperLook {
+    func look(at state: ClusterState, wishes: [KeeperRepair] = []) async throws -> KeeperLook {
         let clients = try await keepersClients(state)
         return try await clients.closing { () async throws -> KeeperLook in
             let secrets = try await clients.secretsCache.existing()
             let digest = RecoveryKit.digest(cluster: state.identity, desired: state.desired, secretsVersion: secrets?.versionID ?? "")
             let isRotating = secrets?.rotation != nil
             var seen = try await RunContext.waiting { try await clients.machinesAndNodes(state) }
-            var look = KeeperLook(state, seen: seen, isRotating: isRotating, recoveryDigest: digest)
+            var look = KeeperLook(state, seen: seen, isRotating: isRotating, recoveryDigest: digest, wishes: wishes)
             if !look.isWhole, look.blindness == nil, look.begun == nil {
                 let concerned = look.machines.filter { $0.role == .controlPlane || $0.condition != .healthy }.map(\.name)
                 seen.hosts = try await clients.observe(state, only: Set(concerned)).hosts
-                look = KeeperLook(state, seen: seen, isRotating: isRotating, recoveryDigest: digest)
+                look = KeeperLook(state, seen: seen, isRotating: isRotating, recoveryDigest: digest, wishes: wishes)
             }
             // A stop that was interrupted looks like machines that have crashed.
             if look.machines.contains(where: { $0.condition == .stopped }) {

@@ -1,9 +1,11 @@
 public import Foundation
 
-/// One piece of a keeper's work: machines of one pool that have the same fault.
+/// One piece of a keeper's work: machines of one pool that have the same fault, or a change of its size.
 public struct KeeperRepair: Codable, Sendable, Equatable {
     public enum Kind: String, Codable, Sendable, CaseIterable {
-        case gone, stopped, hung
+        case gone, stopped, hung, grow, shrink
+
+        public var scales: Bool { self == .grow || self == .shrink }
     }
 
     public var kind: Kind
@@ -11,9 +13,19 @@ public struct KeeperRepair: Codable, Sendable, Equatable {
     public var machines: [String]
     /// The machines that were planned in their place.
     public var made: [String] = []
+    /// What a pool grows to.
+    public var size: Int?
 
     /// As `replace demo-nodes-a-1 (gone)`.
-    public var title: String { "\(kind == .stopped ? "start" : "replace") \(machines.joined(separator: ", ")) (\(kind.rawValue))" }
+    public var title: String {
+        let names = machines.joined(separator: ", ")
+        return switch kind {
+        case .gone, .hung: "replace \(names) (\(kind.rawValue))"
+        case .stopped: "start \(names) (stopped)"
+        case .grow: "grow pool \(pool) to \(size ?? 0)"
+        case .shrink: "remove \(names) (not needed)"
+        }
+    }
 }
 
 /// What keepers have done to a cluster lately. It is stored before they act, so limits and unfinished work outlast a restart.
@@ -40,6 +52,9 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
     /// At most one for each pool.
     var unfinished: [KeeperRepair] = []
 
+    /// Machines whose removal was begun.
+    public var leaving: Set<String> { Set(unfinished.filter { $0.kind == .shrink }.flatMap(\.machines)) }
+
     /// The time that limits count over, in seconds.
     static let window: TimeInterval = 3600
 
@@ -64,8 +79,8 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
     public mutating func apply(_ repair: KeeperRepair, at now: Date) {
         acts.removeAll { abs(now.timeIntervalSince($0.time)) >= Self.window }
         acts += repair.machines.map { Act(time: now, kind: repair.kind, pool: repair.pool, machine: $0) }
-        // A machine that was started brings up its node by itself.
-        guard repair.kind != .stopped else { return }
+        // A machine that was started brings up its node by itself. What a growing pool has left to do, its new machines say.
+        guard repair.kind != .stopped, repair.kind != .grow else { return }
         unfinished.removeAll { $0.pool == repair.pool }
         unfinished.append(repair)
     }

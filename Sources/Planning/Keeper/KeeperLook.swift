@@ -35,6 +35,10 @@ public struct KeeperLook: Sendable, Equatable {
     /// Whether the last run was a `stop`.
     public var wasStopped = false
     public var makesMachines = true
+    /// Pools with a `max`.
+    public var scaled: Set<String> = []
+    /// What cluster-autoscaler is waiting for.
+    public var wishes: [KeeperRepair] = []
 
     /// Whether there is nothing to look into.
     public var isWhole: Bool { pools.allSatisfy { isWhole($0) } && machines.allSatisfy { $0.condition == .healthy } }
@@ -42,15 +46,19 @@ public struct KeeperLook: Sendable, Equatable {
     /// Those of workers, in the spec or in the state.
     var pools: [String] { Set(machines.filter { $0.role == .worker }.map(\.pool)).union(counts.keys).sorted() }
 
+    var leaving: Set<String> { Set(wishes.flatMap(\.machines)) }
+
     func members(of pool: String) -> [Machine] { machines.filter { $0.pool == pool } }
     func surplus(of pool: String) -> Int { members(of: pool).count - counts[pool, default: 0] }
     func isWhole(_ pool: String) -> Bool {
         surplus(of: pool) == 0 && members(of: pool).allSatisfy { $0.condition == .healthy && !$0.isNew }
+            && !wishes.contains { $0.pool == pool }
     }
 
     /// Whether a replacement has left something half done.
     func isOpen(_ repair: KeeperRepair) -> Bool {
-        surplus(of: repair.pool) != 0 || machines.contains { $0.isNew && repair.made.contains($0.name) }
+        if repair.kind == .shrink { return !leaving.isDisjoint(with: repair.machines) }
+        return surplus(of: repair.pool) != 0 || machines.contains { $0.isNew && repair.made.contains($0.name) }
     }
 }
 
@@ -59,7 +67,7 @@ extension KeeperLook {
     ///   - seen: machines, nodes, and the facts of those machines that were logged in to.
     ///   - recoveryDigest: of the stored spec and secrets. Only commands that apply a spec bring the control plane's recovery kits up to
     ///     date, so these say which one was applied last.
-    public init(_ state: ClusterState, seen: Observation, isRotating: Bool, recoveryDigest: String) {
+    public init(_ state: ClusterState, seen: Observation, isRotating: Bool, recoveryDigest: String, wishes: [KeeperRepair] = []) {
         let records = Dictionary(seen.cloud.machines.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
         let nodes = Dictionary(seen.cluster.nodes.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
         let entries = state.machines.values.sorted { $0.name < $1.name }
@@ -73,7 +81,9 @@ extension KeeperLook {
         }
         self.init(
             cluster: state.name, machines: machines,
-            counts: Dictionary(state.desired.spec.pools.map { ($0.name, $0.count) }, uniquingKeysWith: { first, _ in first }))
+            counts: Dictionary(state.desired.spec.pools.map { ($0.name, state.size(of: $0)) }, uniquingKeysWith: { first, _ in first }))
+        scaled = Set(state.desired.spec.pools.filter(\.scales).map(\.name))
+        self.wishes = wishes
         begun = isRotating ? "a rotation of keys" : Self.begun(state)
         makesMachines = state.desired.spec.cloud.provider.traits.makesMachines
         for entry in entries where entry.role == .controlPlane {

@@ -71,7 +71,7 @@ public struct KeeperRules: Sendable {
         for pool in look.pools {
             let own = history.unfinished.first { $0.pool == pool }
             let hasOthers = look.members(of: pool).contains { $0.isNew && own?.made.contains($0.name) != true }
-            if hasOthers || abs(look.surplus(of: pool)) > (own?.machines.count ?? 0) {
+            if (hasOthers && !look.scaled.contains(pool)) || abs(look.surplus(of: pool)) > (own?.machines.count ?? 0) {
                 return .needsPerson("a command has not finished its work on pool \(pool); see: \(update)")
             }
         }
@@ -80,7 +80,10 @@ public struct KeeperRules: Sendable {
     }
 
     /// Workers that have served, and do not now.
-    private var faulty: [KeeperLook.Machine] { look.machines.filter { $0.role == .worker && $0.condition != .healthy && !$0.isNew } }
+    private var faulty: [KeeperLook.Machine] {
+        let leaving = look.leaving
+        return look.machines.filter { $0.role == .worker && $0.condition != .healthy && !$0.isNew && !leaving.contains($0.name) }
+    }
 
     /// Many faults at once have one cause, which new machines would meet as well.
     private var ofStorm: KeeperVerdict? {
@@ -108,6 +111,7 @@ public struct KeeperRules: Sendable {
             let gone = faulty.filter { $0.pool == pool && $0.condition == .gone }
             if !gone.isEmpty { verdicts.append(ofGone(gone, in: pool)) }
         }
+        verdicts += free.flatMap { look.scaling(of: $0) }.map { afterBackOff($0) }
         verdicts += faulty.filter { $0.condition == .stopped }.map { ofStopped($0) }
         verdicts += faulty.filter { $0.condition == .hung }.map { ofHung($0) }
         verdicts += faulty.filter { $0.condition == .notReady }.map { ofNotReady($0) }

@@ -16,6 +16,8 @@ extension Planner {
             let isBack = input.state.machines[hung].map { MachineHealth.isReady($0, input: input) } == true
             let unproven = repair.made.first { input.state.machines[$0]?.isNew == true }
             plan = try roll(input, .machine(isBack ? unproven ?? hung : hung))
+        } else if repair.kind.scales {
+            plan = try scale(input, by: repair)
         } else {
             // Not `repair`: once a lost machine has left the state, only an update misses it.
             plan = try converge(input, intent: .repair)
@@ -24,14 +26,14 @@ extension Planner {
         guard plan.isFirstPart != true, input.knowsWorkload else { throw refusal("more has to be done first") }
 
         let living = repair.made.compactMap { input.state.machines[$0] }.filter { !$0.isLost(seen: input.seen.machines[$0.name]) }
-        let room = repair.kind == .stopped ? 0 : max(0, repair.machines.count - living.count)
+        let room = repair.kind == .stopped || repair.kind == .shrink ? 0 : max(0, repair.machines.count - living.count)
         let fresh = plan.newMachines.filter { $0.pool == repair.pool && input.state.machines[$0.name] == nil }
         var own = Set(repair.machines)
         own.formUnion(repair.made.filter { input.state.machines[$0] != nil })
         // The plan also has successors for other machines that are gone, and those stand first.
         let successors = fresh.filter { repair.machines.contains($0.replaces ?? "") }
         let rest = fresh.filter { !repair.machines.contains($0.replaces ?? "") }
-        own.formUnion((successors + rest).prefix(room).map(\.name))
+        own.formUnion((successors + rest).prefix(repair.kind == .grow ? fresh.count : room).map(\.name))
         func isOwn(_ step: Step) -> Bool { own.contains(String(step.address.name.prefix { $0 != "/" })) }
 
         let others = Dictionary(plan.steps.filter { !isOwn($0) }.map { ($0.id, $0) }, uniquingKeysWith: { first, _ in first })

@@ -63,6 +63,10 @@ struct PoolRoster: Equatable {
         }
         self.lost = lost.map { $0.retirement(Reason("machine", old: "lost: its cloud no longer has it"), input) }
 
+        for member in members where input.unneeded.contains(member.entry.name) {
+            leaving.append(member.retirement(Reason("cluster-autoscaler", old: "no longer needs it"), input))
+        }
+        members.removeAll { input.unneeded.contains($0.entry.name) }
         if !scope.removes { members.removeAll { input.isAbandoned($0.entry) } }
         let moving = scope.removes ? removeUnlisted(from: &members, input: input, ranges: &ranges) : []
         if scope.removes {

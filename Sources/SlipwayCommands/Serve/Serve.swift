@@ -3,10 +3,11 @@ import ClusterModel
 import Foundation
 import Operations
 import StateStore
+import UnaryRPC
 
 struct Serve: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Watch clusters and repair their workers, until it is stopped.",
+        abstract: "Watch clusters, repair their workers and scale their pools, until it is stopped.",
         discussion: """
             The keeper starts a worker that has stopped, replaces one that is gone at once, and one that hangs after ten minutes. It \
             applies no spec, finishes no command of yours, and gives way to every command that wants the lock. Without --yes it only says \
@@ -24,17 +25,20 @@ struct Serve: AsyncParsableCommand {
 struct ServeRun: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "run", abstract: "Run the keeper. The word run can be left out.",
-        usage: "slipway serve [<names> ...] [--yes] [--port <port>] [options]",
+        usage: "slipway serve [<names> ...] [--yes] [--port <port>] [--sockets <folder>] [options]",
         discussion: "Ctrl-C or SIGTERM lets running steps finish, and ends it with 0. It never asks for a passphrase or a password.")
 
     @Argument(help: "The clusters. Default: all that the store has or gets.", completion: LiveNames.clusters) var names: [String] = []
     @Flag(name: .long, help: "Repair. Without --yes, only say what would be done.") var yes = false
     @Option(name: .long, help: "Answer /healthz and /metrics at this port of 127.0.0.1; 0 for any free one.") var port: Int?
+    @Option(name: .long, help: ArgumentHelp("Answer cluster-autoscaler at NAME.sock in this folder.", valueName: "folder"))
+    var sockets: String?
     @Option(name: .shortAndLong, help: "Format of the log on standard error: table or json.") var output: OutputFormat = .table
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     mutating func validate() throws {
         guard (0...65535).contains(port ?? 0) else { throw ValidationError("--port is a number from 0 to 65535") }
+        guard sockets == nil || yes else { throw ValidationError("--sockets needs --yes: cluster-autoscaler drains nodes by the answers") }
         guard output != .yaml else { throw ValidationError("the log is table or json") }
         guard store.timeout == nil else { throw ValidationError("serve takes no --timeout: it runs until Ctrl-C or SIGTERM") }
         guard !store.recover else { throw ValidationError("serve takes no --recover: run slipway update cluster NAME --recover first") }
@@ -62,12 +66,18 @@ struct ServeRun: AsyncParsableCommand {
         let opened = try store.store()
         if yes, let folder = opened as? FileStateStore { try folder.checkOwner() }
         let stage = try surroundings.stage(opened) { surroundings.variable($0) }
-        let keeper = Keeper(store: stage.store, run: surroundings.run, acts: yes, stop: stop, emit: show) { interrupt in
+        var keeper = Keeper(store: stage.store, run: surroundings.run, acts: yes, stop: stop, emit: show) { interrupt in
             let ways = Ways { place in try stage.infrastructure(place) ?? surroundings.infrastructure(place, { console.say($0) }) }
             let context = OperationContext(
                 run: surroundings.run, store: stage.store, infrastructure: { try ways.infrastructure($0) }, interrupt: interrupt, emit: show
             )
             return Keeper.Ways(context) { await ways.close() }
+        }
+        if let sockets {
+            keeper.listen = { cluster, scaler in
+                let server = try await AutoscalerService(scaler: scaler).listen(at: "\(sockets)/\(cluster).sock")
+                return { await server.close() }
+            }
         }
         var server: StatusServer?
         if let port {

@@ -95,7 +95,9 @@ extension PoolSpec {
         SpecField("name", \.name, .name, "The pool's name, part of its machines' names."),
         SpecField("zones", \.zones, .names, where: { !$1.traits.borrowsHosts }, "A zone."),
         SpecField<PoolSpec>("count", \.count, .integer(from: 0), "Machines in all, spread over the zones.")
-            .implied(where: { $0.count == $0.hosts?.count }),
+            .implied(where: { $0.count == $0.hosts?.count || $0.count == $0.minimum }),
+        SpecField("min", \.minimum, .integer(from: 0), "With max: the fewest machines that the pool has. Default: count."),
+        SpecField("max", \.maximum, .integer(from: 1), "The most machines that cluster-autoscaler gets from slipway serve."),
         SpecField("instanceType", \.instanceType, .text, where: { !$1.traits.borrowsHosts }, "Size of the machines."),
         SpecField("labels", \.labels, .labels, "Labels of the nodes."),
         SpecField(

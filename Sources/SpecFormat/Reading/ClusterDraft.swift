@@ -26,8 +26,9 @@ struct ClusterDraft {
             let path = FieldPath.pools.index(index)
             if !given.contains(path.field("zones")) { spec.pools[index].zones = zones }
             if !given.contains(path.field("count")) {
-                spec.pools[index].count = SpecDefaults.poolCount(zones: spec.pools[index].zones.count)
+                spec.pools[index].count = spec.pools[index].minimum ?? SpecDefaults.poolCount(zones: spec.pools[index].zones.count)
             }
+            if spec.pools[index].scales, spec.pools[index].minimum == nil { spec.pools[index].minimum = spec.pools[index].count }
             if !given.contains(path.field("instanceType")) { spec.pools[index].instanceType = cloud.defaultInstanceType }
         }
         if cloud.borrowsHosts { HostsFormat.fillMachines(of: &spec, given: given) }

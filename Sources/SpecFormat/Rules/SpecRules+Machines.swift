@@ -69,6 +69,7 @@ extension SpecRules {
             checkLabels(pool.labels, at: path.field("labels"))
             checkTaints(pool.taints, at: path.field("taints"))
             checkSpot(of: pool, at: path)
+            checkScaling(of: pool, at: path)
             checkUpdate(of: pool, at: path.field("update"))
         }
         if spec.pools.allSatisfy({ $0.count == 0 }) {
@@ -76,7 +77,7 @@ extension SpecRules {
                 .pools, "the cluster has no machines besides its control plane: nothing can run on it", "a pool with a count",
                 related: spec.pools.indices.map { FieldPath.pools.index($0).field("count") })
         }
-        let machines = spec.pools.reduce(min(spec.controlPlane.count, Self.maximumMachines)) { $0 + Self.bounded($1.count) }
+        let machines = spec.pools.reduce(min(spec.controlPlane.count, Self.maximumMachines)) { $0 + Self.bounded($1.largestSize) }
         if machines > Self.maximumMachines {
             error(.pools, "the cluster has more machines than Kubernetes is designed for", "at most \(Self.maximumMachines) in all")
         }

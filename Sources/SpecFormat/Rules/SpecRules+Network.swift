@@ -52,7 +52,7 @@ extension SpecRules {
         let bastions = spec.hasBastion ? 2 : 0
         let controlPlane = Self.bounded(spec.controlPlane.count) + 1 + bastions
         return spec.pools.reduce(controlPlane) { sum, pool in
-            let count = Self.bounded(pool.count)
+            let count = Self.bounded(pool.largestSize)
             return sum + count + Self.bounded(pool.update.maxSurge.count(of: count, roundingUp: true))
         }
     }

@@ -1,0 +1,157 @@
+import ClusterModel
+public import Planning
+import Synchronization
+
+/// Where cluster-autoscaler and the keeper of one cluster meet. It answers from memory, and a wish wakes the keeper.
+public final class PoolScaler: Sendable {
+    private struct Hardware: Sendable {
+        var type: InstanceType
+        var architecture: Architecture
+    }
+
+    private struct Memory: Sendable {
+        var state: ClusterState?
+        var status: KeeperStatus?
+        var pools: [String: ScaledPool] = [:]
+        var hardware: [String: Hardware] = [:]
+        var bell = Interrupt()
+
+        mutating func note(_ state: ClusterState, leaving: Set<String>) {
+            let before: [String: ScaledPool] = state.uid == self.state?.uid ? pools : [:]
+            self.state = state
+            pools = [:]
+            for spec in state.desired.spec.pools where spec.scales {
+                var pool = before[spec.name] ?? ScaledPool(spec)
+                pool.note(spec, of: state, leaving: leaving)
+                pools[spec.name] = pool
+            }
+        }
+    }
+
+    private let memory = Mutex(Memory())
+
+    init() {}
+
+    // MARK: For the autoscaler
+
+    /// By name.
+    public var pools: [ScaledPool] { memory.withLock { $0.pools }.values.sorted { $0.spec.name < $1.spec.name } }
+
+    /// - Throws: `.tryAgain` while the autoscaler should do nothing: it drains nodes before it asks for their removal.
+    public func checkAttended() throws {
+        let status = memory.withLock { $0.status }
+        let absent: [KeeperStatus.Phase] = [.paused, .stopped, .standingBy, .ended]
+        guard absent.contains(status?.phase ?? .ended) else { return }
+        throw SlipwayError(.tryAgain, doing: "asking the keeper", cause: status?.text ?? "it has not looked yet")
+    }
+
+    /// - Throws: `.notFound`.
+    public func pool(_ name: String) throws -> ScaledPool {
+        guard let pool = memory.withLock({ $0.pools[name] }) else { throw Self.unknown(name) }
+        return pool
+    }
+
+    /// - Throws: `.notFound`; what `change` throws.
+    public func wish(_ name: String, _ change: (inout ScaledPool) throws -> Void) throws {
+        try memory.withLock { memory in
+            guard var pool = memory.pools[name] else { throw Self.unknown(name) }
+            try change(&pool)
+            // The keeper says again if it cannot.
+            pool.obstacle = nil
+            memory.pools[name] = pool
+        }
+        ring()
+    }
+
+    /// - Throws: `.notFound`; `.tryAgain` until the cloud has described the instance type.
+    public func template(of name: String) throws -> TemplateNode {
+        let spec = try pool(name).spec
+        let known = memory.withLock { $0 }
+        guard let cluster = known.state?.desired, let version = cluster.spec.kubernetesVersion,
+            let hardware = known.hardware[spec.instanceType]
+        else { throw SlipwayError(.tryAgain, doing: "describing pool \(name)", cause: "the cloud has not described \(spec.instanceType)") }
+        return TemplateNode(spec, of: cluster, version: version, type: hardware.type, architecture: hardware.architecture)
+    }
+
+    private static func unknown(_ name: String) -> SlipwayError {
+        SlipwayError(.notFound, doing: "scaling", cause: "there is no pool \(TerminalText.quoted(name)) with a max")
+    }
+
+    // MARK: For the keeper
+
+    var wishes: [KeeperRepair] { pools.flatMap(\.wishes) }
+
+    /// Is requested by the next wish.
+    func newBell() -> Interrupt {
+        let bell = Interrupt()
+        memory.withLock { $0.bell = bell }
+        return bell
+    }
+
+    func ring() { memory.withLock { $0.bell }.request() }
+
+    func note(_ state: ClusterState, leaving: Set<String>) { memory.withLock { $0.note(state, leaving: leaving) } }
+
+    /// During a pass, where two tasks bring states: an older one would bring back a machine that is gone.
+    func follow(_ state: ClusterState?) {
+        memory.withLock { memory in
+            guard let state, let known = memory.state, state.serial > known.serial else { return }
+            memory.note(state, leaving: [])
+        }
+    }
+
+    func note(_ status: KeeperStatus) {
+        let obstacle: String? = status.phase == .held || status.phase == .needsPerson ? status.text : nil
+        memory.withLock { memory in
+            memory.status = status
+            for name in Array(memory.pools.keys) { memory.pools[name]?.obstacle = obstacle }
+        }
+    }
+
+    func begin(_ repair: KeeperRepair) { note(repair, failure: nil) }
+
+    func fail(_ repair: KeeperRepair, because error: SlipwayError) {
+        note(repair, failure: ScaledPool.Failure("\(error)", lacksCapacity: error.lacksCapacity))
+    }
+
+    private func note(_ repair: KeeperRepair, failure: ScaledPool.Failure?) {
+        memory.withLock { memory in
+            guard repair.kind == .grow else { return }
+            memory.pools[repair.pool]?.noteGrowth(failure: failure)
+        }
+    }
+
+    /// Asks the cloud once for each instance type. No repair waits for that: where it fails, the next round asks again.
+    func learnTypes(of state: ClusterState, by context: OperationContext) async {
+        let known = memory.withLock { $0.hardware }
+        let missing = Set(state.desired.spec.pools.filter(\.scales).map(\.instanceType)).subtracting(known.keys)
+        guard !missing.isEmpty, let cloud = try? context.infrastructure(state.place).cloud, let offers = try? await cloud.instanceTypes()
+        else { return }
+        for offer in offers where missing.contains(offer.type.name) {
+            guard let architecture = try? await cloud.architecture(of: offer.type.name) else { continue }
+            memory.withLock { $0.hardware[offer.type.name] = Hardware(type: offer.type, architecture: architecture) }
+        }
+    }
+}
+
+/// Opens a scaler to cluster-autoscaler once the keeper knows of a pool that scales.
+struct ScalerDoor {
+    let cluster: String
+    let scaler: PoolScaler
+    let keeper: Keeper
+    var close: (@Sendable () async -> Void)?
+    var said = ""
+
+    mutating func open() async {
+        guard close == nil, let listen = keeper.listen, !scaler.pools.isEmpty else { return }
+        var news = "answering cluster-autoscaler"
+        do {
+            close = try await listen(cluster, scaler)
+        } catch {
+            let failure = SlipwayError(wrapping: error, doing: "listening for cluster-autoscaler")
+            news = "\(failure)" + (failure.hint.map { "; \($0)" } ?? "")
+        }
+        if news != said { keeper.say(news, of: cluster) }
+        said = news
+    }
+}

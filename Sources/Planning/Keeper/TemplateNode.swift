@@ -1,0 +1,33 @@
+import Bootstrap
+public import ClusterModel
+
+/// The node that a new machine of a pool would be. Cluster-autoscaler plans with it while the pool has none.
+public struct TemplateNode: Sendable, Equatable {
+    public var name: String
+    public var labels: [String: String]
+    public var taints: [Taint]
+    /// Kubernetes' quantities by resource.
+    public var capacity: [String: String]
+    public var allocatable: [String: String]
+
+    public init(_ pool: PoolSpec, of cluster: Cluster, version: KubernetesVersion, type: InstanceType, architecture: Architecture) {
+        let spec = cluster.spec
+        let zone = pool.zones.first ?? ""
+        name = MachineName.text(cluster: cluster.name, pool: pool.name, zone: zone, ordinal: 0)
+        let machine = MachineDesign(
+            name: name, pool: pool.name, zone: zone, role: .worker, ordinal: 0, instanceType: type.name, podCIDR: spec.network.podCIDR)
+        let design = NodeDesigns.node(for: machine, pool: pool, version: version, region: spec.cloud.place.region)
+        let ofKubelet = ["kubernetes.io/hostname": name, "kubernetes.io/os": "linux", "kubernetes.io/arch": architecture.rawValue]
+        labels = design.labels.merging(ofKubelet) { _, new in new }
+        taints = design.taints
+        func quantities(_ resources: ComputeResources) -> [String: String] {
+            ["cpu": resources.cpuQuantity, "memory": resources.memoryQuantity, "pods": "110"]
+        }
+        capacity = quantities(type.resources)
+        allocatable = quantities(type.allocatable(.worker, sharesHost: spec.cloud.provider.traits.sharesHost))
+        guard let gibibytes = spec.cloud.settings.make?.volumeSize else { return }
+        capacity["ephemeral-storage"] = "\(gibibytes)Gi"
+        // On the low side: a pod that fits only the template would bring machines that it cannot use.
+        allocatable["ephemeral-storage"] = "\(gibibytes * 4 / 5)Gi"
+    }
+}

@@ -1,0 +1,148 @@
+import ClusterModel
+import Planning
+import SimulatedCloud
+import StateStore
+import TestSupport
+import Testing
+
+@testable import Operations
+
+/// The keeper's loop, turned by hand, with the test as cluster-autoscaler.
+@Suite struct ScalingTests {
+    private static func spec() -> Cluster {
+        var cluster = Fixtures.cluster(workers: 1)
+        cluster.spec.pools[0].minimum = 1
+        cluster.spec.pools[0].maximum = 4
+        return cluster
+    }
+
+    /// Two workers, one more than `min`.
+    private static let created = CreatedCluster(Fixtures.cluster(workers: 2), then: { _ = try await $0.update(ScalingTests.spec()) })
+
+    private func withKeeper(_ body: (Bench, KeptCluster) async throws -> Void) async throws {
+        try await Self.created.copy { bench in
+            let keeper = bench.keeper()
+            try await bench.turn(keeper, after: 3600)
+            try await body(bench, keeper)
+        }
+    }
+
+    private func ordinals(_ bench: Bench) async throws -> [Int] {
+        try await bench.state().machines.values.filter { $0.design.role == .worker }.map { $0.design.ordinal }.sorted()
+    }
+
+    private func ids(_ keeper: KeptCluster) throws -> [String] { try keeper.scaler.pool("nodes").instances.map(\.id) }
+
+    private func failed(_ keeper: KeptCluster) throws -> [String] {
+        try keeper.scaler.pool("nodes").instances.filter { if case .failed = $0.status { true } else { false } }.map(\.id)
+    }
+
+    @Test func aPoolGrowsAtOnceAndAnUpdateResetsNothing() async throws {
+        try await withKeeper { bench, keeper in
+            let bell = keeper.scaler.newBell()
+            try keeper.scaler.wish("nodes") { try $0.grow(by: 2) }
+            #expect(try keeper.scaler.pool("nodes").size == 4)
+            #expect(bell.isRequested)
+            try await expectError(.refused) { try keeper.scaler.wish("nodes") { try $0.grow(by: 1) } }
+            #expect(try await bench.turn(keeper, after: 0) == .watching, "\(keeper.status.detail)")
+            #expect(try await ordinals(bench) == [1, 2, 3, 4])
+            let statuses: [ScaledPool.Status] = try keeper.scaler.pool("nodes").instances.map(\.status)
+            #expect(statuses == [.running, .running, .running, .running])
+            #expect(try await bench.validate() == [:])
+            #expect(try await bench.update(Self.spec()).plan.isEmpty)
+            #expect(try keeper.scaler.template(of: "nodes").allocatable["memory"] == "1664Mi")
+        }
+    }
+
+    /// An update would choose the youngest.
+    @Test func theNamedMachineGoesAndNoneBelowMin() async throws {
+        try await withKeeper { bench, keeper in
+            let all = try ids(keeper)
+            try await expectError(.refused) { try keeper.scaler.wish("nodes") { try $0.remove(all) } }
+            try await expectError(.refused) { try keeper.scaler.wish("nodes") { try $0.remove(["local:///other"]) } }
+            for _ in 1...2 { try keeper.scaler.wish("nodes") { try $0.remove([all[0]]) } }
+            #expect(try keeper.scaler.pool("nodes").size == 1)
+            #expect(try await bench.turn(keeper) == .watching, "\(keeper.status.detail)")
+            #expect(try await ordinals(bench) == [2])
+            #expect(try await bench.validate() == [:])
+        }
+    }
+
+    @Test func aRollAndARepairKeepTheSize() async throws {
+        try await withKeeper { bench, keeper in
+            bench.world.with { $0.machines[Bench.worker] = nil }
+            #expect(try await bench.turn(keeper, times: 2) == .watching, "\(keeper.status.detail)")
+            _ = try await RollCluster(bench.context)("demo", options: RollCluster.Options(selection: .machine("demo-nodes-a-2")), yes: true)
+            { _ in }
+            #expect(try await ordinals(bench) == [3, 4])
+        }
+    }
+
+    @Test func aFailedLaunchIsReportedAndTakenBack() async throws {
+        try await withKeeper { bench, keeper in
+            bench.world.fail { what, isAfter in
+                !isAfter && what == "createMachine demo-nodes-a-3" ? SlipwayError(.failed, doing: what, cause: "no room") : nil
+            }
+            try keeper.scaler.wish("nodes") { try $0.grow(by: 1) }
+            #expect(try await bench.turn(keeper) == .waiting)
+            let lost = try failed(keeper)
+            try #require(lost.count == 1)
+            try keeper.scaler.wish("nodes") { try $0.remove(lost) }
+            #expect(try await bench.turn(keeper, after: 0) == .watching, "\(keeper.status.detail)")
+            #expect(try await ordinals(bench) == [1, 2])
+            #expect(try keeper.scaler.pool("nodes").size == 2)
+        }
+    }
+
+    @Test func aPauseAndASpecThatWasNotAppliedHoldIt() async throws {
+        try await withKeeper { bench, keeper in
+            try keeper.scaler.checkAttended()
+            try keeper.scaler.wish("nodes") { try $0.grow(by: 1) }
+            _ = try await PauseKeeper(bench.context)("demo", for: Seconds(100))
+            #expect(try await bench.turn(keeper) == .paused)
+            try await expectError(.tryAgain) { try keeper.scaler.checkAttended() }
+            var spec = Self.spec()
+            spec.spec.pools[0].labels = ["tier": "web"]
+            _ = try await ReplaceSpec(bench.context)(spec)
+            #expect(try await bench.turn(keeper, after: 100) == .needsPerson)
+            let lost = try failed(keeper)
+            #expect(lost.count == 1 && bench.world.changes.all.isEmpty)
+            try keeper.scaler.wish("nodes") { try $0.remove(lost) }
+            #expect(try await bench.turn(keeper) == .watching)
+        }
+    }
+
+    /// At length, at every failpoint. The next keeper hears no wish.
+    @Test(arguments: [false, true]) func afterAKillTheNextKeeperFinishes(grows: Bool) async throws {
+        var point = Length.isLong ? 1 : 14
+        while true {
+            let failpoints = Failpoints(last: point)
+            try await Self.created.copy { bench in
+                let world = SimulatedWorld(copying: bench.world, failpoints: failpoints)
+                let dying = Bench(folder: bench.folder, world: world, store: "state", clock: bench.clock)
+                let first = dying.keeper(store: FailpointStore(bench.store, failpoints: failpoints))
+                first.scaler.note(try await bench.state(), leaving: [])
+                let oldest = try ids(first)[0]
+                try first.scaler.wish("nodes") { pool in
+                    if grows { try pool.grow(by: 1) } else { try pool.remove([oldest]) }
+                }
+                try await dying.turn(first, after: 3600)
+                let next = Bench(folder: bench.folder, world: SimulatedWorld(copying: world), store: "state", clock: bench.clock)
+                let keeper = next.keeper()
+                try await next.turn(keeper, times: 3, after: 600)
+                let place = "killed at \(failpoints.names.last ?? ""): \(keeper.status.detail)"
+                #expect(try await next.validate() == [:], "\(place)")
+                let left = try await ordinals(next)
+                let wanted: [Int] = grows ? [1, 2, 3] : [2]
+                // An early kill loses the wish, and nothing else.
+                let isUntouched: Bool = point < 14 && left == [1, 2]
+                #expect(left == wanted || isUntouched, "\(place)")
+                let count: Int = next.world.with { $0.machines.count }
+                #expect(count == left.count + 1)
+            }
+            #expect(failpoints.isDead || point > 14, "nothing was killed")
+            guard Length.isLong, failpoints.isDead else { break }
+            point += 1
+        }
+    }
+}
