@@ -4,6 +4,7 @@ import NIOCore
 import NIOHPACK
 import NIOHTTP2
 import NIOPosix
+import Synchronization
 
 /// Answers unary gRPC calls on a unix socket, without TLS and compression. Only its user can reach the socket.
 public struct RPCServer: Sendable {
@@ -11,6 +12,7 @@ public struct RPCServer: Sendable {
     public typealias Answer = @Sendable (_ path: String, _ request: ProtobufMessage) throws -> ProtobufMessage?
 
     private let channel: any Channel
+    private let connections: Connections
 
     /// Takes the place of a socket that nobody listens at.
     /// - Throws: `.refused` for a folder that others can enter, `.exists` when somebody listens there; what the system throws.
@@ -32,8 +34,13 @@ public struct RPCServer: Sendable {
             other.close(promise: nil)
             throw SlipwayError(.exists, doing: doing, cause: "another process listens there", hint: "end it, or name another folder")
         }
+        let connections = Connections()
+        self.connections = connections
         let bootstrap = ServerBootstrap(group: group).childChannelInitializer { connection in
-            connection.eventLoop.makeCompletedFuture { try Self.configure(connection, answer: answer) }
+            connection.eventLoop.makeCompletedFuture {
+                try connections.add(connection)
+                try Self.configure(connection, answer: answer)
+            }
         }
         channel = try await bootstrap.bind(unixDomainSocketPath: path, cleanupExistingSocketFile: true).get()
         chmod(path, 0o600)
@@ -50,8 +57,36 @@ public struct RPCServer: Sendable {
         try pipeline.addHandler(NIOCloseOnErrorHandler())
     }
 
-    /// Removes the socket, too.
-    public func close() async { try? await channel.close().get() }
+    /// Removes the socket, too, and hangs up: a client dials again only then, and so finds the next server.
+    public func close() async {
+        try? await channel.close().get()
+        for connection in connections.end() { try? await connection.close().get() }
+    }
+}
+
+private final class Connections: Sendable {
+    /// Nil after the end.
+    private let channels = Mutex<[ObjectIdentifier: any Channel]?>([:])
+
+    func add(_ connection: any Channel) throws {
+        let id = ObjectIdentifier(connection)
+        let isOpen = channels.withLock { channels -> Bool in
+            channels?[id] = connection
+            return channels != nil
+        }
+        guard isOpen else { throw ChannelError.ioOnClosedChannel }
+        connection.closeFuture.whenComplete { _ in self.remove(id) }
+    }
+
+    func end() -> [any Channel] {
+        channels.withLock { channels -> [any Channel] in
+            let all: [ObjectIdentifier: any Channel] = channels ?? [:]
+            channels = nil
+            return Array(all.values)
+        }
+    }
+
+    private func remove(_ id: ObjectIdentifier) { channels.withLock { _ = $0?.removeValue(forKey: id) } }
 }
 
 /// One stream: headers and a message, which gets headers, a message and trailers.

@@ -112,6 +112,46 @@ import Testing
         }
     }
 
+    @Test func noMoreIsDrainedWhileARemovalIsStuck() async throws {
+        try await withKeeper { _, keeper in
+            let oldest = try ids(keeper)[0]
+            var pool = try keeper.scaler.pool("nodes")
+            try pool.grow(by: 2)
+            pool.obstacle = "held"
+            #expect(pool.smallestSize == 1)
+            try pool.remove([oldest])
+            #expect(pool.smallestSize == 3)
+            pool.obstacle = nil
+            #expect(pool.smallestSize == 1)
+        }
+    }
+
+    @Test func oneThatStandsByGivesUpTheSocket() async throws {
+        try await withKeeper { bench, kept in
+            let context = bench.context
+            let closed = Interrupt()
+            var keeper = Keeper(
+                store: bench.store, run: context.run, acts: true, stop: Interrupt(), emit: { _ in },
+                open: { _ in Keeper.Ways(context, close: {}) })
+            let close: @Sendable () async -> Void = { closed.request() }
+            keeper.listen = { _, _ in close }
+            var door = ScalerDoor(cluster: "demo", scaler: kept.scaler, keeper: keeper)
+            await door.open()
+            #expect(!closed.isRequested)
+            #expect(try await bench.turn(bench.keeper(), after: 200) == .watching)
+            #expect(try await bench.turn(kept, after: 0) == .standingBy)
+            await door.open()
+            #expect(closed.isRequested)
+        }
+    }
+
+    @Test func aKeeperThatEndsPromisesNothing() async throws {
+        let stop = Interrupt()
+        let scaler = PoolScaler(stop: stop)
+        stop.request()
+        try await expectError(.tryAgain) { try scaler.wish("nodes") { try $0.grow(by: 1) } }
+    }
+
     /// At length, at every failpoint. The next keeper hears no wish.
     @Test(arguments: [false, true]) func afterAKillTheNextKeeperFinishes(grows: Bool) async throws {
         var point = Length.isLong ? 1 : 14

@@ -1,5 +1,6 @@
 import ClusterModel
 import Foundation
+import Glibc
 import StateStore
 import Subprocess
 import TestSupport
@@ -80,6 +81,30 @@ import UnaryRPC
             let lines = result.text.split(separator: "\n")
             try #require(result.isSuccess && lines.count == calls.count, "\(result.text)")
             for (line, call) in zip(lines, calls) { #expect(line.hasPrefix(call.answer), "\(call.method): \(line)") }
+        }
+    }
+
+    @Test(.timeLimit(.minutes(30))) func closingHangsUp() async throws {
+        try await withSocket { path in
+            let server = try await AutoscalerService(scaler: PoolScaler()).listen(at: path)
+            let client = socket(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+            defer { close(client) }
+            var address = sockaddr_un()
+            address.sun_family = sa_family_t(AF_UNIX)
+            withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: path.utf8) }
+            let connected: Int32 = withUnsafePointer(to: address) { pointer in
+                pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { connect(client, $0, socklen_t(MemoryLayout<sockaddr_un>.size)) }
+            }
+            try #require(connected == 0)
+            func receive() -> Int {
+                var bytes = [UInt8](repeating: 0, count: 4096)
+                return recv(client, &bytes, 4096, Int32(MSG_DONTWAIT))
+            }
+            // The server's settings show that it has the connection.
+            while receive() < 0 { try await Task.sleep(for: .milliseconds(10)) }
+            await server.close()
+            // A child that another test is starting may hold a copy for a moment.
+            while receive() != 0 { try await Task.sleep(for: .milliseconds(10)) }
         }
     }
 

@@ -19,7 +19,7 @@ final class KeptCluster: Sendable {
         var heard: (status: KeeperStatus, since: Date)?
     }
 
-    let scaler = PoolScaler()
+    let scaler: PoolScaler
     private let name: String
     private let keeper: Keeper
     private let files: KeeperFiles
@@ -28,6 +28,7 @@ final class KeptCluster: Sendable {
     init(_ name: String, by keeper: Keeper) {
         self.name = name
         self.keeper = keeper
+        scaler = PoolScaler(stop: keeper.stop)
         files = KeeperFiles(name, in: keeper.store)
         let status = KeeperStatus(uid: "", keeper: keeper.identity, time: keeper.run.now(), phase: .watching, detail: "")
         memory = Mutex(Memory(status: status))

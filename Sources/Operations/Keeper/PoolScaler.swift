@@ -30,7 +30,9 @@ public final class PoolScaler: Sendable {
 
     private let memory = Mutex(Memory())
 
-    init() {}
+    private let stop: Interrupt
+
+    init(stop: Interrupt = Interrupt()) { self.stop = stop }
 
     // MARK: For the autoscaler
 
@@ -39,6 +41,7 @@ public final class PoolScaler: Sendable {
 
     /// - Throws: `.tryAgain` while the autoscaler should do nothing: it drains nodes before it asks for their removal.
     public func checkAttended() throws {
+        try checkStaying()
         let status = memory.withLock { $0.status }
         let absent: [KeeperStatus.Phase] = [.paused, .stopped, .standingBy, .ended]
         guard absent.contains(status?.phase ?? .ended) else { return }
@@ -51,8 +54,14 @@ public final class PoolScaler: Sendable {
         return pool
     }
 
-    /// - Throws: `.notFound`; what `change` throws.
+    /// Running steps may take minutes to finish, and what is promised meanwhile ends with the process.
+    private func checkStaying() throws {
+        if stop.isRequested { throw SlipwayError(.tryAgain, doing: "asking the keeper", cause: "it is ending") }
+    }
+
+    /// - Throws: `.notFound`; `.tryAgain` once the keeper ends; what `change` throws.
     public func wish(_ name: String, _ change: (inout ScaledPool) throws -> Void) throws {
+        try checkStaying()
         try memory.withLock { memory in
             guard var pool = memory.pools[name] else { throw Self.unknown(name) }
             try change(&pool)
@@ -104,6 +113,8 @@ public final class PoolScaler: Sendable {
         let obstacle: String? = status.phase == .held || status.phase == .needsPerson ? status.text : nil
         memory.withLock { memory in
             memory.status = status
+            // Its wishes would be stale by the time that it leads again.
+            if status.phase == .standingBy { memory.pools = [:] }
             for name in Array(memory.pools.keys) { memory.pools[name]?.obstacle = obstacle }
         }
     }
@@ -134,7 +145,7 @@ public final class PoolScaler: Sendable {
     }
 }
 
-/// Opens a scaler to cluster-autoscaler once the keeper knows of a pool that scales.
+/// Keeps a scaler open to cluster-autoscaler while it has pools. One that stands by has none, and leaves the socket to the other.
 struct ScalerDoor {
     let cluster: String
     let scaler: PoolScaler
@@ -143,6 +154,11 @@ struct ScalerDoor {
     var said = ""
 
     mutating func open() async {
+        if scaler.pools.isEmpty {
+            await close?()
+            close = nil
+            said = ""
+        }
         guard close == nil, let listen = keeper.listen, !scaler.pools.isEmpty else { return }
         var news = "answering cluster-autoscaler"
         do {

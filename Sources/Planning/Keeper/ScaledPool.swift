@@ -39,6 +39,9 @@ public struct ScaledPool: Sendable {
     /// With those that are coming, without those that are leaving.
     public var size: Int { max(wished, staying.count) }
 
+    /// The `min` that the autoscaler is told. While removals are stuck it must drain no more nodes: it never opens them again.
+    public var smallestSize: Int { obstacle == nil || leaving.isEmpty ? spec.count : size }
+
     private var staying: [MachineEntry] {
         let replaced = Set(members.compactMap { $0.design.replaces })
         return members.filter { !leaving.contains($0.design.name) && !replaced.contains($0.design.name) }

@@ -28,7 +28,7 @@ struct AutoscalerService: Sendable {
         case "NodeGroupNodes": return try scaler.pool(request.text(1)).instances.map { Self.instance($0) }
         case "NodeGroupTemplateNodeInfo":
             let node = Self.node(try scaler.template(of: request.text(1)))
-            // Releases before 1.35 read the first field, and later ones the second.
+            // Older releases read the first field, and later ones the second.
             return [.message(1, node), .message(2, node)]
         case "NodeGroupIncreaseSize": try scaler.wish(request.text(2)) { try $0.grow(by: request.int32(1)) }
         case "NodeGroupDecreaseTargetSize": try scaler.wish(request.text(2)) { $0.cancel(-request.int32(1)) }
@@ -42,7 +42,7 @@ struct AutoscalerService: Sendable {
     }
 
     private static func group(_ pool: ScaledPool) -> ProtobufField {
-        .message(1, [.text(1, pool.spec.name), .int(2, pool.spec.count), .int(3, pool.spec.largestSize)])
+        .message(1, [.text(1, pool.spec.name), .int(2, pool.smallestSize), .int(3, pool.spec.largestSize)])
     }
 
     private static func instance(_ instance: ScaledPool.Instance) -> ProtobufField {
