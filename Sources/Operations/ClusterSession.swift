@@ -21,7 +21,15 @@ struct ClusterSession: Sendable {
     /// What the last plan was made from.
     private actor LastSeen {
         var observation: Observation?
+        private var firstState: ClusterState?
         func note(_ observation: Observation) { self.observation = observation }
+
+        /// The state that the first plan was made from.
+        func first(or state: ClusterState) -> ClusterState {
+            let first = firstState ?? state
+            firstState = first
+            return first
+        }
     }
 
     var cloud: any Cloud { infrastructure.cloud }
@@ -88,9 +96,11 @@ struct ClusterSession: Sendable {
         var content = try ContentDesign(desired: desired, state: state, secretsVersion: version, digests: digests)
         content.issuer = try await issuerFacts(state, desired: desired)
         let full = await fullZones.byPool
+        // Between two plans of one command a pool may lack machines, and is not meant to be smaller for that.
+        let sized = desired.sized(by: await lastSeen.first(or: state))
         let made = try await planned(from: observation) { facts in
             var input = PlanningInput(
-                desired: desired, state: state, observation: facts, hasSecrets: version != nil, content: content,
+                desired: sized, state: state, observation: facts, hasSecrets: version != nil, content: content,
                 now: context.run.now(), drain: drain)
             input.fullZones = full
             return try planner(input)
@@ -100,7 +110,7 @@ struct ClusterSession: Sendable {
         try StepsBack.check(plan, seen: seen)
         // Of machines that are there already it would be said too late.
         if plan.steps.contains(where: { [.createMachine, .resizeMachine].contains($0.action.name) }) {
-            plan.warnings += try await cloud.remarks(on: desired)
+            plan.warnings += try await cloud.remarks(on: sized)
             if let uploads = await remark(onUploadsOf: plan, for: desired.spec) { plan.warnings.append(uploads) }
         }
         for step in plan.steps where step.action.name == .applyAddon {

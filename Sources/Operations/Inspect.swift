@@ -198,7 +198,7 @@ public struct Inspect: Sendable {
             name: state.name, uid: state.uid, provider: state.desired.spec.cloud.provider,
             kubernetesVersion: state.desired.spec.kubernetesVersion.map { "\($0)" } ?? "",
             controlPlane: state.desired.spec.controlPlane.count,
-            workers: state.desired.spec.pools.map(\.count).reduce(0, +), phase: phase(state),
+            workers: state.desired.spec.pools.map { state.size(of: $0) }.reduce(0, +), phase: phase(state),
             api: state.apiURL, network: state.network, keeper: keeper)
     }
 }

@@ -65,7 +65,8 @@ extension PlanningInput {
 }
 
 extension Cluster {
-    fileprivate func sized(by state: ClusterState) -> Cluster {
+    /// With the sizes of pools that scale as their counts. Not to be stored.
+    public func sized(by state: ClusterState) -> Cluster {
         var copy = self
         for (index, pool) in spec.pools.enumerated() { copy.spec.pools[index].count = state.size(of: pool) }
         return copy

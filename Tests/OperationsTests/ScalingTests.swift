@@ -54,6 +54,59 @@ import Testing
         }
     }
 
+    @Test func anUpdateAfterAFailedRollKeepsTheSize() async throws {
+        try await Self.created.copy { bench in
+            var spec = Self.spec()
+            spec.spec.pools[0].instanceType = "local.medium"
+            bench.world.fail { what, isAfter in
+                isAfter && what == "createMachine demo-nodes-a-3" ? SlipwayError(.failed, doing: what, cause: "no answer") : nil
+            }
+            _ = try? await RollCluster(bench.context)("demo", spec: spec, yes: true) { _ in }
+            bench.world.fail(nil)
+            for _ in 1...2 { _ = try await bench.update() }
+            #expect(try await ordinals(bench) == [2, 3])
+        }
+    }
+
+    @Test func aFullZoneCostsNoMachine() async throws {
+        try await Self.created.copy { bench in
+            var spec = Self.spec()
+            spec.spec.pools[0].zones = ["local-a", "local-b"]
+            spec.spec.pools[0].spot = true
+            spec.spec.pools[0].update = UpdateSpec(maxSurge: .count(0), maxUnavailable: .count(1))
+            bench.world.sellOut(["local.small"], in: "local-a")
+            _ = try await RollCluster(bench.context)("demo", spec: spec, yes: true) { _ in }
+            #expect(try await ordinals(bench).count == 2)
+        }
+    }
+
+    @Test func aSuccessorInAnotherZoneIsNotOneMore() async throws {
+        try await Self.created.copy { bench in
+            var spec = Self.spec()
+            spec.spec.pools[0].zones = ["local-a", "local-b"]
+            bench.world.with { $0.machines[Bench.worker] = nil }
+            let new: [MachineDesign] = try await bench.update(spec, yes: false).plan.newMachines
+            #expect(new.count == 1 && new.first?.zone == "local-b" && new.first?.replaces == Bench.worker)
+        }
+    }
+
+    @Test func theListOfClustersCountsWhatAPoolHas() async throws {
+        try await Self.created.copy { bench in
+            let summary = try await Inspect(bench.context).cluster("demo")
+            #expect(summary.workers == 2)
+        }
+    }
+
+    @Test func theHourlyLimitGoesByMax() async throws {
+        try await withKeeper { bench, keeper in
+            for ordinal in 1...3 {
+                bench.world.with { $0.machines["demo-nodes-a-\(ordinal)"] = nil }
+                try await bench.turn(keeper, times: 2)
+            }
+            #expect(try await ordinals(bench) == [4, 5])
+        }
+    }
+
     /// An update would choose the youngest.
     @Test func theNamedMachineGoesAndNoneBelowMin() async throws {
         try await withKeeper { bench, keeper in

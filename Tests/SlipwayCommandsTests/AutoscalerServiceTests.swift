@@ -112,10 +112,8 @@ import UnaryRPC
         try await withSocket { path in
             let service = AutoscalerService(scaler: PoolScaler())
             let server = try await service.listen(at: path)
-            var about = stat()
-            let found = lstat(path, &about)
-            let mode = about.st_mode & 0o777
-            #expect(found == 0 && mode == 0o600)
+            let mode = try FileManager.default.attributesOfItem(atPath: path)[.posixPermissions] as? Int
+            #expect(mode == 0o600)
             let taken = await #expect(throws: SlipwayError.self) { _ = try await service.listen(at: path) }
             #expect(taken?.code == .exists)
             await server.close()

@@ -37,6 +37,8 @@ public struct KeeperLook: Sendable, Equatable {
     public var makesMachines = true
     /// Pools with a `max`.
     public var scaled: Set<String> = []
+    /// The `max` of each.
+    public var maxima: [String: Int] = [:]
     /// What cluster-autoscaler is waiting for.
     public var wishes: [KeeperRepair] = []
 
@@ -83,6 +85,7 @@ extension KeeperLook {
             cluster: state.name, machines: machines,
             counts: Dictionary(state.desired.spec.pools.map { ($0.name, state.size(of: $0)) }, uniquingKeysWith: { first, _ in first }))
         scaled = Set(state.desired.spec.pools.filter(\.scales).map(\.name))
+        for pool in state.desired.spec.pools { maxima[pool.name] = pool.maximum }
         self.wishes = wishes
         begun = isRotating ? "a rotation of keys" : Self.begun(state)
         makesMachines = state.desired.spec.cloud.provider.traits.makesMachines

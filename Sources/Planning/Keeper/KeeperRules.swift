@@ -120,7 +120,7 @@ public struct KeeperRules: Sendable {
 
     private func ofGone(_ machines: [KeeperLook.Machine], in pool: String) -> KeeperVerdict {
         guard machines.allSatisfy({ watch.age(of: $0, at: now) >= Self.interval }) else { return .waiting(text(machines)) }
-        let count = look.counts[pool, default: 0]
+        let count = look.maxima[pool] ?? look.counts[pool, default: 0]
         guard replaced(.gone, in: pool) + machines.count <= count else {
             return .held("\(text(machines)), and pool \(pool) gets no more than \(count) new machines an hour")
         }

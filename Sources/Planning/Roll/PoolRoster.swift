@@ -75,7 +75,10 @@ struct PoolRoster: Equatable {
             // Where only a roll has made them too many, a silent host that has no successor stays: it cannot be given back.
             let isOfRoll = members.count - count <= replaced.count
             let candidates = members.filter { !isOfRoll || !Converge.isLeftAlone($0.situation) || replaced.contains($0.entry.name) }
-            var victims = Self.surplus(of: candidates, count: max(0, count - (members.count - candidates.count)), scope: scope)
+            var victims: [Member] = spec?.scales == true ? Self.oneOfEachPair(in: members, scope: scope) : []
+            let paired = Set(victims.map(\.entry.name))
+            let unpaired = candidates.filter { !paired.contains($0.entry.name) }
+            victims += Self.surplus(of: unpaired, count: max(0, count - (members.count - candidates.count)), scope: scope)
             succeeded = min(victims.count, replaced.count)
             if let spec, scope == .update {
                 func isOfAnotherSize(_ member: Member) -> Bool { !spec.instanceTypes.contains(member.entry.instanceType) }
@@ -109,7 +112,10 @@ struct PoolRoster: Equatable {
             pool, role: .worker, zones: spec.zones, instanceType: spec.instanceType, market: spec.market, input: input,
             occupied: members.map(\.entry.zone))
         let lacking = max(0, count - members.count)
-        var replaceable = Dictionary(grouping: lost.reversed(), by: \.entry.zone)
+        // A pool that scales counts a new machine as one more unless that names a lost one, of whichever zone, that no other names.
+        let followed: Set<String> = spec.scales ? Set(entries.compactMap { $0.design.replaces }) : []
+        let vacant: [Member] = lost.reversed().filter { !followed.contains($0.entry.design.name) }
+        var replaceable: [String: [Member]] = Dictionary(grouping: vacant) { spec.scales ? "" : $0.entry.design.zone }
         if scope.removes, lacking > names.room {
             isFirstPart = true
             // Nothing can come before a host has left: its place is empty in between.
@@ -117,7 +123,7 @@ struct PoolRoster: Equatable {
         }
         for _ in 0..<min(names.room, scope == .repair ? min(lost.count, lacking) : lacking) {
             var design = try names.next(ranges: &ranges)
-            design.replaces = replaceable[design.zone]?.popLast()?.entry.name
+            design.replaces = replaceable[spec.scales ? "" : design.zone]?.popLast()?.entry.name
             design.version = input.state.heldVersion
             added.append(design)
         }
@@ -226,6 +232,20 @@ struct PoolRoster: Equatable {
                 zones[zone].flatMap { $0.indices.contains(turn) ? $0[turn] : nil }
             }
         }
+    }
+
+    /// A machine and its successor count as one in a pool that scales. If a third one went for them, the pool would be smaller for good.
+    private static func oneOfEachPair(in members: [Member], scope: RosterScope) -> [Member] {
+        var left: [String: Member] = Dictionary(members.map { ($0.entry.design.name, $0) }, uniquingKeysWith: { first, _ in first })
+        var victims: [Member] = []
+        for successor in members {
+            guard let name = successor.entry.design.replaces, let old = left[name] else { continue }
+            for victim in surplus(of: [old, successor], count: 1, scope: scope) {
+                left[victim.entry.design.name] = nil
+                victims.append(victim)
+            }
+        }
+        return victims
     }
 
     /// Which machines are too many: those that were never made and those that would have to be replaced anyway, or that a roll was
