@@ -31,7 +31,7 @@ extension Conversion {
         if most.number == count {
             ledger.record(most, .carried("pools[].count"))
         } else if most.number != nil {
-            ledger.record(most, .lost("pools do not scale: count is \(count). Look up how many machines run today, and set that"))
+            ledger.record(most, .lost("count is \(count): set it to the machines that run today, or scale with min and max"))
         }
         return count
     }

@@ -38,7 +38,8 @@ enum FieldTable {
     }
 
     static let unknown = Verdict.lost("Slipway does not know this field: look up what it does in kops")
-    static let scaling = Verdict.lost("pools do not scale: set each count to the most that you need")
+    static let scaling = Verdict.lost(
+        "pools have a count: to scale, give them min and max, and run cluster-autoscaler beside slipway serve")
     private static let unread = Verdict.lost("the value cannot be used: check what the spec has in its place")
     private static let flags = Verdict.lost("Kubernetes' components have Slipway's settings: check whether you depend on this one")
     private static let policies = Verdict.lost(
