@@ -180,7 +180,7 @@ import Testing
     }
 
     @Test func oneThatStandsByGivesUpTheSocket() async throws {
-        try await withKeeper { bench, kept in
+        try await withKeeper { bench, kept throws in
             let context = bench.context
             let closed = Interrupt()
             var keeper = Keeper(
