@@ -130,7 +130,7 @@ extension AWSCloud {
     private func removeProvider(_ arn: String, of cluster: ClusterIdentity) async throws {
         guard let provider = try await identityProvider(arn) else { return }
         guard AWSTags.read(iam: provider.tags)[ClusterModel.Tag.clusterUID] == cluster.uid else {
-            say("the identity provider \(arn) stays, as Slipway did not create it: delete it, or roles go on trusting that address")
+            say("the identity provider \(arn) stays, as Slipway did not create it: roles trust that address until you remove it by hand")
             return
         }
         try await unlessDone("NoSuchEntity") {

@@ -56,7 +56,9 @@ extension SimulatedWorld.Machine {
         return String(decoding: json, as: UTF8.self) + "\n"
     }
 
-    private static let readBack = [EtcdFormation.path, NodePaths.authorizedKeys, NodePaths.authority(.kubernetes)]
+    private static let readBack = [
+        EtcdFormation.path, NodePaths.authorizedKeys, NodePaths.authority(.kubernetes), "/etc/systemd/system/\(NodeService.apiserver.unit)",
+    ]
 
     /// Takes a delivery and gives the paths of what is new or differs.
     mutating func receive(_ archive: [UInt8]) -> [String] {

@@ -10,7 +10,7 @@ import Testing
         #"{"AccessKeyId":"LENT","SecretAccessKey":"s","Token":"t","Expiration":"2027-01-15T09:00:00Z","Code":"Success"}"#
 
     /// Nothing answers, as on a laptop.
-    private static let silent = FakeTransport { _, _ in throw TransportFailure("no route", isTimeout: true) }
+    private static var silent: FakeTransport { FakeTransport { _, _ in throw TransportFailure("no route", isTimeout: true) } }
 
     private func find(_ environment: [String: String], _ transport: FakeTransport = silent) async throws -> AWSCredentials {
         let settings = try AWSSettings(Sample.nowhere.merging(environment) { $1 })
@@ -20,12 +20,13 @@ import Testing
     @Test func theEnvironmentIsFirst() async throws {
         try await Sample.withFiles(credentials: "[default]\naws_access_key_id = FILE\naws_secret_access_key = f\n") { home in
             let files = home.merging(["AWS_EC2_METADATA_DISABLED": "true"]) { $1 }
-            let chain = CredentialChain(try AWSSettings(files), transport: Self.silent, context: .live)
+            let silent = Self.silent
+            let chain = CredentialChain(try AWSSettings(files), transport: silent, context: .live)
             #expect(try await chain.credentials() == AWSCredentials(accessKeyID: "FILE", secretAccessKey: Secret("f")))
             let environment = files.merging(Sample.keys.merging(["AWS_SESSION_TOKEN": "t"]) { $1 }) { $1 }
-            let found = try await CredentialChain(try AWSSettings(environment), transport: Self.silent, context: .live).credentials()
+            let found = try await CredentialChain(try AWSSettings(environment), transport: silent, context: .live).credentials()
             #expect(found == AWSCredentials(accessKeyID: "AKID", secretAccessKey: Secret("secret"), sessionToken: Secret("t")))
-            #expect(Self.silent.messages.isEmpty)
+            #expect(silent.messages.isEmpty)
         }
     }
 

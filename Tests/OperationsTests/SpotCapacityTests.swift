@@ -104,7 +104,7 @@ import Testing
             _ = try await RollCluster(bench.context)("demo", spec: cluster, options: options, yes: true) { _ in }
             let drains: [RunEvent] = bench.events.all.filter { $0.kind == .stepDone && $0.action == .drainNode }
             let others: [RunEvent] = drains.filter { $0.address?.name != Bench.worker }
-            #expect(drains.count == 2 && others.count == 1)
+            #expect(drains.count == 2 && others.count == 1, "\(drains.map(\.address))")
         }
     }
 

@@ -10,7 +10,8 @@ struct ExportTrustPolicy: AsyncParsableCommand {
             The policy goes to standard output, as JSON. What the pods need goes to standard error.
 
               slipway export trust-policy demo shop/web > trust.json
-              aws iam create-role --role-name web --assume-role-policy-document file://trust.json
+              aws iam create-role --role-name web \\
+                --assume-role-policy-document file://trust.json
             """)
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String

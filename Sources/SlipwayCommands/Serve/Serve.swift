@@ -25,7 +25,7 @@ struct Serve: AsyncParsableCommand {
 struct ServeRun: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "run", abstract: "Run the keeper. The word run can be left out.",
-        usage: "slipway serve [<names> ...] [--yes] [--port <port>] [--sockets <folder>] [options]",
+        usage: "slipway serve [<names> ...] [--yes] [--sockets <folder>] [options]",
         discussion: "Ctrl-C or SIGTERM lets running steps finish, and ends it with 0. It never asks for a passphrase or a password.")
 
     @Argument(help: "The clusters. Default: all that the store has or gets.", completion: LiveNames.clusters) var names: [String] = []
