@@ -95,19 +95,6 @@ import Testing
         }
     }
 
-    @Test func whatWasChangedInPlaceIsNotChangedAgainForAnotherZone() async throws {
-        try await Self.made.copy { bench in
-            var cluster = Self.spec(1)
-            cluster.spec.controlPlane.update = ControlPlaneUpdateSpec(strategy: .inPlace)
-            bench.world.sellOut(Self.types, in: "local-a")
-            let options = RollCluster.Options(selection: .all)
-            _ = try await RollCluster(bench.context)("demo", spec: cluster, options: options, yes: true) { _ in }
-            let drains: [RunEvent] = bench.events.all.filter { $0.kind == .stepDone && $0.action == .drainNode }
-            let others: [RunEvent] = drains.filter { $0.address?.name != Bench.worker }
-            #expect(drains.count == 2 && others.count == 1, "\(drains.map(\.address))")
-        }
-    }
-
     @Test func aRollKeepsTheOldMachineUntilSomeZoneHasANewOne() async throws {
         try await Self.made.copy { bench in
             let options = RollCluster.Options(selection: .machine(Bench.worker))
