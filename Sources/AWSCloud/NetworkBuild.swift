@@ -120,11 +120,11 @@ struct NetworkBuild: Sendable {
         for permission in design.permitted where !found.permitted.contains(permission) {
             _ = try await aws.send(
                 IAM.PutRolePolicyRequest(
-                    policyDocument: try ControlPlanePermissions.document(for: permission, cluster: request.cluster, region: aws.region),
-                    policyName: ControlPlanePermissions.name(permission), roleName: name))
+                    policyDocument: try RolePermissions.document(for: permission, cluster: request.cluster, region: aws.region),
+                    policyName: RolePermissions.name(permission), roleName: name))
         }
-        let wanted = Set(design.permitted.map(ControlPlanePermissions.name))
-        try await cloud.revoke(found.permitted.filter { !wanted.contains(ControlPlanePermissions.name($0)) }, from: name)
+        let wanted = Set(design.permitted.map(RolePermissions.name))
+        try await cloud.revoke(found.permitted.filter { !wanted.contains(RolePermissions.name($0)) }, from: name)
         // Last: it says that all of it is done.
         _ = try await aws.send(
             IAM.TagInstanceProfileRequest(

@@ -13,9 +13,9 @@ extension NetworkBuild {
             try await write(noted.onTheWay(to: wanted), as: AWSTags.nodeRights, on: name)
             try await cloud.revoke(noted.items.filter { !wanted.contains($0) }, from: name)
             for right in wanted {
-                let document = try ControlPlanePermissions.document(for: right, cluster: request.cluster, region: aws.region)
+                let document = try RolePermissions.document(for: right, cluster: request.cluster, region: aws.region)
                 _ = try await aws.send(
-                    IAM.PutRolePolicyRequest(policyDocument: document, policyName: ControlPlanePermissions.name(right), roleName: name))
+                    IAM.PutRolePolicyRequest(policyDocument: document, policyName: RolePermissions.name(right), roleName: name))
             }
             try await write(TagNote(wanted), as: AWSTags.nodeRights, on: name)
         }
@@ -27,7 +27,7 @@ extension AWSCloud {
     func revoke(_ rights: [String], from role: String) async throws {
         for right in rights {
             try await unlessDone("NoSuchEntity") {
-                _ = try await aws.send(IAM.DeleteRolePolicyRequest(policyName: ControlPlanePermissions.name(right), roleName: role))
+                _ = try await aws.send(IAM.DeleteRolePolicyRequest(policyName: RolePermissions.name(right), roleName: role))
             }
         }
     }

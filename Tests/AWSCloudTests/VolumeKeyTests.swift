@@ -36,7 +36,7 @@ struct VolumeKeyTests {
     }
 
     @Test func `The driver of volumes may use keys, through EC2 alone`() throws {
-        let policy = try ControlPlanePermissions.document(for: "storage", cluster: Sample.identity, region: "us-east-1")
+        let policy = try RolePermissions.document(for: "storage", cluster: Sample.identity, region: "us-east-1")
         #expect(policy.contains(#""kms:ReEncrypt*"],"Condition":{"StringLike":{"kms:ViaService":"ec2.*.amazonaws.com"}}"#))
     }
 }

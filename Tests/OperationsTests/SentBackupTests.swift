@@ -35,7 +35,7 @@ import Testing
         try await Self.made.copy(movesTags: true) { bench in
             let state = try await bench.state()
             let permission = try #require(AWSNetworkDesign(state.desired.spec).permitted.last)
-            let policy = try ControlPlanePermissions.document(for: permission, cluster: state.identity, region: "us-east-1")
+            let policy = try RolePermissions.document(for: permission, cluster: state.identity, region: "us-east-1")
             let script = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("instance.py").path
             let process = try await ServerProcess.started(
                 try #require(S3Server.python), [script, "slipway-test", policy],

@@ -4,7 +4,7 @@ import Foundation
 
 /// What the machines of a control plane may ask AWS for (`AWSNetworkDesign.permitted`). What add-ons change belongs to the cluster by its
 /// tag, and backups have a folder of the cluster's own. Workers share with them what is in `AWSNetworkDesign.nodeRights`.
-enum ControlPlanePermissions {
+enum RolePermissions {
     /// Of a policy in the role of the control plane's machines.
     static func name(_ permission: String) -> String { "slipway-\(permission.prefix { $0 != ":" })" }
 
