@@ -117,12 +117,7 @@ struct NetworkBuild: Sendable {
         try await changeNodeRights()
         guard found.permitted != design.permitted else { return }
         let name = names.profile(.controlPlane)
-        for permission in design.permitted where !found.permitted.contains(permission) {
-            _ = try await aws.send(
-                IAM.PutRolePolicyRequest(
-                    policyDocument: try RolePermissions.document(for: permission, cluster: request.cluster, region: aws.region),
-                    policyName: RolePermissions.name(permission), roleName: name))
-        }
+        try await grant(design.permitted.filter { !found.permitted.contains($0) }, to: name)
         let wanted = Set(design.permitted.map(RolePermissions.name))
         try await cloud.revoke(found.permitted.filter { !wanted.contains(RolePermissions.name($0)) }, from: name)
         // Last: it says that all of it is done.

@@ -12,12 +12,17 @@ extension NetworkBuild {
             guard noted != TagNote(wanted) else { continue }
             try await write(noted.onTheWay(to: wanted), as: AWSTags.nodeRights, on: name)
             try await cloud.revoke(noted.items.filter { !wanted.contains($0) }, from: name)
-            for right in wanted {
-                let document = try RolePermissions.document(for: right, cluster: request.cluster, region: aws.region)
-                _ = try await aws.send(
-                    IAM.PutRolePolicyRequest(policyDocument: document, policyName: RolePermissions.name(right), roleName: name))
-            }
+            try await grant(wanted, to: name)
             try await write(TagNote(wanted), as: AWSTags.nodeRights, on: name)
+        }
+    }
+
+    /// Puts Slipway's policies for these into a role.
+    func grant(_ rights: [String], to role: String) async throws {
+        for right in rights {
+            let document = try RolePermissions.document(for: right, cluster: request.cluster, region: aws.region)
+            _ = try await aws.send(
+                IAM.PutRolePolicyRequest(policyDocument: document, policyName: RolePermissions.name(right), roleName: role))
         }
     }
 }
