@@ -30,11 +30,10 @@ public struct DeleteCluster: Sendable {
             if let state, !forgetsMachines {
                 try await Whereabouts.check(state, seen: seen, by: cloud, doing: "planning the delete", forgetting: true)
             }
-            var planned = try Planner.delete(
+            var plan = try Planner.delete(
                 identity, state: state, observation: seen, volumes: try await cloud.volumes(identity), deletingVolumes: deletingVolumes,
                 on: cloud.provider)
-            planned.warnings += try await cloud.remarks(onDeleting: identity)
-            let plan = planned
+            plan.warnings += try await cloud.remarks(onDeleting: identity)
             preview(plan)
             guard yes, !plan.isEmpty else { return OperationResult(plan: plan, report: nil) }
             // Without a state there is nothing to write down: the tags say again what is left after a kill.
