@@ -15,7 +15,7 @@ public enum Simulation {
     public static func stage(_ store: any StateStore, _ variable: (String) -> String?) throws -> Stage {
         let location = URL(string: store.location)
         let folder = location?.isFileURL == true ? location?.path ?? "." : "."
-        let file = WorldFile(path: variable("SLIPWAY_SIMULATED_WORLD") ?? "\(folder)/.simulated-world.json")
+        let path = variable("SLIPWAY_SIMULATED_WORLD") ?? "\(folder)/.simulated-world.json"
         let failpoints = try failpoints(variable)
         return Stage(store: failpoints.map { FailpointStore(store, failpoints: $0) } ?? store) { place in
             guard place.provider.isSimulated else {
@@ -28,6 +28,8 @@ public enum Simulation {
             }
             // Hosts are there to try upgrades on. The other one has only the release that tests boot.
             let releases = SupportedVersions.releases.prefix(place.provider == .simulatedHosts ? .max : 1)
+            // A WorldFile remembers what its one world has read, and a keeper asks for a new world in each round.
+            let file = WorldFile(path: path)
             let world = SimulatedWorld(provider: place.provider, versions: releases.map(\.booted), failpoints: failpoints, file: file)
             return Infrastructure(cloud: world, hosts: world, assets: { _, _ in world.assets }, connect: { world.connect($0) })
         }

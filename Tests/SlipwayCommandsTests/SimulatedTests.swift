@@ -1,5 +1,9 @@
+import ClusterModel
 import Foundation
+import Operations
 import SimulatedCloud
+import SimulatedProgram
+import StateStore
 import TestSupport
 import Testing
 
@@ -37,6 +41,20 @@ import Testing
             #expect(asked.code == 77)
             let deleted = await shell.run("delete", "cluster", "demo", "--cloud", "simulated", "--uid", String(uid), "--yes")
             #expect(deleted.code == 0, "\(deleted.messages)")
+        }
+    }
+
+    @Test func eachRoundOfAKeeperSeesTheWorld() async throws {
+        try await Shell.with { shell in
+            #expect(await shell.run(Self.create).code == 0)
+            let store = FileStateStore(root: "\(shell.folder)/state", keyFile: KeyFile(path: "\(shell.folder)/key"))
+            let state = try #require(try await store.readState("demo"))
+            let stage = try Simulation.stage(store) { _ in nil }
+            for round in 1...2 {
+                let infrastructure: Infrastructure? = try stage.infrastructure(state.place)
+                let seen = try await infrastructure?.cloud.observe(state.identity)
+                #expect(seen?.machines.count == 3, "round \(round)")
+            }
         }
     }
 
