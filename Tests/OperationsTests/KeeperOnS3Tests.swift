@@ -1,0 +1,37 @@
+import ClusterModel
+import Foundation
+import StateStore
+import TestSupport
+import Testing
+
+@testable import Operations
+
+@Suite(.enabled(if: S3Server.python != nil, "$SLIPWAY_TEST_S3_PYTHON names a Python with the server")) struct KeeperOnS3Tests {
+    /// The test plays the keeper's side: `KeeperTests` has the pass that gives way.
+    @Test func aCommandAsksForTheKeepersLockAndGetsIt() async throws {
+        let server = try S3Server.shared
+        var environment = server.environment
+        // The lock must not end by itself, however busy the host is.
+        environment["SLIPWAY_S3_LEASE"] = "3600"
+        let store = try S3StateStore(bucket: server.bucket, prefix: UUID().uuidString.lowercased(), environment: environment)
+        let files = KeeperFiles("demo", in: store)
+        let keeper = LockInfo.current(operation: files.operation, version: "0")
+        try await files.save(KeeperStatus(uid: "0123abcd", keeper: keeper, time: Date(), phase: .repairing, detail: ""))
+        let held: any StateSession = try await store.lock("demo", as: keeper, timeout: .zero, waiting: { _ in })
+        let givingWay = Task<Void, any Error> {
+            while try await files.request().isEmpty { try await Task.sleep(for: .milliseconds(50)) }
+            await held.release()
+        }
+        defer { givingWay.cancel() }
+        try await Bench.with { bench in
+            var context = bench.context
+            context.store = store
+            let session = try await context.lock("demo", as: LockInfo.current(operation: "update cluster demo", version: "0"))
+            await session.release()
+            #expect(context.lockTimeout == .zero)
+            #expect(bench.events.all.contains { $0.message.contains("waiting for the lock") && $0.message.contains(files.operation) })
+        }
+        let request = try await files.request()
+        #expect(!request.isEmpty)
+    }
+}
