@@ -63,6 +63,12 @@ import Testing
         #expect(board.stuck == ["demo"])
     }
 
+    @Test func aPassThatGivesWaySaysNothingOfCtrlC() {
+        let event = RunEvent(time: Date(timeIntervalSince1970: 0), elapsed: 0, kind: .interrupted, message: "leaving out 4")
+        let line = EventLines.text(event, page: Page(width: 80, color: false, height: nil), namesCtrlC: false)
+        #expect(line == "00:00.0  stop    interrupted: leaving out 4")
+    }
+
     @Test func aPortThatIsTakenIsAnError() async throws {
         let board = KeeperBoard(now: { Date() })
         let server = try await StatusServer(port: 0, board: board)

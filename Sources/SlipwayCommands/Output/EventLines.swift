@@ -7,19 +7,21 @@ struct EventLines: Sendable {
     let console: Console
     let json: Bool
     var level = LogLevel.info
+    /// False for a keeper: commands and pauses interrupt its runs, too, and nobody has pressed a key then.
+    var namesCtrlC = true
 
     func show(_ event: RunEvent) {
         guard LogLevel(of: event) <= level else { return }
         if json {
             console.emit(JSONLines.encoded(event))
-        } else if let line = EventLines.text(event, page: console.messages, reasons: level == .debug) {
+        } else if let line = EventLines.text(event, page: console.messages, reasons: level == .debug, namesCtrlC: namesCtrlC) {
             console.say(line)
         }
     }
 
     /// Nil for events that a person need not see.
     /// - Parameter reasons: whether the start of a step says why it is in the plan.
-    static func text(_ event: RunEvent, page: Page, reasons: Bool = false) -> String? {
+    static func text(_ event: RunEvent, page: Page, reasons: Bool = false, namesCtrlC: Bool = true) -> String? {
         let what = [event.action?.rawValue, event.address?.description].compactMap { $0 }.joined(separator: " ")
         let message = event.message.replacing("\n", with: " ")
         func line(_ label: String, _ style: Page.Style, _ text: String) -> String {
@@ -43,7 +45,9 @@ struct EventLines: Sendable {
             return line("ok", .green, "\(what) (\(note))\(count)\(left ?? "")")
         case .stepFailed: return line("failed", .red, "\(what): \(message)")
         case .stepSkipped: return line("skip", .yellow, "\(what): \(message)")
-        case .interrupted: return line("stop", .yellow, "interrupted: \(message); press Ctrl-C again to leave at once")
+        case .interrupted:
+            let advice = namesCtrlC ? "; press Ctrl-C again to leave at once" : ""
+            return line("stop", .yellow, "interrupted: \(message)\(advice)")
         case .message: return line("", .dim, message)
         }
     }

@@ -54,7 +54,7 @@ struct ServeRun: AsyncParsableCommand {
 
     private func serve(in surroundings: Surroundings) async throws {
         let console = surroundings.console
-        let lines = EventLines(console: console, json: output == .json, level: store.logLevel)
+        let lines = EventLines(console: console, json: output == .json, level: store.logLevel, namesCtrlC: false)
         let show: @Sendable (RunEvent) -> Void = { event in
             // What the keeper says belongs to no run, and so has no time since its start.
             guard !lines.json, event.kind == .message else { return lines.show(event) }
