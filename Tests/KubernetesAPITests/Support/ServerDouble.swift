@@ -1,3 +1,4 @@
+import Glibc
 import NIOCore
 import NIOHTTP1
 import NIOPosix
@@ -34,7 +35,7 @@ final class ServerDouble: Sendable {
         tls.shutdownTimeout = .milliseconds(500)
         let context = try NIOSSLContext(configuration: tls)
         let connections = Connections()
-        let listener = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+        let bootstrap = ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
             .serverChannelOption(ChannelOptions.socketOption(.so_reuseaddr), value: 1)
             .childChannelInitializer { channel in
                 connections.add(channel)
@@ -45,9 +46,15 @@ final class ServerDouble: Sendable {
                     try pipeline.addHandler(Player(script: script))
                 }
             }
-            .bind(host: "127.0.0.1", port: port).get()
-        return ServerDouble(
-            script: script, port: listener.localAddress?.port ?? 0, listener: listener, connections: connections)
+        while true {
+            do {
+                let listener = try await bootstrap.bind(host: "127.0.0.1", port: port).get()
+                return ServerDouble(script: script, port: listener.localAddress?.port ?? 0, listener: listener, connections: connections)
+            } catch let error as IOError where error.errnoCode == EADDRINUSE && port != 0 {
+                // A child that another test is starting holds a copy of the last server's socket for a moment.
+                try await Task.sleep(for: .milliseconds(10))
+            }
+        }
     }
 
     /// Closes the listener and all connections.
