@@ -18,6 +18,18 @@ struct AWSLongTests {
         }
     }
 
+    @Test("no request to the API fails while the control plane is replaced behind its load balancer")
+    func theAPIAnswersThroughARoll() async throws {
+        try await onBench { bench in
+            try await AWSWorld.with(bench) { world in
+                let cluster = AWSCluster(store: Store(bench: bench, name: "state-api", world: world), world: world)
+                try await cluster.create()
+                try await cluster.expectAPIRolledWithoutFailure()
+                try await cluster.delete()
+            }
+        }
+    }
+
     @Test("a spot pool takes the type and zone that AWS has, a notice moves its pods, and STS takes their tokens")
     func aSpotPoolLives() async throws {
         try await onBench { bench in

@@ -131,6 +131,20 @@ struct AWSCluster: Sendable {
         try await store.expectHealthy(Self.name, wait: "8m")
     }
 
+    /// The control plane moves to another instance type while somebody asks the API all the time.
+    func expectAPIRolledWithoutFailure() async throws {
+        let old = try await machines("control-plane")
+        try await store.slipway("set", "cluster", Self.name, "spec.controlPlane.instanceType=t3.large").expect(0)
+        // A slow answer of a busy host is no failure. A machine that has gone gives none at all.
+        let probe = try await APIProbe.during(Self.name, on: bench, in: world, patience: 15) {
+            try await store.slipway("rolling-update", "cluster", Self.name, "--yes").expect(0)
+        }
+        try check(probe.failed == 0, "\(probe.failed) requests to the API failed")
+        let new = try await machines("control-plane")
+        try check(new.count == 3 && Set(new).isDisjoint(with: old), "the control plane is now \(new)")
+        try await store.expectHealthy(Self.name, wait: "8m")
+    }
+
     /// Gives `body` the address of a load balancer in front of the traffic's Service. It goes with the cluster.
     private func withLoadBalancer<Result>(_ body: (String) async throws -> Result) async throws -> Result {
         var result: Result?

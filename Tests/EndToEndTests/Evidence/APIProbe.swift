@@ -9,9 +9,14 @@ struct APIProbe: Decodable, Sendable {
     var longestGap: Double
 
     /// Probes while `body` runs.
-    static func during(_ cluster: String, on bench: Bench, _ body: () async throws -> Void) async throws -> APIProbe {
+    /// - Parameters:
+    ///   - world: where the API has a name that only this world knows.
+    ///   - patience: seconds after which a request has failed.
+    static func during(
+        _ cluster: String, on bench: Bench, in world: AWSWorld? = nil, patience: Int = 1, _ body: () async throws -> Void
+    ) async throws -> APIProbe {
         let stop = "\(bench.folder)/probe-\(UUID().uuidString)"
-        let result = try await bench.run("python3", ["-c", script, cluster, stop]) { probe in
+        func meanwhile(_ probe: RunningProgram) async throws {
             _ = try await until("the probe has its first answer") { probe.errors.contains("began") ? true : nil }
             do {
                 try await body()
@@ -20,6 +25,13 @@ struct APIProbe: Decodable, Sendable {
                 throw error
             }
             try Data().write(to: URL(filePath: stop))
+        }
+        let arguments = ["-c", script, cluster, stop, "\(patience)"]
+        let result: ProgramResult
+        if let world {
+            result = try await world.run("python3", arguments) { try await meanwhile($0) }
+        } else {
+            result = try await bench.run("python3", arguments) { try await meanwhile($0) }
         }
         let found = try result.expect(0).json(APIProbe.self)
         try check(found.answered > 0, "the probe got no answer")
@@ -31,7 +43,7 @@ struct APIProbe: Decodable, Sendable {
 
     private static let script = """
         import base64, http.client, json, os, ssl, subprocess, sys, tempfile, time
-        cluster, stop = sys.argv[1:]
+        cluster, stop, patience = sys.argv[1:]
         config = json.loads(subprocess.check_output(
             ['kubectl', '--context', cluster, 'config', 'view', '--raw', '--minify', '-o', 'json']))
         authority, user = config['clusters'][0]['cluster'], config['users'][0]['user']
@@ -49,7 +61,7 @@ struct APIProbe: Decodable, Sendable {
         while not os.path.exists(stop):
             began = time.monotonic()
             try:
-                connection = http.client.HTTPSConnection(host, int(port), timeout=1, context=context)
+                connection = http.client.HTTPSConnection(host, int(port), timeout=int(patience), context=context)
                 connection.request('GET', '/api/v1/namespaces/kube-system')
                 answer = connection.getresponse()
                 answer.read()
