@@ -35,9 +35,7 @@ public struct KeeperLook: Sendable, Equatable {
     /// Whether the last run was a `stop`.
     public var wasStopped = false
     public var makesMachines = true
-    /// Pools with a `max`.
-    public var scaled: Set<String> = []
-    /// The `max` of each.
+    /// The `max` of each pool that scales.
     public var maxima: [String: Int] = [:]
     /// What cluster-autoscaler is waiting for.
     public var wishes: [KeeperRepair] = []
@@ -50,6 +48,7 @@ public struct KeeperLook: Sendable, Equatable {
 
     var leaving: Set<String> { Set(wishes.flatMap(\.machines)) }
 
+    func scales(_ pool: String) -> Bool { maxima[pool] != nil }
     func members(of pool: String) -> [Machine] { machines.filter { $0.pool == pool } }
     func surplus(of pool: String) -> Int { members(of: pool).count - counts[pool, default: 0] }
     func isWhole(_ pool: String) -> Bool {
@@ -84,7 +83,6 @@ extension KeeperLook {
         self.init(
             cluster: state.name, machines: machines,
             counts: Dictionary(state.desired.spec.pools.map { ($0.name, state.size(of: $0)) }, uniquingKeysWith: { first, _ in first }))
-        scaled = Set(state.desired.spec.pools.filter(\.scales).map(\.name))
         for pool in state.desired.spec.pools { maxima[pool.name] = pool.maximum }
         self.wishes = wishes
         begun = isRotating ? "a rotation of keys" : Self.begun(state)

@@ -71,7 +71,7 @@ public struct KeeperRules: Sendable {
         for pool in look.pools {
             let own = history.unfinished.first { $0.pool == pool }
             let hasOthers = look.members(of: pool).contains { $0.isNew && own?.made.contains($0.name) != true }
-            if (hasOthers && !look.scaled.contains(pool)) || abs(look.surplus(of: pool)) > (own?.machines.count ?? 0) {
+            if (hasOthers && !look.scales(pool)) || abs(look.surplus(of: pool)) > (own?.machines.count ?? 0) {
                 return .needsPerson("a command has not finished its work on pool \(pool); see: \(update)")
             }
         }

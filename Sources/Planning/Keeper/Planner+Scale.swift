@@ -3,7 +3,7 @@ import ClusterModel
 extension KeeperLook {
     /// What is to be done about the size of a pool, removals first.
     func scaling(of pool: String) -> [KeeperRepair] {
-        guard scaled.contains(pool) else { return [] }
+        guard scales(pool) else { return [] }
         let own = wishes.filter { $0.pool == pool }
         let removals = own.filter { $0.kind == .shrink }
         let wished: Int? = own.first { $0.kind == .grow }?.size
