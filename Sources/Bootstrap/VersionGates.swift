@@ -28,6 +28,8 @@ struct VersionGates: Sendable {
     var configuresTaints: Bool { version.isAtLeast(1, 23) }
     /// The field is known from 1.22 on, but until 1.25 only behind a feature gate that is off.
     var hasSeccompDefault: Bool { version.isAtLeast(1, 25) }
+    /// A kubelet that starts looks ten times a second whether it is ready. Before 1.26 it looks once, when it gets its pod range.
+    var reportsUntilReady: Bool { version.isAtLeast(1, 26) }
     /// Kubelet refuses cgroup v1 hosts unless told otherwise. The field is known from 1.31 on.
     var hasFailCgroupV1: Bool { version.isAtLeast(1, 31) }
     /// Keeps kubelet's image garbage collection from the pause image; later releases ask the runtime.

@@ -104,6 +104,7 @@ public struct ClusterDriver: Driver {
                 hint: "remove the foreign node, or the machine that registered it")
         }
         try await waitForStorage(name, cluster: cluster, context: context)
+        await waitForKubelet(of: registered, state: state)
         try await update(name, cluster: cluster, context: context) { node in
             NodePatch.design(design, on: node)
         }
@@ -131,12 +132,20 @@ public struct ClusterDriver: Driver {
         return try await cluster.nodes().contains(where: \.isReady)
     }
 
-    /// Kubelet reports itself again the moment it is given its pod range, and then only every ten seconds. Its CSINode object
-    /// is the last thing that it needs to be ready; a range given earlier costs those ten seconds. Without one it goes on.
+    /// Kubelet reports itself again the moment it is given its pod range, and then only every ten seconds. It needs its
+    /// CSINode object to be ready; a range given earlier costs those ten seconds. Without one it goes on.
     private func waitForStorage(_ name: String, cluster: any ClusterAccess, context: StepContext) async throws {
         _ = try await context.run.poll(every: .milliseconds(200), for: .seconds(5), ridingOut: { _ in }) {
             try await cluster.get(path: "/apis/storage.k8s.io/v1/csinodes/\(name)") == nil ? nil : true
         }
+    }
+
+    /// The same goes for a kubelet that is still starting. This only saves time, so a failure is none of the admission.
+    private func waitForKubelet(of node: NodeObservation, state: ClusterState) async {
+        guard node.podCIDR == nil, let entry = state.machines[node.name], let version = state.version(of: entry),
+            let script = KubeletStart.waitScript(for: node, version: version)
+        else { return }
+        _ = try? await machines.run(script, on: node.name, state: state, doing: "waiting for kubelet to start", timeout: .seconds(10))
     }
 
     /// A kubelet that has started again may say first that it is not ready. Until then its node shows what the one before it said. The

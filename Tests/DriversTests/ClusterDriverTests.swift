@@ -116,6 +116,18 @@ import Testing
             ])
     }
 
+    /// With its range it would report that it is not ready, and again only ten seconds later. 124: its journal did not say in time.
+    @Test(arguments: [Int32(0), Int32(124)]) func aKubeletThatStillStartsGetsItsRangeAfterwards(status: Int32) async throws {
+        var node = ClusterDriverTests.registered()
+        node.conditions[0].message = "[PLEG is not healthy: pleg has yet to be successful, CSINode is not yet initialized]"
+        let scene = Scene([node])
+        scene.hosts.on("kubelet main sync loop", status: status)
+        scene.hosts.on("ping -c 1 -W 2 10.244.21.1 ")
+        #expect(try await scene.driver().perform(step, in: scene.bench.context) == .changed)
+        let calls = scene.bench.log.all.filter { $0 != "api.nodes" }
+        #expect(Array(calls.dropFirst().prefix(2)) == ["demo-nodes-a-1: kubelet main sync loop", "api.patchNode demo-nodes-a-1"])
+    }
+
     /// A cloud's route may come late, and a node whose pods nobody reaches gets none.
     @Test(arguments: [(20, true), (1000, false)])
     func aNodeIsOpenOnceItsPodsAreReached(unansweredPings: Int, isOpened: Bool) async throws {

@@ -1,0 +1,17 @@
+import Bootstrap
+import ClusterModel
+import Testing
+
+@Suite struct KubeletStartTests {
+    private func script(_ message: String, minor: Int) -> String? {
+        let node = NodeObservation(name: "demo-nodes-a-1", conditions: [.init(type: "Ready", status: "False", message: message)])
+        return KubeletStart.waitScript(for: node, version: KubernetesVersion(major: 1, minor: minor, patch: 0))
+    }
+
+    @Test func onlyAnOldKubeletThatStillStartsIsWaitedFor() {
+        let starting = "PLEG is not healthy: pleg has yet to be successful"
+        #expect(script(starting, minor: 25) != nil)
+        #expect(script(starting, minor: 26) == nil)
+        #expect(script("CSINode is not yet initialized", minor: 25) == nil)
+    }
+}
