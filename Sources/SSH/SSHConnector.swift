@@ -21,17 +21,25 @@ struct ConnectAttempts {
 
     /// Waits before the next attempt: longer each time, up to two seconds, and not for the same time as others that
     /// were turned away at the same moment.
+    /// - Parameter mayBoot: whether there was not even a TCP connection, as to a machine that boots.
     /// - Throws: `SlipwayError` when no time is left for one.
-    mutating func pause(after reason: String, _ waiter: Waiter) throws {
+    mutating func pause(after reason: String, mayBoot: Bool = false, _ waiter: Waiter) throws {
         lastReason = reason
         onFailure?(reason, count)
-        let longest = min(2.0, 0.1 * Double(1 << min(max(0, count - 1), 5)))
+        let longest = Self.longestPause(after: count, waited: Deadline.now - start, mayBoot: mayBoot)
         let next = Deadline.now + .seconds(Double.random(in: longest / 2...longest))
         guard next < deadline else { throw unreachable }
         try waiter.sleep(until: next)
     }
 
-    /// The same, but the attempts end once they have together taken about as long as one may.
+    /// In seconds. Pauses that double spare a busy sshd, but would find a booting machine up to its whole boot time late.
+    static func longestPause(after count: Int, waited: Duration, mayBoot: Bool) -> Double {
+        let doubled: Double = min(2.0, 0.1 * Double(1 << min(max(0, count - 1), 5)))
+        let seconds: Double = waited / Duration.seconds(1)
+        return mayBoot ? min(doubled, max(0.1, seconds / 4)) : doubled
+    }
+
+    /// As `pause`, but the attempts end once they have together taken about as long as one may.
     mutating func pause(after failure: NoAnswer, connectTimeout: Duration, _ waiter: Waiter) throws {
         let since = firstUnanswered ?? failure.since
         firstUnanswered = since
@@ -86,7 +94,7 @@ struct SSHConnector: Sendable {
             } catch let failure as ConnectionFailure {
                 try attempts.pause(after: failure.reason, waiter)
             } catch let failure as TransportFailure {
-                try attempts.pause(after: failure.reason, waiter)
+                try attempts.pause(after: failure.reason, mayBoot: true, waiter)
             } catch let failure as NoAnswer {
                 try attempts.pause(after: failure, connectTimeout: options.connectTimeout, waiter)
             } catch let error as SlipwayError where error.code == .unreachable {
