@@ -61,7 +61,12 @@ struct RemoteScript {
         prologue = (sudo?.input ?? []) + travelling
         // The marker's own status says nothing about how the script's shell is called: `eval` in a subshell keeps an
         // `exit` or a syntax error from taking the marker with it.
+        // `timeout` kills only as long as this shell lives. So after SIGTERM it outlasts the script, whose children may still tidy up
+        // or ignore the signal, and then kills the group. It also outlasts its own "Terminated" on a connection that is gone. The
+        // subshell has none of these traps.
         let inner = """
+            trap : PIPE
+            trap 'trap "" TERM; sleep \(Self.graceSeconds); kill -KILL 0' TERM
             slipway_token=\(token)
             slipway_script=$(head -c \(travelling.count))
             case $slipway_script in *"#$slipway_token") ;; *) exit 1 ;; esac
@@ -79,10 +84,13 @@ struct RemoteScript {
             slipway_token=\(token)
             echo "\(ScriptMarkers.begin) $slipway_token $$"
             echo "\(ScriptMarkers.begin) $slipway_token $$" >&2
-            exec timeout -k 5 \(Self.remoteSeconds(timeout)) /bin/sh -c \(inner.shellQuoted)
+            exec timeout -k \(Self.graceSeconds) \(Self.remoteSeconds(timeout)) /bin/sh -c \(inner.shellQuoted)
             """
         command = Self.shell(outer, sudo: sudo)
     }
+
+    /// From SIGTERM to SIGKILL.
+    private static let graceSeconds = 5
 
     /// Longer than the caller waits, so that it is the caller who says that the time is over.
     static func remoteSeconds(_ timeout: Duration) -> Int64 { max(0, timeout.components.seconds) + 10 }

@@ -94,7 +94,8 @@ extension SSHTests {
         @Test func `Output beyond the limit ends the script`() async throws {
             try await TestServer.with(options: .patient { $0.outputLimit = 1 << 20 }) { server, hosts in
                 let error = try await #require(throws: SlipwayError.self) {
-                    try await hosts.run("echo $$ > \(server.folder)/pid; echo note >&2; exec cat /dev/zero", on: server.endpoint)
+                    try await hosts.run(
+                        "\(tellProcess(in: "\(server.folder)/pid")); echo note >&2; exec cat /dev/zero", on: server.endpoint)
                 }
                 #expect(error.retry == .permanent)
                 #expect(error.cause.contains("more output"))
@@ -123,7 +124,7 @@ extension SSHTests {
         @Test func `A script that runs out of time is ended, with its children, and its last lines are told`() async throws {
             try await TestServer.with { server, hosts in
                 let (error, seconds) = try await runOutOfTime(
-                    "sleep 600 & echo $! > \(server.folder)/child; echo still waiting >&2; echo $$ > \(server.folder)/pid; sleep 601",
+                    "sleep 600 & echo $! > \(server.folder)/child; echo still waiting >&2; \(tellProcess(in: "\(server.folder)/pid")); sleep 601",
                     server,
                     hosts)
                 #expect(error.code == .failed)
@@ -136,10 +137,11 @@ extension SSHTests {
             }
         }
 
-        @Test func `A script that ignores the request to end is killed`() async throws {
+        @Test(arguments: [false, true])
+        func `A script that ignores the request to end is killed, and so is such a child`(isChild: Bool) async throws {
             try await TestServer.with { server, hosts in
-                _ = try await runOutOfTime(
-                    "trap '' TERM; echo waiting >&2; echo $$ > \(server.folder)/pid; while :; do sleep 1; done", server, hosts)
+                let deaf = "trap '' TERM; echo waiting >&2; \(tellProcess(in: "\(server.folder)/pid")); exec sleep 900"
+                _ = try await runOutOfTime(isChild ? "(\(deaf)) & sleep 900" : deaf, server, hosts)
                 let pid = try #require(process(in: "\(server.folder)/pid"))
                 #expect(await eventually { !isAlive(pid) })
             }
@@ -148,7 +150,8 @@ extension SSHTests {
         @Test func `A cancelled call ends its script promptly`() async throws {
             try await TestServer.with { server, hosts in
                 let call = Task {
-                    try await hosts.run("echo $$ > \(server.folder)/pid; sleep 600", on: server.endpoint, timeout: .seconds(700))
+                    try await hosts.run(
+                        "\(tellProcess(in: "\(server.folder)/pid")); sleep 600", on: server.endpoint, timeout: .seconds(700))
                 }
                 #expect(await eventually { process(in: "\(server.folder)/pid") != nil })
                 let pid = try #require(process(in: "\(server.folder)/pid"))

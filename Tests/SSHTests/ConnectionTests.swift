@@ -17,7 +17,8 @@ extension SSHTests {
             try await TestServer.with { server, hosts in
                 let call = Task {
                     try await hosts.run(
-                        "echo working >&2; echo $$ > \(server.folder)/pid; \(Self.tellSession(in: server.folder)); exec sleep 600",
+                        "echo working >&2; \(tellProcess(in: "\(server.folder)/pid")); "
+                            + "\(Self.tellSession(in: server.folder)); exec sleep 600",
                         on: server.endpoint, timeout: .seconds(700))
                 }
                 // It outlives its connection.

@@ -38,6 +38,9 @@ func text(of path: String) -> String? {
     contents(of: path).map { String(decoding: $0, as: UTF8.self) }
 }
 
+/// Writes the process that runs this line into a file. `$$` would be the shell around the script.
+func tellProcess(in path: String) -> String { "read -r own rest < /proc/self/stat; echo $own > \(path)" }
+
 /// The process that a script wrote into this file, once all of the line is there.
 func process(in path: String) -> pid_t? {
     guard let line = text(of: path), line.hasSuffix("\n") else { return nil }
