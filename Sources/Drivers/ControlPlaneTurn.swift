@@ -30,7 +30,7 @@ struct ControlPlaneTurn {
         guard isReady == nil else { return }
         throw SlipwayError(
             .refused, doing: "changing a control plane node", cause: lines.last ?? "the others are not healthy",
-            hint: "nothing was changed here; slipway validate cluster \(state.name) says what the other one lacks. To replace it, power it "
+            hint: "nothing restarted here; slipway validate cluster \(state.name) says what the other one lacks. To replace it, power it "
                 + "off first: slipway ssh \(state.name) NAME -- systemctl poweroff; then: "
                 + "slipway rolling-update cluster \(state.name) --machine NAME --yes")
     }

@@ -52,7 +52,14 @@ extension MachineDriver {
         let delivered = try await login.run(
             NodeDelivery.script(), on: machine, state: state, doing: "delivering its content", input: archive, timeout: .seconds(120))
         let changed = NodeDelivery.changedFiles(in: delivered.text)
-        try await execute(content.effects(ofChanged: changed), on: machine, state: state, context: context)
+        let effects = content.effects(ofChanged: changed)
+        if let endpoint = try await endpointToLeave(restarting: effects.restart, on: machine, facts: facts, state: state) {
+            try await outside(endpoint, machine: machine, state: state, context: context) {
+                try await execute(effects, on: machine, state: state, context: context)
+            }
+        } else {
+            try await execute(effects, on: machine, state: state, context: context)
+        }
         let manifest = ContentManifest(
             content, delivered: files, keeping: kept, certificatesUntil: expiries.min().map { Int($0.timeIntervalSince1970) },
             secrets: secrets.mark)

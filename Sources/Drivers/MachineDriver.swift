@@ -74,12 +74,8 @@ public struct MachineDriver: Driver {
         try await turn?.checkRest()
         if let endpoint, services.contains(.apiAddress) {
             services.removeAll { $0 == .apiAddress }
-            context.progress("leaving the API's endpoint")
             // First of all: nobody is to be led to what has stopped.
-            try await endpoint.leaveEndpoint(state.identity, machine: machine)
-            let wait = TargetWait(endpoint)
-            try await wait.untilDraining(machine, state: state, context: context)
-            try await wait.untilGone(machine, state: state, context: context)
+            try await leave(endpoint, machine: machine, state: state, context: context)
             // That may have taken minutes.
             if !services.isEmpty { try await turn?.checkRest() }
         }

@@ -28,7 +28,7 @@ struct ServiceStart {
         return .changed
     }
 
-    private func waitUntilRouted(to machine: String, by endpoint: any Cloud, state: ClusterState, context: StepContext) async throws {
+    func waitUntilRouted(to machine: String, by endpoint: any Cloud, state: ClusterState, context: StepContext) async throws {
         let lines = ProgressOnChange(context.progress)
         let isRouted = try await context.run.poll(every: .seconds(3), for: Self.endpointPatience, ridingOut: { lines.say($0.cause) }) {
             if try await endpoint.endpointRoutes(state.identity, to: machine) { return true }

@@ -18,7 +18,7 @@ struct AWSLongTests {
         }
     }
 
-    @Test("no request to the API fails while the control plane is replaced behind its load balancer")
+    @Test("no request to the API fails while the control plane is replaced, or restarts, behind its load balancer")
     func theAPIAnswersThroughARoll() async throws {
         try await onBench { bench in
             try await AWSWorld.with(bench) { world in

@@ -185,6 +185,60 @@ import Testing
         }
     }
 
+    // MARK: Restarts of API servers
+
+    /// With further flags for API servers.
+    private static func restarting(controlPlane: Int = 3) -> Cluster {
+        var cluster = spec(controlPlane: controlPlane)
+        cluster.spec.access.oidc = OIDCSpec(issuer: "https://login.example.com", clientID: "slipway")
+        return cluster
+    }
+
+    /// Who has left the endpoint, restarted services and joined it, in that order.
+    private func turns(_ bench: Bench) -> [String] {
+        bench.world.changes.all.compactMap { change -> String? in
+            if change.contains("try-restart") { return String(change.prefix { $0 != ":" }) }
+            return change.hasPrefix("leaveEndpoint") || change.hasPrefix("joinEndpoint") ? change : nil
+        }
+    }
+
+    @Test func eachAPIServerRestartsOutsideOfTheEndpoint() async throws {
+        try await withCluster { bench in
+            bench.world.changes.clear()
+            try await bench.update(Self.restarting())
+            let expected: [String] = Self.controlPlane.flatMap { ["leaveEndpoint \($0)", "run on \($0)", "joinEndpoint \($0)"] }
+            #expect(turns(bench) == expected)
+        }
+    }
+
+    @Test func theOnlyAPIServerRestartsWhereItIs() async throws {
+        try await withCluster { bench in
+            try await bench.update(Self.spec(controlPlane: 1))
+            bench.world.changes.clear()
+            try await bench.update(Self.restarting(controlPlane: 1))
+            let seen = turns(bench)
+            #expect(seen.count == 1 && seen.first?.hasPrefix("run on") == true, "\(seen)")
+        }
+    }
+
+    /// A run that cannot join any more leaves what a kill does: before the restart, or after it.
+    @Test(arguments: [["try-restart"], ["try-restart", "joinEndpoint"], ["joinEndpoint"]])
+    func aRestartThatBreaksOffIsFinishedByTheNextUpdate(_ failing: [String]) async throws {
+        try await withCluster { bench in
+            bench.world.fail { change, _ in
+                guard failing.contains(where: { change.contains($0) }) else { return nil }
+                return SlipwayError(.failed, doing: "testing", cause: "it broke off")
+            }
+            try await expectError(.failed) { try await bench.update(Self.restarting()) }
+            let left: [String] = failing.contains("joinEndpoint") ? Array(Self.controlPlane.dropFirst()) : Self.controlPlane
+            #expect(try await endpoint(bench) == left)
+            bench.world.fail(nil)
+            try await bench.update(Self.restarting())
+            #expect(try await endpoint(bench) == Self.controlPlane)
+            #expect(try await bench.update().plan.isEmpty)
+        }
+    }
+
     // MARK: A lost state
 
     @Test func aLostStateIsRebuiltAndTheHostKeyIsAskedFor() async throws {
