@@ -7,10 +7,10 @@ import Foundation
 extension AWSCloud {
     public func lack(ofIssuer request: IssuerRequest) async throws -> String? {
         try await at(Address(.cluster, request.cluster.name), doing: "looking at the issuer of its tokens") { () async throws -> String? in
+            // First, so that any answer proves the right to look for it.
+            let found = try await identityProvider(try await providerARN(request.issuer.url))
             if let lack = try await lackOfDocuments(request) { return lack }
-            guard let provider = try await identityProvider(try await providerARN(request.issuer.url)) else {
-                return "IAM has no identity provider for it"
-            }
+            guard let provider = found else { return "IAM has no identity provider for it" }
             return provider.clientIDList.contains(TokenIssuer.audience) ? nil : Self.lackOfAudience
         }
     }

@@ -13,7 +13,11 @@ struct IssuerSteps {
         }
         // The intent is durable first: a delete finds it also after a kill, and when the spec has changed since.
         let note = state.issuerNote.publishing(request.issuer)
-        if note != state.issuers { try await context.record(.issuers(note)) }
+        if note != state.issuers {
+            // Whoever may not look creates nothing, and their delete could never confirm that what is noted is gone.
+            _ = try await cloud.lack(ofIssuer: request)
+            try await context.record(.issuers(note))
+        }
         try await cloud.publishIssuer(request)
         return .changed
     }

@@ -86,8 +86,10 @@ extension Planner {
     /// What a delete withdraws; nil for a cluster that never had an issuer.
     static func withdrawal(of state: ClusterState) -> CloudAction? {
         var note = state.issuerNote
-        // A state that was rebuilt has not noted it.
-        if state.network != nil, let issuer = TokenIssuer(state.desired.spec, uid: state.uid) { note = note.publishing(issuer) }
+        // A state that was rebuilt has not noted where it is published. One that API servers do not accept may only have been set.
+        if state.network != nil, let issuer = TokenIssuer(state.desired.spec, uid: state.uid), note.accepted.contains(issuer.url) {
+            note = note.publishing(issuer)
+        }
         guard !note.providers.isEmpty || !note.stores.isEmpty else { return nil }
         return CloudAction.withdrawIssuers(providers: note.providers, stores: note.stores)
     }

@@ -83,6 +83,14 @@ struct IssuerTests {
         #expect(gone?.code == "NoSuchEntity")
     }
 
+    @Test func aLookFailsWithoutTheRightToReadProvidersAlsoBeforeThereAreDocuments() async throws {
+        let account = try await Account()
+        let cloud = try account.cloud(lacking: "GetOpenIDConnectProvider")
+        let wanted = try request(try ClusterSecrets.generate(clusterName: "demo", now: Date()))
+        let denied = await #expect(throws: SlipwayError.self) { try await cloud.lack(ofIssuer: wanted) }
+        #expect(denied?.cause.contains("AccessDenied") == true)
+    }
+
     @Test func aClosedBucketIsNamedAndAnothersProviderStays() async throws {
         let account = try await Account()
         let cloud = try account.cloud()

@@ -103,6 +103,18 @@ import Testing
         #expect(try plan(world, facts).steps.map(\.action.name) == [.publishIssuer])
     }
 
+    @Test func aDeleteWithdrawsTheIssuerOfARebuiltStateAndNoneThatWasOnlySet() throws {
+        var world = World(cluster(store: nil))
+        try world.converge()
+        let wanted = cluster(store: "s3://tokens")
+        world.state.apply(.desired(wanted))
+        #expect(Planner.withdrawal(of: world.state) == nil)
+
+        var rebuilt = ClusterState(lineage: world.state.lineage, uid: world.state.uid, desired: wanted)
+        rebuilt.network = world.state.network
+        #expect(Planner.withdrawal(of: rebuilt) == CloudAction.withdrawIssuers(providers: [Self.url], stores: ["s3://tokens"]))
+    }
+
     @Test func anEarlierIssuerGoesWithTheOldKeyOrWithTheCluster() throws {
         var world = World(cluster(store: "s3://tokens"))
         try world.converge()

@@ -96,6 +96,7 @@ public protocol Cloud: Sendable {
     func deleteVolume(_ cluster: ClusterIdentity, id: String) async throws
 
     /// How what the cloud sees of the issuer of the cluster's tokens differs from the request; nil where it does not. Reads only.
+    /// Throws for somebody who may not see whether the cloud trusts it.
     func lack(ofIssuer request: IssuerRequest) async throws -> String?
     /// Has the cloud take tokens that these keys have signed, and no others. Does nothing where pods have no roles.
     func publishIssuer(_ request: IssuerRequest) async throws

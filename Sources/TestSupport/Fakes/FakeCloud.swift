@@ -6,6 +6,7 @@ public final class FakeCloud: Cloud {
         public var preflight: (@Sendable (Cluster) async throws -> Void)?
         public var remarks: (@Sendable (Cluster) async throws -> [String])?
         public var checkRights: (@Sendable (Cluster) async throws -> [String])?
+        public var lackOfIssuer: (@Sendable (IssuerRequest) async throws -> String?)?
         public var remarksOnDeleting: [String] = []
         public var instanceTypes: (@Sendable () async throws -> [InstanceOffer])?
         public var observe: (@Sendable (ClusterIdentity) async throws -> CloudObservation)?
@@ -66,6 +67,8 @@ public final class FakeCloud: Cloud {
     public func checkRights(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] {
         try await answers.checkRights?(spec) ?? []
     }
+
+    public func lack(ofIssuer request: IssuerRequest) async throws -> String? { try await answers.lackOfIssuer?(request) }
 
     public func remarks(on spec: Cluster) async throws -> [String] {
         try await noted("remarks \(spec.name)", answers.remarks)(spec)

@@ -1,0 +1,28 @@
+import ClusterModel
+import PKI
+import TestSupport
+import Testing
+
+@testable import Drivers
+
+@Suite struct IssuerStepsTests {
+    @Test(arguments: [true, false]) func anIssuerIsNotedOnlyByWhoeverMayLookForIt(_ mayLook: Bool) async throws {
+        var state = Fixtures.state([Fixtures.machine(.controlPlane)])
+        var aws = AWSCloudSpec(region: "us-east-1")
+        aws.issuerStore = "s3://tokens"
+        state.desired.spec.cloud = CloudSpec(provider: .aws, aws: aws)
+        let bench = StepBench(state)
+        let cloud = FakeCloud { answers in
+            answers.lackOfIssuer = { _ in
+                guard mayLook else { throw SlipwayError(.unreachable, doing: "looking", cause: "no right") }
+                return "nothing is there"
+            }
+        }
+        let secrets = try await Sample.secretsCache().secrets()
+        let outcome = try? await IssuerSteps(cloud: cloud, context: bench.context).publish(secrets)
+        let note = await bench.context.state().issuerNote
+        let count: Int = mayLook ? 1 : 0
+        #expect((outcome != nil) == mayLook)
+        #expect(note.providers.count == count && note.stores.count == count)
+    }
+}
