@@ -1,12 +1,16 @@
 import AWSAPI
 import AWSRequests
 public import ClusterModel
+import Synchronization
 
 extension AWSCloud {
     /// What goes with the network without being a part of it, and what stays.
     public func remarks(onDeleting cluster: ClusterIdentity) async throws -> [String] {
         try await at(Address(.network, cluster.name), doing: "looking for what was created for the cluster") {
-            let left = try await Leftovers.read(cluster, try await inventory(cluster), aws)
+            // The plan that these remarks go with was just made from it.
+            let observed: AWSInventory? = known.withLock { $0.observed.removeValue(forKey: cluster.uid) }
+            let found: AWSInventory = if let observed { observed } else { try await inventory(cluster) }
+            let left = try await Leftovers.read(cluster, found, aws)
             guard !left.words.isEmpty else { return left.doubts }
             return ["these were created for the cluster, and go with its network: \(left.words.joined(separator: ", "))"] + left.doubts
         }

@@ -2,11 +2,13 @@ import AWSAPI
 import AWSRequests
 public import ClusterModel
 import Foundation
+import Synchronization
 
 extension AWSCloud {
     public func observe(_ cluster: ClusterIdentity) async throws -> CloudObservation {
         try await at(Address(.cluster, cluster.name), doing: "observing AWS") {
             let inventory = try await inventory(cluster)
+            known.withLock { $0.observed[cluster.uid] = inventory }
             var observation = CloudObservation(machines: inventory.machines, routes: inventory.podRoutes)
             if let id = inventory.vpc?.vpcId, let cidr = inventory.vpc?.cidrBlock.flatMap({ IPv4CIDR($0) }) {
                 // Half a network has no endpoint yet; a planner sees that by its parts.

@@ -21,6 +21,8 @@ public final class AWSCloud: Cloud {
         var networks: [String: NetworkIDs] = [:]
         /// By the cluster's uid, and the machine's name.
         var instances: [String: [String: String]] = [:]
+        /// By the cluster's uid: what `observe` read last. Only remarks use it, and only once: whatever acts reads anew.
+        var observed: [String: AWSInventory] = [:]
         /// By target group, for a moment.
         var healthy: [String: (asked: Date, instances: Set<String>)] = [:]
         /// By the cluster's uid, for a moment: those of Services.

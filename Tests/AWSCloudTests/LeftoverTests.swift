@@ -79,6 +79,21 @@ struct LeftoverTests {
         #expect(alone.contains("VPC endpoint \(endpoint)"))
     }
 
+    @Test func `Remarks on a delete use the observation, and the removal looks again`() async throws {
+        let account = try await Account()
+        _ = try await ownNetwork(account)
+        let cloud = try account.cloud()
+        _ = try await cloud.observe(Sample.identity)
+        let looks: Int = try #require(cloud.calls?["IAM.GetInstanceProfile"])
+        _ = try await cloud.remarks(onDeleting: Sample.identity)
+        #expect(cloud.calls?["IAM.GetInstanceProfile"] == looks)
+
+        _ = try await cloud.observe(Sample.identity)
+        _ = try await account.cloud().createMachine(Sample.machine(Sample.controlPlaneNode, .controlPlane))
+        let held = await #expect(throws: SlipwayError.self) { try await cloud.deleteNetwork(Sample.identity) }
+        #expect(held?.code == .refused)
+    }
+
     @Test func `An operator who may not remove GuardDuty's endpoint removes the rest, and is told of it`() async throws {
         let account = try await Account()
         let before = try await account.listing()
