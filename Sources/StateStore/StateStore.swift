@@ -87,15 +87,6 @@ public struct KeptState: Sendable, Equatable {
 
 extension StateStore {
     public func id() async throws -> String? { nil }
-
-    /// Takes the lock, hands the session to `body` and releases it, also when `body` throws.
-    public func withLock<Result: Sendable>(
-        _ cluster: String, as owner: LockInfo, timeout: Duration = .zero, waiting: @Sendable (LockInfo?) -> Void = { _ in },
-        _ body: (any StateSession) async throws -> Result
-    ) async throws -> Result {
-        let session = try await lock(cluster, as: owner, timeout: timeout, waiting: waiting)
-        return try await session.releasing { try await body(session) }
-    }
 }
 
 extension StateSession {

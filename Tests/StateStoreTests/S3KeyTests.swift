@@ -1,6 +1,7 @@
 import AWSAPI
 import ClusterModel
 import Foundation
+import TestSupport
 import Testing
 
 @testable import StateStore
