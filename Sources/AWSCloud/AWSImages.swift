@@ -73,7 +73,7 @@ extension AWSCloud {
     }
 
     private func whyUnlisted(isDefault: Bool) -> String {
-        let partition = (try? AWSPartition(region: aws.region)) ?? AWSPartition.standard
+        let partition = AWSPartition(assumedFor: aws.region)
         if isDefault, partition != .standard { return "accounts have other ids in China and GovCloud: set spec.cloud.aws.image" }
         return "or the account's Allowed AMIs hide it: aws ec2 get-allowed-images-settings"
     }

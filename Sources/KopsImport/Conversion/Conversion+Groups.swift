@@ -119,7 +119,7 @@ extension Conversion {
                 ledger.record(image, .lost("all machines run \(debian): aws.image can name one image for all, of Debian or Ubuntu"))
             }
         }
-        if aws.image == nil, aws.region.hasPrefix("cn-") || aws.region.hasPrefix("us-gov-") {
+        if aws.image == nil, AWSPartition(assumedFor: aws.region) != .standard {
             notes.append("create finds no default image in China and GovCloud: set aws.image")
         }
     }

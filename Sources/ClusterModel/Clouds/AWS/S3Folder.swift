@@ -48,7 +48,7 @@ public struct S3Folder: Sendable, Hashable {
 
     /// Where a bucket answers, and what its objects' paths begin with there.
     public static func address(of bucket: String, region: String) -> (server: String, root: String) {
-        let domain = region.hasPrefix("cn-") ? "amazonaws.com.cn" : "amazonaws.com"
+        let domain = AWSPartition(assumedFor: region).domain
         // A certificate's wildcard covers no name with a further dot.
         let isInHost = !bucket.contains(".")
         return ("https://\(isInHost ? "\(bucket)." : "")s3.\(region).\(domain)", isInHost ? "" : "/\(bucket)")

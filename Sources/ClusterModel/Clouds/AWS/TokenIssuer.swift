@@ -60,7 +60,7 @@ public struct TokenIssuer: Sendable, Equatable {
 
     /// Of the identity provider in IAM for the issuer at `url`.
     public static func providerARN(of url: String, account: String, region: String) -> String {
-        let partition = region.hasPrefix("cn-") ? "aws-cn" : region.hasPrefix("us-gov-") ? "aws-us-gov" : "aws"
+        let partition = AWSPartition(assumedFor: region).rawValue
         return "arn:\(partition):iam::\(account):oidc-provider/\(name(of: url))"
     }
 
