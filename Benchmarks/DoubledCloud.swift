@@ -9,7 +9,6 @@ struct DoubledCloud: Cloud {
     let world: SimulatedWorld
 
     var provider: CloudProvider { aws.provider }
-    var isCheckedInPreview: Bool { aws.isCheckedInPreview }
     var calls: [String: Int]? { aws.calls }
 
     // MARK: What only AWS is asked for

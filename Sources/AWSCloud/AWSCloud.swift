@@ -7,7 +7,6 @@ import Synchronization
 /// begins with what AWS has, and makes what is missing.
 public final class AWSCloud: Cloud {
     public let provider = CloudProvider.aws
-    public let isCheckedInPreview = true
     let aws: AWSAccount
     let context: RunContext
     let say: @Sendable (String) -> Void

@@ -27,8 +27,7 @@ struct GuardedCloud: Cloud {
     // MARK: Looks
 
     func preflight(_ spec: Cluster) async throws {
-        // That one also builds the machine image, with programs that would go on by themselves.
-        guard provider != .local else { return try await base.preflight(spec) }
+        guard !provider.traits.buildsImageInPreflight else { return try await base.preflight(spec) }
         try await looking { try await base.preflight(spec) }
     }
     func preflight(_ machines: [MachineDesign], of spec: Cluster) async throws {
@@ -61,7 +60,6 @@ struct GuardedCloud: Cloud {
     var provider: CloudProvider { base.provider }
     var sharesAPIAddress: Bool { base.sharesAPIAddress }
     var hostKeysAreSeeds: Bool { base.hostKeysAreSeeds }
-    var isCheckedInPreview: Bool { base.isCheckedInPreview }
     var calls: [String: Int]? { base.calls }
     /// Whoever asks would take an interrupt for another account.
     func account() async throws -> String? { try await base.account() }

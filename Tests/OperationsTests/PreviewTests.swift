@@ -18,7 +18,7 @@ import Testing
 
     private func refusingCloud() -> FakeCloud {
         FakeCloud { answers in
-            answers.isCheckedInPreview = true
+            answers.provider = .aws
             answers.preflight = { _ in throw SlipwayError(.refused, doing: "checking the cloud", cause: "no quota") }
         }
     }

@@ -59,6 +59,10 @@ public struct CloudTraits: Sendable {
     public var hasSpotInstances: Bool
     /// Whether machines can be permitted to use other services of the cloud.
     public var machinesHaveRoles: Bool
+    /// Whether `Cloud.preflight` asks for no more than a preview does, and so belongs to it.
+    public var isCheckedInPreview: Bool
+    /// Whether `Cloud.preflight` also builds the machine image. Its programs would go on by themselves, so an interrupt waits for it.
+    public var buildsImageInPreflight: Bool
     /// What the cloud controller manager calls it; nil for a cloud that has none.
     public var cloudController: String?
     /// What the user should know of ranges in `access`; nil when the cloud opens exactly these.

@@ -6,8 +6,6 @@ public protocol Cloud: Sendable {
     /// Whether others can read the host key that a machine is made with: it then serves for the first login alone, which gives
     /// the machine one of its own. `provider` says it unless a cloud knows better.
     var hostKeysAreSeeds: Bool { get }
-    /// Whether `preflight` asks for no more than a preview does, and so belongs to it. False unless a cloud knows better.
-    var isCheckedInPreview: Bool { get }
     /// How often each operation of its API was called from here, as `EC2.RunInstances`; nil where there is none to call.
     var calls: [String: Int]? { get }
 
@@ -111,7 +109,6 @@ extension Cloud {
     public var sharesAPIAddress: Bool { provider.traits.sharesAPIAddress }
     public var hostKeysAreSeeds: Bool { provider.traits.hostKeysAreSeeds }
     public var calls: [String: Int]? { nil }
-    public var isCheckedInPreview: Bool { false }
     public func remarks(onDeleting cluster: ClusterIdentity) async throws -> [String] { [] }
     public func preflight(_ machines: [MachineDesign], of spec: Cluster) async throws {}
     public func checkRights(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] { [] }

@@ -31,7 +31,6 @@ public final class FakeCloud: Cloud {
         public var provider = CloudProvider.local
         public var sharesAPIAddress = true
         public var hostKeysAreSeeds = false
-        public var isCheckedInPreview = false
         /// By instance type. Others have this machine's.
         public var architectures: [String: Architecture] = [:]
     }
@@ -39,7 +38,6 @@ public final class FakeCloud: Cloud {
     public var provider: CloudProvider { answers.provider }
     public var sharesAPIAddress: Bool { answers.sharesAPIAddress }
     public var hostKeysAreSeeds: Bool { answers.hostKeysAreSeeds }
-    public var isCheckedInPreview: Bool { answers.isCheckedInPreview }
     public func remarks(onDeleting cluster: ClusterIdentity) async throws -> [String] { answers.remarksOnDeleting }
     public func architecture(of instanceType: String) async throws -> Architecture { answers.architectures[instanceType] ?? .host }
     public let log: CallLog

@@ -55,7 +55,7 @@ extension CloudTraits {
         machineRangePrefixes: 16...24, reservedAddresses: nil, sharesAPIAddress: false,
         // User data can be read by whoever may describe instances, and by whatever runs on them.
         hostKeysAreSeeds: true, sharesHost: false, alwaysHasEgress: true, makesMachines: true, borrowsHosts: false,
-        hasSpotInstances: true, machinesHaveRoles: true,
+        hasSpotInstances: true, machinesHaveRoles: true, isCheckedInPreview: true, buildsImageInPreflight: false,
         cloudController: "aws", accessNote: nil,
         changesNetworkPart: { name, desired, observed in
             if AWSNetworkPart.isOwn(name) { return true }

@@ -38,7 +38,8 @@ extension CloudTraits {
         defaultZones: ["local-a"], zoneExample: "local-a", machineRangePrefixes: 16...28,
         // The network's own, its broadcast, the router's, the API's, and a few in reserve.
         reservedAddresses: 8, sharesAPIAddress: true, hostKeysAreSeeds: false, sharesHost: true, alwaysHasEgress: false,
-        makesMachines: true, borrowsHosts: false, hasSpotInstances: false, machinesHaveRoles: false, cloudController: nil,
+        makesMachines: true, borrowsHosts: false, hasSpotInstances: false, machinesHaveRoles: false, isCheckedInPreview: false,
+        buildsImageInPreflight: true, cloudController: nil,
         accessNote: "local machines are reached from this host only: the ranges open nothing",
         changesNetworkPart: { _, desired, _ in desired != nil }
     )
@@ -46,6 +47,7 @@ extension CloudTraits {
     /// The simulated cloud stands in for the local one.
     static let simulated: CloudTraits = {
         var traits = local
+        traits.buildsImageInPreflight = false
         traits.accessNote = "simulated machines are reached by nobody: the ranges open nothing"
         return traits
     }()
