@@ -103,8 +103,8 @@ public struct AddonInput: Sendable {
             resolvesOutside: spec.cloud.provider.traits.alwaysHasEgress || spec.network.egress == true)
         clusterName = cluster.name
         region = spec.cloud.place.region
-        cloudTags = spec.cloud.aws?.tags ?? [:]
-        volumeKey = spec.cloud.aws?.volumeKey
+        cloudTags = spec.cloud.settings.tags ?? [:]
+        volumeKey = spec.cloud.settings.volumeKey
     }
 }
 

@@ -8,6 +8,8 @@ public enum CloudProvider: String, Codable, Sendable, CaseIterable {
     /// The same world with the limits of hosts that people already have: see `CloudTraits.makesMachines`.
     case simulatedHosts = "simulated-hosts"
 
+    /// Of a command without `--cloud`.
+    public static let byDefault = CloudProvider.local
     /// Those that a person may choose from.
     public static let offered: [CloudProvider] = allCases.filter { !$0.isSimulated }
     /// The same for help texts: `local, aws or hosts`.

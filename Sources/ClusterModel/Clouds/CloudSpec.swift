@@ -27,16 +27,23 @@ public struct CloudSpec: Codable, Sendable, Equatable {
     public func making(_ make: MachineMake?) -> CloudSpec {
         guard let make else { return self }
         var copy = self
-        copy.aws = aws?.making(make)
+        switch provider {
+        case .aws: copy.aws = aws?.making(make)
+        case .local, .hosts, .simulated, .simulatedHosts: break
+        }
         return copy
     }
 
     /// The same without a name of its own for the API.
     public var unnamed: CloudSpec {
         var copy = self
-        copy.aws?.dnsName = nil
-        copy.aws?.hostedZone = nil
-        copy.hosts?.apiAddress = nil
+        switch provider {
+        case .aws:
+            copy.aws?.dnsName = nil
+            copy.aws?.hostedZone = nil
+        case .hosts: copy.hosts?.apiAddress = nil
+        case .local, .simulated, .simulatedHosts: break
+        }
         return copy
     }
 }
@@ -57,6 +64,14 @@ public protocol CloudSettings: Sendable {
     var make: MachineMake? { get }
     /// The largest packet of a pod, where the way between machines takes less than their links. Nil: as those.
     var podMTU: Int? { get }
+    /// The user's own, for all that is made in the cloud.
+    var tags: [String: String]? { get }
+    /// What volumes are encrypted with; nil for the cloud's default.
+    var volumeKey: String? { get }
+    /// Lists of ranges that the cloud keeps, and that may reach the API besides those of `access`.
+    var apiPrefixLists: [String]? { get }
+    /// The same for SSH.
+    var sshPrefixLists: [String]? { get }
 
     /// The first field that differs from `old` and cannot change while there are machines or a network, with both values.
     func fixedChange(since old: CloudSpec, network: NetworkRecord?) -> Reason?
@@ -77,6 +92,10 @@ extension CloudSettings {
     public var dnsName: String? { nil }
     public var make: MachineMake? { nil }
     public var podMTU: Int? { nil }
+    public var tags: [String: String]? { nil }
+    public var volumeKey: String? { nil }
+    public var apiPrefixLists: [String]? { nil }
+    public var sshPrefixLists: [String]? { nil }
     public func networkSummary(_ spec: ClusterSpec) throws -> String? { nil }
 }
 

@@ -35,7 +35,7 @@ struct LostCluster {
     /// The command that deletes a cluster by its tags alone.
     /// - Parameter uid: nil where the command is to tell it first.
     static func deletion(of name: String, on provider: CloudProvider, uid: String? = nil) -> String {
-        let place = provider == .local ? "" : provider.traits.borrowsHosts ? " -f FILE" : " --cloud \(provider.rawValue)"
+        let place = provider == .byDefault ? "" : provider.traits.borrowsHosts ? " -f FILE" : " --cloud \(provider.rawValue)"
         return "slipway delete cluster \(name)\(place)\(uid.map { " --uid \($0)" } ?? "") --yes"
     }
 

@@ -13,7 +13,7 @@ struct RecoveryPlace {
 
     /// An older copy of the state says where its cluster is. A spec that was given counts before it only for its list of hosts.
     init(_ old: ClusterState, given: Cluster?) {
-        if let given, given.spec.cloud.hosts != nil, old.desired.spec.cloud.hosts != nil {
+        if let given, given.spec.place.inventory != nil, old.place.inventory != nil {
             spec = given.spec
         } else {
             spec = old.desired.spec
@@ -26,11 +26,11 @@ struct RecoveryPlace {
 
     /// With the hosts that the control plane's spec lists besides. Nil on other clouds.
     func widened(by known: Cluster) -> CloudPlace? {
-        spec.cloud.hosts == nil ? nil : place(adding: known.spec.listedHosts, insists: false)
+        spec.place.inventory == nil ? nil : place(adding: known.spec.listedHosts, insists: false)
     }
 
     /// For a look that fails if a listed host is silent. Nil on other clouds.
-    var strict: CloudPlace? { spec.cloud.hosts == nil ? nil : place(adding: [:], insists: true) }
+    var strict: CloudPlace? { spec.place.inventory == nil ? nil : place(adding: [:], insists: true) }
 
     private func place(adding more: [IPv4Address: HostSpec], insists: Bool) -> CloudPlace {
         var place = spec.place

@@ -20,7 +20,7 @@ struct DeleteClusterCommand: AsyncParsableCommand {
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @Option(help: ArgumentHelp("Where to look for a cluster whose state was lost: \(CloudProvider.offeredText).")) var cloud: String =
-        CloudProvider.local.rawValue
+        CloudProvider.byDefault.rawValue
     @Option(
         name: .shortAndLong, help: ArgumentHelp("The spec of a cluster whose state was lost: it lists the hosts.", valueName: "file"),
         completion: .file())

@@ -10,7 +10,7 @@ struct GetInstanceTypes: AsyncParsableCommand {
             A node reserves part of its machine for the system and for Kubernetes itself. The rest is allocatable: the amount that its \
             pods can request.
             """)
-    @Option(help: ArgumentHelp("Where machines come from: \(CloudProvider.offeredText).")) var cloud = CloudProvider.local.rawValue
+    @Option(help: ArgumentHelp("Where machines come from: \(CloudProvider.offeredText).")) var cloud = CloudProvider.byDefault.rawValue
     @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table
 
     /// As Kubernetes writes quantities.

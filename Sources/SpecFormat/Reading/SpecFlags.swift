@@ -61,7 +61,7 @@ public struct SpecFlags: Sendable, Equatable {
     /// The cluster, every default filled in, or everything that is wrong with the flags.
     /// - Parameter instanceTypes: the sizes that the cloud offers; nil for those that Slipway knows by itself.
     public func read(instanceTypes: [InstanceType]? = nil) -> Result<ReadSpec, SpecDiagnostics> {
-        guard cloud != CloudProvider.hosts.rawValue else {
+        guard cloud.flatMap({ CloudProvider(rawValue: $0) })?.traits.borrowsHosts != true else {
             let refusal = Diagnostic(
                 .error, path: FieldPath.provider.description, message: "flags cannot describe a cluster on hosts",
                 suggestion: "use -f FILE with a spec that lists the hosts", flag: "--cloud")
@@ -85,7 +85,7 @@ private struct FlagReader {
     mutating func draft(_ given: SpecFlags) -> ClusterDraft {
         draft.cluster.metadata.name = given.name
         parse(
-            given.cloud ?? CloudProvider.local.rawValue, .provider, "--cloud", { CloudProvider(rawValue: $0) }, SpecTextProblem.provider
+            given.cloud ?? CloudProvider.byDefault.rawValue, .provider, "--cloud", { CloudProvider(rawValue: $0) }, SpecTextProblem.provider
         ) { $0.cloud.provider = $1 }
         parse(
             given.kubernetesVersion, .kubernetesVersion, "--kubernetes-version", { KubernetesVersion($0) }, SpecTextProblem.version

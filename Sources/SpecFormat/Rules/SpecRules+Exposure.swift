@@ -4,8 +4,8 @@ public import ClusterModel
 extension SpecRules {
     /// Where the cloud enforces `access`, it lets nobody in who was not named.
     mutating func checkRequiredAccess() {
-        let api: Int = spec.access.api.count + (spec.cloud.aws?.apiPrefixLists?.count ?? 0)
-        let ssh: Int = spec.access.ssh.count + (spec.cloud.aws?.sshPrefixLists?.count ?? 0)
+        let api: Int = spec.access.api.count + (spec.cloud.settings.apiPrefixLists?.count ?? 0)
+        let ssh: Int = spec.access.ssh.count + (spec.cloud.settings.sshPrefixLists?.count ?? 0)
         for (path, sources, what) in [(FieldPath.accessAPI, api, "the API"), (FieldPath.accessSSH, ssh, "the machines over SSH")]
         where cloud.enforcesAccess && sources == 0 {
             error(
