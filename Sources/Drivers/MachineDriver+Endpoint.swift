@@ -1,7 +1,7 @@
 import Bootstrap
 import ClusterModel
 
-/// A control plane node leaves the API's endpoint before its API server stops: a load balancer notices that only after requests have failed.
+/// A control plane node leaves the API's endpoint before its API server stops: a load balancer only notices when requests fail.
 extension MachineDriver {
     /// Returns when nobody is led to the machine any more.
     func leave(_ endpoint: any Cloud, machine: String, state: ClusterState, context: StepContext) async throws {

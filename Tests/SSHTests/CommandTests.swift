@@ -124,7 +124,8 @@ extension SSHTests {
         @Test func `A script that runs out of time is ended, with its children, and its last lines are told`() async throws {
             try await TestServer.with { server, hosts in
                 let (error, seconds) = try await runOutOfTime(
-                    "sleep 600 & echo $! > \(server.folder)/child; echo still waiting >&2; \(tellProcess(in: "\(server.folder)/pid")); sleep 601",
+                    "sleep 600 & echo $! > \(server.folder)/child; echo still waiting >&2; "
+                        + "\(tellProcess(in: "\(server.folder)/pid")); sleep 601",
                     server,
                     hosts)
                 #expect(error.code == .failed)
