@@ -132,7 +132,7 @@ let package = Package(
         target("HostFiles", ["ClusterModel"]),
         target("ClusterModel", []),
         target("Templates", [], path: "templates", resources: (nodeTemplates + localTemplates + hostTemplates).map { .embedInCode($0) }),
-        target("TestSupport", ["Addons", "HostFiles", "ClusterModel", crypto]),
+        target("TestSupport", ["Addons", "StateStore", "HostFiles", "ClusterModel", crypto]),
         // Measures for `make bench`; in no product that is installed.
         .executableTarget(
             name: "slipway-bench",

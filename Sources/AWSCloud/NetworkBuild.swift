@@ -153,7 +153,7 @@ struct NetworkBuild: Sendable {
 
     /// Instances may use the role. A region without a known partition is that of a double.
     private var trustPolicy: String {
-        let service = "ec2.\((try? AWSPartition(region: aws.region).domain) ?? "amazonaws.com")"
+        let service = "ec2.\(AWSPartition(assumedFor: aws.region).domain)"
         return
             #"{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"Service":"\#(service)"},"Action":"sts:AssumeRole"}]}"#
     }

@@ -66,7 +66,7 @@ enum RolePermissions {
         ]
     }
 
-    private static func partition(_ region: String) -> String { (try? AWSPartition(region: region))?.rawValue ?? "aws" }
+    private static func partition(_ region: String) -> String { AWSPartition(assumedFor: region).rawValue }
 
     private static func allow(_ actions: [String], on resource: String = "*", where condition: JSONValue? = nil) -> JSONValue {
         var statement: [String: JSONValue] = [

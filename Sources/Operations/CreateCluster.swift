@@ -26,7 +26,7 @@ public struct CreateCluster: Sendable {
             // What cannot be made here is not stored either.
             if isNew {
                 let cloud = try context.infrastructure(cluster.spec.place).cloud
-                if yes || cloud.isCheckedInPreview { try await cloud.preflight(cluster) }
+                if yes || cloud.provider.traits.isCheckedInPreview { try await cloud.preflight(cluster) }
             }
             try await refuseSecond(cluster, state: await session.state, yes: yes)
             if isNew { try await ImageShelf(cluster.name, in: context.store).check(cluster) }

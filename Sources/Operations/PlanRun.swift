@@ -62,7 +62,9 @@ extension OperationContext {
         try OpenToWorld.check(desired, stored: state.desired, allowed: run.opensToWorld)
         if run.needsImages { try await ImageShelf(state.name, in: store).check(desired, stored: state.desired) }
         return try await ClusterSession.open(self, session, place: state.place(towards: desired)) { open in
-            if run.checksCloud, yes || open.cloud.isCheckedInPreview { try await open.cloud.preflight(desired.sized(by: state)) }
+            if run.checksCloud, yes || open.cloud.provider.traits.isCheckedInPreview {
+                try await open.cloud.preflight(desired.sized(by: state))
+            }
             var results: [OperationResult] = []
             for (index, planner) in run.planners.enumerated() {
                 var plan = try await planner(open, desired, nil)

@@ -20,7 +20,7 @@ enum LiveNames {
 
     /// Of the cloud that the command line names, or the local one.
     static let instanceTypes = CompletionKind.custom { words, _, prefix async in
-        let provider = option("--cloud", in: words).flatMap { CloudProvider(rawValue: $0) } ?? .local
+        let provider = option("--cloud", in: words).flatMap { CloudProvider(rawValue: $0) } ?? .byDefault
         return provider.traits.instanceTypes.map(\.name).filter { $0.hasPrefix(prefix) }
     }
 

@@ -142,6 +142,7 @@ struct AWSCluster: Sendable {
         try check(probe.failed == 0, "\(probe.failed) requests to the API failed")
         let new = try await machines("control-plane")
         try check(new.count == 3 && Set(new).isDisjoint(with: old), "the control plane is now \(new)")
+        try await expectAPIRestartedWithoutFailure(on: new)
         try await store.expectHealthy(Self.name, wait: "8m")
     }
 
