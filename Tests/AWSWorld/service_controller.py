@@ -4,12 +4,17 @@ targets that load balancers may lead to. Prints the balancer's address when all 
     service_controller.py CLUSTER NODE-PORT     with kubectl, and the environment that boto3 wants
 """
 
+import base64
+import http.client
 import json
 import signal
 import socket
+import ssl
 import subprocess
 import sys
+import tempfile
 import time
+import urllib.parse
 
 import boto3
 from botocore.exceptions import ClientError
@@ -22,9 +27,10 @@ def main(cluster, port):
     aws = session(cluster)
     elb = aws.client("elbv2")
     name, group = make(aws, cluster, int(port))
+    server, context = api(cluster)
     registered, told = set(), False
     while True:
-        wanted = nodes(cluster)
+        wanted = nodes(server, context)
         if wanted is not None:
             change(elb.register_targets, group, wanted - registered)
             change(elb.deregister_targets, group, registered - wanted)
@@ -67,14 +73,33 @@ def make(aws, cluster, port):
     return balancer["DNSName"], group
 
 
-def nodes(cluster):
+def api(cluster):
+    """Host and port of the cluster's API, and what TLS needs there. A start of kubectl for each question costs far more than it."""
+    config = json.loads(subprocess.check_output(["kubectl", "--context", cluster, "config", "view", "--raw", "--minify", "-o", "json"]))
+    server, user = config["clusters"][0]["cluster"], config["users"][0]["user"]
+    context = ssl.create_default_context(cadata=base64.b64decode(server["certificate-authority-data"]).decode())
+    with tempfile.NamedTemporaryFile() as file:
+        file.write(b"\n".join(base64.b64decode(user[part]) for part in ("client-certificate-data", "client-key-data")))
+        file.flush()
+        context.load_cert_chain(file.name)
+    return urllib.parse.urlsplit(server["server"]).netloc, context
+
+
+def nodes(server, context):
     """Instances of the nodes that are to be targets; None when the API does not say."""
-    asked = subprocess.run(
-        ["kubectl", "--context", cluster, "--request-timeout=5s", "get", "nodes", "--selector", f"!{UNBALANCED}", "--output", "json"],
-        stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
-    if asked.returncode:
+    connection = http.client.HTTPSConnection(server, timeout=5, context=context)
+    try:
+        connection.request("GET", "/api/v1/nodes?" + urllib.parse.urlencode({"labelSelector": f"!{UNBALANCED}"}))
+        answer = connection.getresponse()
+        if answer.status != 200:
+            return None
+        items = json.load(answer)["items"]
+    except (OSError, http.client.HTTPException) as error:
+        print(f"no list of nodes: {error}", file=sys.stderr, flush=True)
         return None
-    return {node["spec"]["providerID"].split("/")[-1] for node in json.loads(asked.stdout)["items"] if node["spec"].get("providerID")}
+    finally:
+        connection.close()
+    return {node["spec"]["providerID"].split("/")[-1] for node in items if node["spec"].get("providerID")}
 
 
 def change(call, group, instances):

@@ -192,6 +192,8 @@ struct EndToEndTests {
             try await standing.store.slipway("export", "kubeconfig", Standing.name, "--auth-plugin").expect(0)
             try check(try await standing.kubectl("get", "pods", "-o", "name").contains("pod/web"), "kubectl lists no pods by the plugin")
             try check(try await bench.run("python3", ["-c", Self.listPods]).expect(0).output == pods, "the Python client lists others")
+            // Or each kubectl of the tests that follow would start Slipway, too.
+            try await standing.store.slipway("export", "kubeconfig", Standing.name).expect(0)
             try await Self.expectKubeconfig(bench, contexts: ["elsewhere", Standing.name])
         }
     }

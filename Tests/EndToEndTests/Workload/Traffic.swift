@@ -69,9 +69,8 @@ struct Traffic: Sendable {
         let fewest = Fewest()
         let watch = Task {
             while !Task.isCancelled {
-                let now = try? await store.kubectl(cluster, "get", "deployment", "web", "-o", "jsonpath={.status.availableReplicas}")
-                if let now = now.flatMap({ Int($0) }) { fewest.see(now) }
-                try? await Task.sleep(for: .seconds(1))
+                try? await watchPods(telling: fewest)
+                try? await Task.sleep(for: .milliseconds(250))
             }
         }
         defer { watch.cancel() }
@@ -92,13 +91,31 @@ struct Traffic: Sendable {
         let requests = try [("outside", outside), ("inside", inside), ("balancer", balanced)].flatMap { client, lines in
             try lines.split(separator: "\n").map { try Request(client, $0) }
         }
-        return (requests.sorted { $0.start < $1.start }, fewest.value)
+        return (requests.sorted { $0.start < $1.start }, try unwrap(fewest.value, "kubectl never said how many pods are available"))
+    }
+
+    /// Ends after some seconds: the API server that is watched may have left without a word.
+    private func watchPods(telling fewest: Fewest) async throws {
+        let arguments: [String] = [
+            "--context", cluster, "--request-timeout=15s", "get", "deployment", "web", "--watch", "-o",
+            #"jsonpath={.status.availableReplicas}{"\n"}"#,
+        ]
+        _ = try await store.run("kubectl", arguments) { (kubectl: RunningProgram) async throws -> Void in
+            var isOver = false
+            while !isOver {
+                try await Task.sleep(for: .milliseconds(500))
+                isOver = !kubectl.isRunning
+                for line in kubectl.output.split(separator: "\n") {
+                    if let number = Int(line) { fewest.see(number) }
+                }
+            }
+        }
     }
 
     private final class Fewest: Sendable {
-        private let seen = Mutex(Traffic.replicas)
-        var value: Int { seen.withLock { $0 } }
-        func see(_ number: Int) { seen.withLock { $0 = min($0, number) } }
+        private let seen = Mutex<Int?>(nil)
+        var value: Int? { seen.withLock { $0 } }
+        func see(_ number: Int) { seen.withLock { $0 = min($0 ?? number, number) } }
     }
 
     /// The network namespace of a run's clients outside, by the name of its folder.
