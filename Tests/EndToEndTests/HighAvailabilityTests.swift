@@ -248,6 +248,14 @@ struct HighAvailabilityTests {
         }
     }
 
+    @Test("a pool and the control plane move to another instance type and no request fails")
+    func noRequestFailsInARoll() async throws {
+        try await onHA { cluster in
+            _ = try await cluster.kubectl("delete", "deployment", "spread", "heavy", "--ignore-not-found")
+            try await cluster.expectRollWithoutFailure()
+        }
+    }
+
     @Test("killed while machines go and before the network does, delete takes all of it away")
     func deleteTakesItAway() async throws {
         try await onHA { cluster in

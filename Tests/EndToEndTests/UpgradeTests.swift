@@ -8,8 +8,8 @@ import Testing
 struct UpgradeTests {
     private static let name = "up"
 
-    /// That workers are replaced without a failed request is what `RollingPoolsTests` shows.
-    @Test("the control plane goes to the next release without a failed request, then a pool, and then the rest")
+    /// That workers are replaced without a failed request is what `HighAvailabilityTests` shows.
+    @Test("the control plane goes to the next release without a failed request, and then the rest")
     func theControlPlaneGoesFirst() async throws {
         try await onBench { bench in try await upgrade(bench, measuresPool: false) }
     }
@@ -19,19 +19,23 @@ struct UpgradeTests {
         try await onBench { bench in try await upgrade(bench, measuresPool: true) }
     }
 
-    /// - Parameter measuresPool: whether no request may fail while the pool is rolled, too. Its pods then move one at a time.
+    /// - Parameter measuresPool: whether a pool is rolled under load, too, before the rest. The clients then need a pool of their own.
     private func upgrade(_ bench: Bench, measuresPool: Bool) async throws {
         let releases = try await Releases(bench)
         let store = bench.store("state")
-        let create = ["create", "cluster", Self.name, "-f", try releases.specFile(bench, workers: measuresPool ? 2 : 1), "--yes"]
+        let clients = measuresPool ? "other" : "nodes"
+        let pools: [String] =
+            measuresPool
+            ? ["{name: nodes, zones: [local-a, local-b], count: 2}", "{name: other, zones: [local-a], count: 1}"]
+            : ["{name: nodes, zones: [local-a], count: 1}"]
+        let create = ["create", "cluster", Self.name, "-f", try releases.specFile(bench, pools: pools), "--yes"]
         try await bench.run(bench.binary, create, environment: store.environment).expect(0)
         _ = bench.uids
-        let traffic = Traffic(store, cluster: Self.name)
+        let traffic = Traffic(store, cluster: Self.name, clients: clients)
         try await traffic.deploy()
         let before = try await store.machines(Self.name).map(\.name)
         let changes = ["spec.kubernetesVersion=\(releases.newest)", "spec.assets.source=\(releases.new)"]
         try await bench.run(bench.binary, ["set", "cluster", Self.name] + changes, environment: store.environment).expect(0)
-        // Pods that ask all the time are in a pool of their own, which is held back.
         try await store.slipway("rolling-update", "cluster", Self.name, "--pool", "nodes", "--yes").expect(77).expectErrors(
             contain: "no worker may be ahead of the control plane")
 
@@ -55,10 +59,8 @@ struct UpgradeTests {
         )
         try check(gap < RollingControlPlaneTests.longestGap, "the API was away for \(gap) s")
         try check(fewest >= Traffic.replicas - 1, "only \(fewest) pods were available")
-        if !measuresPool {
-            try await store.kubectl(Self.name, "delete", "poddisruptionbudget", "web")
-            try await store.slipway("rolling-update", "cluster", Self.name, "--pool", "nodes", "--yes").expect(0)
-        }
+        // Its pods would move one at a time.
+        if !measuresPool { try await store.kubectl(Self.name, "delete", "poddisruptionbudget", "web") }
         try await store.expectHealthy(Self.name)
 
         let rest = try await store.slipway("upgrade", "cluster", Self.name, "--yes", "--delete-unmanaged-pods")
@@ -94,7 +96,7 @@ private struct Releases {
         newest = try String(contentsOfFile: "\(new)/stable.txt", encoding: .utf8).trimmingCharacters(in: ["v", "\n"])
     }
 
-    func specFile(_ bench: Bench, workers: Int) throws -> String {
+    func specFile(_ bench: Bench, pools: [String]) throws -> String {
         let path = "\(bench.folder)/up.yaml"
         let text = """
             apiVersion: slipway.dev/v1alpha1
@@ -103,9 +105,7 @@ private struct Releases {
             spec:
               cloud: {provider: local}
               controlPlane: {zones: [local-a, local-b, local-c], count: \(controlPlane)}
-              pools:
-                - {name: nodes, zones: [local-a, local-b], count: \(workers)}
-                - {name: other, zones: [local-a], count: 1}
+              pools: [\(pools.joined(separator: ", "))]
               assets: {source: "\(old)"}
 
             """

@@ -30,7 +30,8 @@ struct HA: Sendable {
     }
 
     /// The spec, with so many workers in its first pool.
-    func specFile(workers: Int) throws -> String {
+    /// - Parameter type: of these and of the control plane.
+    func specFile(workers: Int, type: String = "local.small") throws -> String {
         let path = "\(bench.folder)/ha-\(workers).yaml"
         let zones = HighAvailabilityTests.zones.joined(separator: ", ")
         let text = """
@@ -39,9 +40,9 @@ struct HA: Sendable {
             metadata: {name: \(Self.name)}
             spec:
               cloud: {provider: local}
-              controlPlane: {zones: [\(zones)]}
+              controlPlane: {zones: [\(zones)], instanceType: \(type)}
               pools:
-                - {name: nodes, zones: [\(zones)], count: \(workers)}
+                - {name: nodes, zones: [\(zones)], count: \(workers), instanceType: \(type), update: {maxSurge: 2}}
                 - name: heavy
                   zones: [local-a]
                   count: 1

@@ -10,10 +10,13 @@ struct Traffic: Sendable {
 
     let store: Store
     let cluster: String
+    /// The pool where one client is a pod, and whose port the other one asks. It must not be rolled meanwhile.
+    let clients: String
 
-    init(_ store: Store, cluster: String) {
+    init(_ store: Store, cluster: String, clients: String = "other") {
         self.store = store
         self.cluster = cluster
+        self.clients = clients
     }
 
     private var bench: Bench { store.bench }
@@ -21,7 +24,7 @@ struct Traffic: Sendable {
 
     // MARK: Setting up
 
-    /// The pods run on the pool `nodes`; one client is a pod of the pool `other`.
+    /// The pods run on the pool `nodes`.
     func deploy() async throws {
         try await server.build()
         // There is no registry: the machines have the image, those of a roll too.
@@ -29,13 +32,13 @@ struct Traffic: Sendable {
         try await store.kubectl(cluster, "apply", "-f", "-", input: server.manifest)
         try await store.kubectl(cluster, "rollout", "status", "deployment/web", "--timeout=500s")
         let address = try await store.kubectl(cluster, "get", "service", "web", "-o", "jsonpath={.spec.clusterIP}")
-        try await store.kubectl(cluster, "apply", "-f", "-", input: Self.clientPod(address))
+        try await store.kubectl(cluster, "apply", "-f", "-", input: clientPod(address))
         try await store.kubectl(cluster, "wait", "--for=condition=Ready", "pod/client", "--timeout=500s")
     }
 
     // MARK: Asking
 
-    /// Asks from outside, through the port of a machine of the other pool, while `body` runs, and tells it how many pods the
+    /// Asks from outside, through the port of a machine of the clients' pool, while `body` runs, and tells it how many pods the
     /// budget counts as available at least.
     /// - Parameter load balancer: the address of a load balancer of the Service, where a third client asks then. Each time over a new connection:
     ///   one that is kept ends with the machine that it leads through.
@@ -44,7 +47,7 @@ struct Traffic: Sendable {
         loadBalancer: String? = nil, _ body: () async throws -> Void
     ) async throws -> (requests: [Request], fewestAvailable: Int) {
         let gate = try unwrap(
-            try await store.machines(cluster).first { $0.name.contains("-other-") }, "the other pool has no machine")
+            try await store.machines(cluster).first { $0.name.contains("-\(clients)-") }, "the pool \(clients) has no machine")
         guard store.world == nil else {
             // From this host, which is outside of every network of the world.
             let address = try unwrap(gate.accessAddress, "\(gate.name) has no public address")
@@ -153,17 +156,18 @@ struct Traffic: Sendable {
         var text: String { "\(client) \(start.timeIntervalSince1970) \(kind) \(result) \(milliseconds) ms \(pod)" }
     }
 
-    private static func clientPod(_ address: String) -> String {
+    private func clientPod(_ address: String) -> String {
         """
         apiVersion: v1
         kind: Pod
         metadata: {name: client}
         spec:
-          nodeSelector: {slipway.dev/pool: other}
+          nodeSelector: {slipway.dev/pool: \(clients)}
+          tolerations: [{key: example.com/heavy, operator: Exists}]
           terminationGracePeriodSeconds: 1
           containers:
             - name: client
-              image: \(image)
+              image: \(Self.image)
               imagePullPolicy: Never
               command: [/bin/traffic, load, "\(address)", "80", "8", "70"]
 

@@ -1,0 +1,120 @@
+import ClusterModel
+import Foundation
+
+extension HA {
+    /// Set to prove that the measurement sees failures: pods are killed where a drain should have moved them.
+    private static var breaksDrains: Bool { Setup.environment["SLIPWAY_TEST_BROKEN_DRAIN"] != nil }
+
+    /// How long packets to a new machine's pods lead nowhere.
+    private static let routeDelay = 20.0
+
+    /// Three workers and then all control plane nodes are rolled while somebody asks all the time, and a route comes late.
+    func expectRollWithoutFailure() async throws {
+        try await store.slipway("update", "cluster", Self.name, "-f", try specFile(workers: 3), "--yes").expect(0)
+        let traffic = Traffic(store, cluster: Self.name, clients: "heavy")
+        try await traffic.deploy()
+        try await expectTooLarge()
+        let old = try await names(in: "nodes")
+        try await store.slipway("replace", "-f", try specFile(workers: 3, type: "local.medium")).expect(0)
+        let updated = try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
+        try check((updated.output + updated.errors).contains("slipway rolling-update cluster"), "update says nothing of the roll")
+        try check(try await names(in: "nodes") == old, "update replaced machines")
+
+        var window: ClosedRange<Date>?
+        let (all, fewest) = try await traffic.during {
+            // The clients' own way is among them by now.
+            let known = try await routes()
+            let pool = try await store.slipway(
+                "rolling-update", "cluster", Self.name, "--pool", "nodes", "--yes", "-o", "json"
+            ) { program in
+                guard Self.breaksDrains else { return try await delayRoute(program, besides: known, by: Self.routeDelay) }
+                try await program.reach(Moment("a drain begins") { $0.kind == .stepStarted && $0.action == .drainNode })
+                let kills = "for pid in $(pidof traffic); do kill -9 $pid; done"
+                for machine in old { try await store.on(machine, of: Self.name, kills) }
+            }.expect(0)
+            var controlPlane: ProgramResult?
+            let probe = try await APIProbe.during(Self.name, on: bench) {
+                controlPlane = try await store.slipway(
+                    "rolling-update", "cluster", Self.name, "--pool", "control-plane", "--yes", "-o", "json"
+                ).expect(0)
+            }
+            try check(probe.longestGap < HighAvailabilityTests.longestGap, "the API was away for \(probe.longestGap) s")
+            window = try RollReport.window(of: [pool, try unwrap(controlPlane, "the control plane nodes were not rolled")])
+        }
+        let counted = try RollReport.expectNoFailure(all, in: try unwrap(window, "the roll told nothing"), bench)
+        try check(fewest >= Traffic.replicas - 1, "only \(fewest) pods were available")
+        bench.say("never fewer than \(fewest) of \(Traffic.replicas) pods were available")
+        let new = try await names(in: "nodes")
+        try check(new.count == 3 && Set(new).isDisjoint(with: old), "the pool is now \(new)")
+        let controlPlane = try await names(in: "control-plane")
+        try check(
+            controlPlane == ["a-4", "b-5", "c-6"].map { "\(Self.name)-control-plane-\($0)" },
+            "the control plane nodes are now \(controlPlane)")
+        let places = try await store.kubectl(
+            Self.name, "get", "pods", "-l", "app=web", "-o", "jsonpath={range .items[*]}{.metadata.name} {.spec.nodeName}{\"\\n\"}{end}"
+        )
+        let moved = Set(places.split(separator: "\n").compactMap { $0.split(separator: " ").first.map(String.init) })
+        try check(counted.contains { moved.contains($0.pod) }, "no request was answered by a pod on a new machine")
+        try await store.expectSettled(Self.name)
+        try await expectLarger()
+    }
+
+    /// A pod that asks for more than any node has waits.
+    private func expectTooLarge() async throws {
+        try await store.expectAllocatable(Self.name)
+        try await store.kubectl(
+            Self.name, "apply", "-f", "-",
+            input: """
+                apiVersion: v1
+                kind: Pod
+                metadata: {name: large}
+                spec:
+                  terminationGracePeriodSeconds: 1
+                  nodeSelector: {slipway.dev/pool: nodes}
+                  containers:
+                    - name: wait
+                      image: slipway.dev/pause:1
+                      imagePullPolicy: Never
+                      resources: {requests: {memory: 3Gi}}
+
+                """)
+        _ = try await until("the pod large waits for memory") { () -> Bool? in
+            try await large().contains("Insufficient memory") ? true : nil
+        }
+    }
+
+    /// After the roll the nodes offer more, and the pod that waited runs.
+    private func expectLarger() async throws {
+        let nodes = try await store.expectAllocatable(Self.name).filter { $0.name.contains("-nodes-") }
+        try check(nodes.count == 3 && nodes.allSatisfy { $0.type == "local.medium" }, "the nodes are \(nodes)")
+        _ = try await until("the pod large runs") { () -> Bool? in try await large().hasPrefix("Running") ? true : nil }
+    }
+
+    private func large() async throws -> String {
+        try await store.kubectl(Self.name, "get", "pod", "large", "-o", "jsonpath={.status.phase} {.status.conditions[*].message}")
+    }
+
+    private func names(in pool: String) async throws -> [String] {
+        try await store.machines(Self.name).map(\.name).filter { $0.hasPrefix("\(Self.name)-\(pool)-") }.sorted()
+    }
+
+    private func route(_ words: [String]) async throws -> String {
+        let uid = try await host().uid
+        return try await bench.run("ip", ["-n", "slw-\(uid)", "route"] + words).expect(0).output
+    }
+
+    /// Those of the cluster's router.
+    private func routes() async throws -> Set<String> { Set(try await route(["show"]).split(separator: "\n").map(String.init)) }
+
+    /// What the cloud answered comes late: the first route that a run sets leads nowhere for so many seconds.
+    /// - Parameter known: the routes that were there before the run.
+    private func delayRoute(_ program: RunningProgram, besides known: Set<String>, by seconds: Double) async throws {
+        try await program.reach(Moment("a route is set") { $0.kind == .stepDone && $0.action == .setRoute })
+        let late = try unwrap(try await routes().subtracting(known).first, "there is no new route")
+        let words = late.split(separator: " ").map(String.init)
+        _ = try await route(["del"] + words)
+        bench.say("away for \(text(seconds)): route \(late)")
+        try await Task.sleep(for: .seconds(seconds))
+        _ = try await route(["add"] + words)
+    }
+}
