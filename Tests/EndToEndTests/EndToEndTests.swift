@@ -971,14 +971,20 @@ struct EndToEndTests {
         try await onBench { bench in
             let stores = [bench.store("state-left"), bench.store("state-right")]
             let cluster = "pair"
-            try await Self.atOneMoment(stores) { store in
-                try await store.slipway(
-                    "create", "cluster", cluster, "--cloud", "local", "--zones", "local-a", "--node-count", "0", "--assets", bench.mirror,
-                    "--yes")
+            let create: [String] = [
+                "create", "cluster", cluster, "--cloud", "local", "--zones", "local-a", "--node-count", "0", "--assets", bench.mirror,
+                "--yes",
+            ]
+            try await Self.atOneMoment(stores) { (store: Store) async throws -> ProgramResult in
+                if Length.isLong { return try await store.run(bench.binary, create) }
+                // They compete for the host until their machines run, and for the kubeconfig in `KubeconfigFileTests`.
+                let booted = Moment("when its machine has booted") { $0.kind == .stepDone && $0.action == .connect }
+                try await store.kill(at: booted, create)
+                return try await store.slipway("get", "machines", cluster)
             }
             var (hosts, addresses): ([HostMachines], [String]) = ([], [])
             for store in stores {
-                try await store.expectHealthy(cluster, wait: "8m")
+                if Length.isLong { try await store.expectHealthy(cluster, wait: "8m") }
                 hosts.append(try await HostMachines(cluster, of: store))
                 addresses += try await store.machines(cluster).compactMap(\.address)
             }
@@ -986,13 +992,15 @@ struct EndToEndTests {
             let networks = Set(addresses.map { $0.split(separator: ".").prefix(3).joined(separator: ".") })
             try check(addresses.count == 2 && networks.count == 2, "the machines' addresses are \(addresses)")
             try check(hosts.allSatisfy { $0.leaders().count == 1 }, "these run: \(hosts.map { $0.leaders() })")
-            // Both were written into one kubeconfig, and each context leads to a cluster of its own.
-            var reached: Set<String> = []
-            for context in try await Self.contexts(of: cluster, bench) {
-                let nodes = try await stores[0].kubectl(context, "get", "nodes", "-o", "jsonpath={.items[*].spec.providerID}")
-                reached.formUnion(hosts.map(\.uid).filter { nodes.contains($0) })
+            if Length.isLong {
+                // Both were written into one kubeconfig, and each context leads to a cluster of its own.
+                var reached: Set<String> = []
+                for context in try await Self.contexts(of: cluster, bench) {
+                    let nodes = try await stores[0].kubectl(context, "get", "nodes", "-o", "jsonpath={.items[*].spec.providerID}")
+                    reached.formUnion(hosts.map(\.uid).filter { nodes.contains($0) })
+                }
+                try check(reached == Set(hosts.map(\.uid)), "the contexts lead to \(reached)")
             }
-            try check(reached == Set(hosts.map(\.uid)), "the contexts lead to \(reached)")
 
             try await Self.atOneMoment(stores) { try await $0.slipway("delete", "cluster", cluster, "--yes") }
             for host in hosts { try await Self.expectNothing(host, bench) }

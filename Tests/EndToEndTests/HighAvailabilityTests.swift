@@ -106,14 +106,16 @@ struct HighAvailabilityTests {
         }
     }
 
-    @Test("with the API server of the address' holder stopped, killed, or without its etcd, the API goes on at the same address")
+    @Test("with the API server of the address' holder gone or without its etcd, the API goes on at the same address")
     func theAddressMovesOn() async throws {
         try await onHA { cluster in
-            for (what, damage) in [
+            let damages: [(String, String)] = [
                 ("stopped API server", "systemctl stop kube-apiserver"),
                 ("killed API server", "systemctl kill --signal=KILL kube-apiserver"),
                 ("stopped etcd", "systemctl stop etcd"),
-            ] {
+            ]
+            // The roll of the control plane stops API servers each day.
+            for (what, damage) in damages.dropFirst(Length.isLong ? 0 : 1) {
                 let holder = try await cluster.holder()
                 let probe = try await APIProbe.during(Self.name, on: cluster.bench) {
                     try await cluster.on(holder, damage)

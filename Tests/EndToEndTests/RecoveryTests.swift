@@ -41,7 +41,7 @@ struct RecoveryTests {
         }
     }
 
-    @Test("a cluster that has lost its only control plane node comes back from a backup, twice, and its pods never noticed")
+    @Test("a cluster that has lost its only control plane node comes back from a backup, and its pods never noticed")
     func aLostControlPlaneIsRestored() async throws {
         try await onBench { bench in
             let lost = try await Lost(bench, name: "found")
@@ -74,9 +74,12 @@ struct RecoveryTests {
             let still = try await store.on(worker.name, of: lost.name, containers)
             try check(still == running, "the worker runs \(still), and ran \(running)")
 
-            // Once more, while all of it runs: what the API says afterwards still reaches the nodes.
-            try await store.slipway("restore", "cluster", lost.name, "--yes").expect(0)
-            try await store.expectHealthy(lost.name, wait: "8m")
+            if Length.isLong {
+                // Once more, while all of it runs.
+                try await store.slipway("restore", "cluster", lost.name, "--yes").expect(0)
+                try await store.expectHealthy(lost.name, wait: "8m")
+            }
+            // What the API says afterwards still reaches the nodes.
             try await store.kubectl(
                 lost.name, "run", "later", "--image=slipway.dev/pause:1", "--image-pull-policy=Never", "--restart=Never")
             try await store.kubectl(lost.name, "wait", "pod/later", "--for=condition=Ready", "--timeout=5m")

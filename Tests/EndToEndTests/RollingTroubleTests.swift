@@ -30,7 +30,7 @@ struct RollingTroubleTests {
         }
     }
 
-    @Test("a roll whose new machine does not boot keeps or removes it while the old one serves, and converges once it is mended")
+    @Test("a roll whose new machine does not boot stops while the old one serves, and converges once it is mended")
     func aNewMachineDoesNotBoot() async throws {
         try await onBench { bench in
             let rough = Rough(store: bench.store("state"))
@@ -53,8 +53,11 @@ struct RollingTroubleTests {
                 try check(try await rough.running() == 2, "a pod was lost")
             }
             try await rough.store.slipway("set", "cluster", Rough.name, "spec.pools[nodes].instanceType=local.medium").expect(0)
-            try await expectStopped(try await roll("remove"))
-            try check(try await rough.workers() == old, "the new machine was not removed")
+            // `OperationsTests.RollTests` removes one each day.
+            if Length.isLong {
+                try await expectStopped(try await roll("remove"))
+                try check(try await rough.workers() == old, "the new machine was not removed")
+            }
             try await expectStopped(try await roll("keep"))
             let kept = try await rough.store.machines(Rough.name).filter { $0.role == "worker" && !old.contains($0.name) }
             try check(kept.map(\.status) == ["stopped"], "the new machine was not kept: \(kept)")

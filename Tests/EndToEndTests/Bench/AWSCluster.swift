@@ -5,6 +5,8 @@ import TestSupport
 /// A cluster on AWS through the steps of its life.
 struct AWSCluster: Sendable {
     static let name = AWSClusterTests.name
+    /// Of the pool `nodes`. Two are replaced at one go.
+    private static let workers = Length.isLong ? 3 : 2
 
     let store: Store
     let world: AWSWorld
@@ -13,12 +15,12 @@ struct AWSCluster: Sendable {
 
     // MARK: Steps of a life
 
-    /// As a person would: the pool `nodes` with a machine for each zone, and three control plane nodes.
+    /// As a person would: the pool `nodes`, and three control plane nodes.
     func create(assets: String? = nil) async throws {
         let calls = try await self.calls()
         let created = try await store.slipway(
             "create", "cluster", Self.name, "--cloud", "aws", "--zones", AWSClusterTests.zones.joined(separator: ","), "--access",
-            "10.0.0.0/8",
+            "10.0.0.0/8", "--node-count", "\(Self.workers)",
             "--assets", assets ?? bench.mirror, "--yes"
         ).expect(0)
         let made = try await self.calls() - calls
@@ -124,7 +126,7 @@ struct AWSCluster: Sendable {
         try check(counted.count { $0.client == "balancer" } * 20 >= counted.count, "too few requests went through the load balancer")
         try check(fewest >= Traffic.replicas - 1, "only \(fewest) pods were available")
         let new = try await machines("nodes")
-        try check(new.count == 3 && Set(new).isDisjoint(with: old), "the pool is now \(new)")
+        try check(new.count == Self.workers && Set(new).isDisjoint(with: old), "the pool is now \(new)")
         let types = try await store.kubectl(
             Self.name, "get", "nodes", "-l", "slipway.dev/pool=nodes", "-o", "jsonpath={.items[*].status.capacity.memory}")
         bench.say("the new nodes have \(types)")
@@ -258,7 +260,7 @@ struct AWSCluster: Sendable {
               access: {api: [10.0.0.0/8], ssh: [10.0.0.0/8]}
               controlPlane: {zones: [\(zones)]}
               pools:
-                - {name: nodes, zones: [\(zones)], count: 3, instanceType: \(type), update: {maxSurge: 2}}
+                - {name: nodes, zones: [\(zones)], count: \(Self.workers), instanceType: \(type), update: {maxSurge: 2}}
                 - {name: other, zones: [us-east-1a], count: 1}
               assets: {source: "\(bench.mirror)"}
 
