@@ -179,6 +179,27 @@ import Testing
         }
     }
 
+    @Test func aRemovalThatIsStuckHoldsUpNeitherGrowthNorRepairs() async throws {
+        try await withKeeper { bench, keeper in
+            let uid = try await bench.uid
+            bench.world.network(uid) { $0.deploy("web", replicas: 2, minAvailable: 2) }
+            let oldest = try ids(keeper)[0]
+            try keeper.scaler.wish("nodes") { try $0.remove([oldest]) }
+            #expect(try await bench.turn(keeper) == .waiting)
+            #expect(keeper.status.detail.contains("not within 2m"), "\(keeper.status.detail)")
+            try keeper.scaler.wish("nodes") { try $0.grow(by: 1) }
+            try await bench.turn(keeper, after: 0)
+            #expect(try await ordinals(bench) == [1, 2, 3], "\(keeper.status.detail)")
+            bench.world.with { $0.machines["demo-nodes-a-2"] = nil }
+            try await bench.turn(keeper, times: 2)
+            #expect(try await ordinals(bench) == [1, 3, 4], "\(keeper.status.detail)")
+            // The store still has the removal, for a keeper that has heard no wish.
+            bench.world.network(uid) { $0.budgets = [] }
+            try await bench.turn(bench.keeper(), after: 3600)
+            #expect(try await ordinals(bench) == [3, 4])
+        }
+    }
+
     @Test func oneThatStandsByGivesUpTheSocket() async throws {
         try await withKeeper { bench, kept throws in
             let context = bench.context

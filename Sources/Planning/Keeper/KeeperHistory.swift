@@ -16,6 +16,9 @@ public struct KeeperRepair: Codable, Sendable, Equatable {
     /// What a pool grows to.
     public var size: Int?
 
+    /// Whether only one of the two can be under way. A removal that is stuck must not hold up other work on its pool.
+    func excludes(_ other: KeeperRepair) -> Bool { pool == other.pool && (kind == .shrink) == (other.kind == .shrink) }
+
     /// As `replace demo-nodes-a-1 (gone)`.
     public var title: String {
         let names = machines.joined(separator: ", ")
@@ -49,7 +52,7 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
 
     var acts: [Act] = []
     var tries: [Tries] = []
-    /// At most one for each pool.
+    /// At most one replacement and one removal for each pool.
     var unfinished: [KeeperRepair] = []
 
     /// Machines whose removal was begun.
@@ -81,13 +84,13 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
         acts += repair.machines.map { Act(time: now, kind: repair.kind, pool: repair.pool, machine: $0) }
         // A machine that was started brings up its node by itself. What a growing pool has left to do, its new machines say.
         guard repair.kind != .stopped, repair.kind != .grow else { return }
-        unfinished.removeAll { $0.pool == repair.pool }
+        unfinished.removeAll { $0.excludes(repair) }
         unfinished.append(repair)
     }
 
     public mutating func finish(_ repair: KeeperRepair) {
         if let index = index(of: repair) { tries.remove(at: index) }
-        unfinished.removeAll { $0.pool == repair.pool }
+        unfinished.removeAll { $0.excludes(repair) }
     }
 
     public mutating func fail(_ repair: KeeperRepair, because cause: String, isRefusal: Bool, at now: Date) {

@@ -69,9 +69,10 @@ public struct KeeperRules: Sendable {
     private var ofPersons: KeeperVerdict? {
         guard look.isSpecApplied else { return .needsPerson("the stored spec was not applied; see: \(update)") }
         for pool in look.pools {
-            let own = history.unfinished.first { $0.pool == pool }
-            let hasOthers = look.members(of: pool).contains { $0.isNew && own?.made.contains($0.name) != true }
-            if (hasOthers && !look.scales(pool)) || abs(look.surplus(of: pool)) > (own?.machines.count ?? 0) {
+            let own = history.unfinished.filter { $0.pool == pool }
+            let made: [String] = own.flatMap(\.made)
+            let hasOthers = look.members(of: pool).contains { $0.isNew && !made.contains($0.name) }
+            if (hasOthers && !look.scales(pool)) || abs(look.surplus(of: pool)) > own.flatMap(\.machines).count {
                 return .needsPerson("a command has not finished its work on pool \(pool); see: \(update)")
             }
         }
@@ -102,11 +103,13 @@ public struct KeeperRules: Sendable {
         return nil
     }
 
-    /// What was begun comes first, then what costs the least.
+    /// A replacement that was begun comes first, then what costs the least.
     private var ofWorkers: KeeperVerdict {
-        let free = look.pools.filter { pool in !history.unfinished.contains { $0.pool == pool } }
+        // A removal that was begun is among the wishes.
+        let replacements = history.unfinished.filter { $0.kind != .shrink }
+        let free = look.pools.filter { pool in !replacements.contains { $0.pool == pool } }
         let faulty = self.faulty.filter { free.contains($0.pool) }
-        var verdicts: [KeeperVerdict] = history.unfinished.map { afterBackOff($0) }
+        var verdicts: [KeeperVerdict] = replacements.map { afterBackOff($0) }
         for pool in free {
             let gone = faulty.filter { $0.pool == pool && $0.condition == .gone }
             if !gone.isEmpty { verdicts.append(ofGone(gone, in: pool)) }

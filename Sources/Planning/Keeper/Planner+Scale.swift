@@ -16,6 +16,9 @@ extension KeeperLook {
 }
 
 extension Planner {
+    /// The autoscaler has drained the node already, and a pass that waits for pods does nothing else.
+    private static let longestDrain = Seconds(120)
+
     /// An update in which a pool has another size.
     static func scale(_ input: PlanningInput, by change: KeeperRepair) throws -> Plan {
         var input = input
@@ -25,6 +28,7 @@ extension Planner {
         let unneeded = Set(change.machines.filter { input.state.machines[$0] != nil })
         let present = input.desired.spec.pools[index].count
         input.unneeded = unneeded
+        input.drain.timeout = min(longestDrain, input.desired.spec.pools[index].update.drainTimeout)
         input.desired.spec.pools[index].count = max(present, change.size ?? 0) - unneeded.count
         var plan = try converge(input, intent: .repair)
         // The autoscaler has moved the pods already: to wait for other nodes of the pool would protect nothing.
