@@ -147,6 +147,30 @@ import Testing
         }
     }
 
+    @Test func aFailedReplacementIsReportedAndTriedAgain() async throws {
+        try await withKeeper { bench, keeper in
+            bench.world.with { $0.machines[Bench.worker] = nil }
+            bench.world.fail { what, isAfter in
+                !isAfter && what == "createMachine demo-nodes-a-3" ? SlipwayError(.failed, doing: what, cause: "no room") : nil
+            }
+            #expect(try await bench.turn(keeper, times: 2) == .waiting)
+            let lost = try failed(keeper)
+            try #require(lost.count == 1)
+            try keeper.scaler.wish("nodes") { try $0.remove(lost) }
+            #expect(try keeper.scaler.pool("nodes").size == 1)
+            #expect(try ids(keeper).count == 1)
+            // The autoscaler learns at once that it has to try another pool.
+            try keeper.scaler.wish("nodes") { try $0.grow(by: 1) }
+            let wished = try failed(keeper)
+            try #require(wished.count == 1)
+            try keeper.scaler.wish("nodes") { try $0.remove(wished) }
+            bench.world.fail(nil)
+            #expect(try await bench.turn(keeper, after: 60) == .watching, "\(keeper.status.detail)")
+            #expect(try await ordinals(bench) == [2, 3])
+            #expect(try keeper.scaler.pool("nodes").size == 2)
+        }
+    }
+
     @Test func aPauseAndASpecThatWasNotAppliedHoldIt() async throws {
         try await withKeeper { bench, keeper in
             try keeper.scaler.checkAttended()

@@ -127,8 +127,9 @@ public final class PoolScaler: Sendable {
 
     private func note(_ repair: KeeperRepair, failure: ScaledPool.Failure?) {
         memory.withLock { memory in
-            guard repair.kind == .grow else { return }
-            memory.pools[repair.pool]?.noteGrowth(failure: failure)
+            guard var pool = memory.pools[repair.pool] else { return }
+            pool.note(repair, failure: failure)
+            memory.pools[repair.pool] = pool
         }
     }
 

@@ -33,22 +33,32 @@ public struct ScaledPool: Sendable {
     private var failure: Failure?
     /// Those that had not served when the pass failed. Later ones may be a rolling update's.
     private var failed: Set<String> = []
+    /// Machines of replacements that have failed. They stay whatever the autoscaler says: the keeper tries again.
+    private var successors: Set<String> = []
+    /// Those of them that the autoscaler has given up. It hears of them again when they serve, and waits for none meanwhile.
+    private var hidden: Set<String> = []
 
     public init(_ spec: PoolSpec) { self.spec = spec }
 
     /// With those that are coming, without those that are leaving.
-    public var size: Int { max(wished, staying.count) }
+    public var size: Int { stayers(among: shown).count + pending }
 
     /// The `min` that the autoscaler is told. While removals are stuck it must drain no more nodes: it never opens them again.
     public var smallestSize: Int { obstacle == nil || leaving.isEmpty ? spec.count : size }
 
-    private var staying: [MachineEntry] {
-        let replaced = Set(members.compactMap { $0.design.replaces })
-        return members.filter { !leaving.contains($0.design.name) && !replaced.contains($0.design.name) }
+    private var shown: [MachineEntry] { members.filter { !hidden.contains($0.design.name) } }
+    private var staying: [MachineEntry] { stayers(among: members) }
+    /// As `size`, with machines that are hidden.
+    private var target: Int { max(wished, staying.count) }
+    private var coming: Set<String> { Set(members.filter { isComing($0) }.map { $0.design.name }) }
+
+    private func stayers(among machines: [MachineEntry]) -> [MachineEntry] {
+        let replaced = Set(machines.compactMap { $0.design.replaces })
+        return machines.filter { !leaving.contains($0.design.name) && !replaced.contains($0.design.name) }
     }
 
     /// Machines that were asked for and have no name yet.
-    private var pending: Int { size - staying.count }
+    private var pending: Int { target - staying.count }
     private var idPrefix: String { "slipway:///\(spec.name)/" }
 
     private func id(of machine: MachineEntry) -> String { machine.providerID ?? idPrefix + machine.design.name }
@@ -58,7 +68,7 @@ public struct ScaledPool: Sendable {
     public func has(_ id: String) -> Bool { id.hasPrefix(idPrefix) || member(id) != nil }
 
     public var instances: [Instance] {
-        let named = members.map { machine -> Instance in
+        let named = shown.map { machine -> Instance in
             var status: Status = isComing(machine) ? .creating : .running
             if let failure, failed.contains(machine.design.name) { status = .failed(failure) }
             return Instance(id: id(of: machine), status: leaving.contains(machine.design.name) ? .deleting : status)
@@ -90,14 +100,19 @@ public struct ScaledPool: Sendable {
         // Somebody has raised `min`.
         if staying.count < spec.count { leaving = [] }
         wished = min(wished, spec.largestSize)
-        failed.formIntersection(members.filter { isComing($0) }.map { $0.design.name })
+        let coming = self.coming
+        failed.formIntersection(coming)
+        successors.formIntersection(coming)
+        hidden.formIntersection(coming)
         settle()
     }
 
     /// - Parameter failure: nil when the keeper tries again.
-    public mutating func noteGrowth(failure: Failure?) {
+    public mutating func note(_ repair: KeeperRepair, failure: Failure?) {
+        guard repair.kind != .stopped, repair.kind != .shrink else { return }
         self.failure = failure
-        failed = failure == nil ? [] : Set(members.filter { isComing($0) }.map { $0.design.name })
+        failed = failure == nil ? [] : coming
+        if repair.kind != .grow { successors.formUnion(failed.intersection(repair.made)) }
     }
 
     private mutating func settle() {
@@ -108,21 +123,22 @@ public struct ScaledPool: Sendable {
     // MARK: What the autoscaler asks for
 
     public mutating func grow(by delta: Int) throws {
-        guard delta > 0, delta <= spec.largestSize - size else {
-            throw refusal("it has \(size) machines and at most \(spec.largestSize), so it cannot grow by \(delta)")
+        guard delta > 0, delta <= spec.largestSize - target else {
+            throw refusal("it has \(target) machines and at most \(spec.largestSize), so it cannot grow by \(delta)")
         }
-        wished = size + delta
+        wished = target + delta
     }
 
     /// Takes back wishes as far as there are any: an error would end every loop of the autoscaler.
     public mutating func cancel(_ count: Int) {
-        wished = size - min(max(count, 0), pending)
+        wished = target - min(max(count, 0), pending)
         settle()
     }
 
     /// All of them or none. One that is leaving already is no error.
     public mutating func remove(_ ids: [String]) throws {
         var names: Set<String> = []
+        var givenUp: Set<String> = []
         var unnamed = 0
         for id in Set(ids) {
             guard has(id) else { throw refusal("it has no machine \(TerminalText.quoted(id))") }
@@ -131,6 +147,10 @@ public struct ScaledPool: Sendable {
                 continue
             }
             let name = machine.design.name
+            if successors.contains(name) {
+                givenUp.insert(name)
+                continue
+            }
             guard !members.contains(where: { $0.design.replaces == name || $0.design.name == machine.design.replaces }) else {
                 throw refusal("\(name) is part of a replacement")
             }
@@ -139,7 +159,8 @@ public struct ScaledPool: Sendable {
         guard names.isEmpty || staying.count - names.count >= spec.count else {
             throw refusal("it would have fewer machines than its min of \(spec.count)")
         }
-        wished = size - names.count
+        wished = target - names.count
+        hidden.formUnion(givenUp)
         leaving.formUnion(names)
         cancel(unnamed)
     }
