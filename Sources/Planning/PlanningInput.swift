@@ -16,6 +16,8 @@ public struct PlanningInput: Sendable {
     public var drain = DrainOverrides()
     /// By pool, the zones in which its cloud has just had no machine to spare.
     public var fullZones: [String: Set<String>] = [:]
+    /// Spare hosts that have just failed their checks.
+    public var unfitHosts: Set<IPv4Address> = []
     /// Workers that go, whichever would be chosen otherwise. Their pool's count is without them.
     var unneeded: Set<String> = []
     /// The observation by name.
@@ -25,7 +27,8 @@ public struct PlanningInput: Sendable {
         desired: Cluster, state: ClusterState, observation: Observation, hasSecrets: Bool, content: ContentDesign, now: Date,
         drain: DrainOverrides = DrainOverrides()
     ) {
-        self.desired = desired.spec.cloud.provider.traits.makesMachines ? desired.sized(by: state) : desired.changedInPlace
+        let sized = desired.sized(by: state)
+        self.desired = desired.spec.cloud.provider.traits.makesMachines ? sized : sized.changedInPlace
         var state = state.refreshed(by: observation.cloud)
         state.keepVersions(before: desired)
         // A machine without a release of its own has this one from here on.
@@ -44,6 +47,9 @@ public struct PlanningInput: Sendable {
 extension PlanningInput {
     /// Whether it is known what runs on the machines, or nothing can yet. Only the API says so.
     var knowsWorkload: Bool { !ControlPlaneRules.mark(self).isInitialised || observation.cluster.api.status == .ready }
+
+    /// The hosts that new machines of a pool get, in this order; nil where the cloud makes machines.
+    func spares(of pool: String) -> [HostSpec]? { PoolHosts(pool, of: desired.spec)?.free(besides: takenHosts.union(unfitHosts)) }
 
     /// With the labels that users gave the node whose place it takes, until it was admitted: then those are theirs to take off. A taint says
     /// what is the matter with one machine, as that its disk is bad, and goes with it.

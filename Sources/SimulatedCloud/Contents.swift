@@ -109,6 +109,8 @@ extension SimulatedWorld {
         public var machines: [String: Machine] = [:]
         /// Every machine that was ever made, in order.
         public var made: [String] = []
+        /// Hosts that fail the checks before a claim.
+        public var unfitHosts: [IPv4Address]?
         /// What copies of etcd's data hold, by name.
         var copies: [String: SimulatedWorld.ObjectsOfEtcd]?
         /// What the cloud looked like before each of the last changes, for readers that are behind.

@@ -6,6 +6,12 @@ extension SimulatedWorld: Cloud {
         try await read(.preflight, spec.name) { _ in }
     }
 
+    public func preflight(_ machines: [MachineDesign], of spec: Cluster) async throws {
+        let unfit: [IPv4Address] = with { $0.unfitHosts } ?? []
+        guard let host = machines.compactMap(\.host).first(where: { unfit.contains($0.address) }) else { return }
+        throw SlipwayError(.refused, at: Address(.cluster, spec.name), doing: "checking its hosts", cause: "\(host.address) is not fit")
+    }
+
     public func remarks(on spec: Cluster) async throws -> [String] { [] }
 
     /// Every size is to be had.

@@ -19,8 +19,33 @@ import Testing
     /// Two workers, one more than `min`.
     private static let created = CreatedCluster(Fixtures.cluster(workers: 2), then: { _ = try await $0.update(ScalingTests.spec()) })
 
-    private func withKeeper(_ body: (Bench, KeptCluster) async throws -> Void) async throws {
-        try await Self.created.copy { bench in
+    /// A host is called by the last number of its address.
+    private static func host(_ number: Int) -> HostSpec { HostSpec(address: Fixtures.address("192.0.2.\(number)"), zone: "local-a") }
+
+    private static func listingHosts(_ spec: Cluster) -> Cluster {
+        var cluster = spec
+        cluster.spec.cloud.provider = .simulatedHosts
+        cluster.spec.controlPlane.hosts = [host(1)]
+        cluster.spec.pools[0].hosts = (11...14).map { host($0) }
+        return cluster
+    }
+
+    /// The same on 11 and 12, with the spares 13 and 14.
+    private static let hosts = CreatedCluster(
+        listingHosts(Fixtures.cluster(workers: 2)), provider: .simulatedHosts,
+        then: { _ = try await $0.update(ScalingTests.listingHosts(ScalingTests.spec())) })
+
+    private static func cluster(onHosts: Bool) -> CreatedCluster { onHosts ? hosts : created }
+
+    /// The hosts of the workers, the oldest first.
+    private func taken(_ bench: Bench) async throws -> [Int] {
+        let designs: [MachineDesign] = try await bench.state().machines.values.map(\.design)
+        let workers = designs.filter { $0.role == .worker }.sorted { $0.ordinal < $1.ordinal }
+        return workers.compactMap(\.host).map { Int($0.address.rawValue & 255) }
+    }
+
+    private func withKeeper(onHosts: Bool = false, _ body: (Bench, KeptCluster) async throws -> Void) async throws {
+        try await Self.cluster(onHosts: onHosts).copy { bench in
             let keeper = bench.keeper()
             try await bench.turn(keeper, after: 3600)
             try await body(bench, keeper)
@@ -250,12 +275,63 @@ import Testing
         try await expectError(.tryAgain) { try scaler.wish("nodes") { try $0.grow(by: 1) } }
     }
 
+    @Test func theNamedHostIsDrainedAndIsASpareAgain() async throws {
+        try await withKeeper(onHosts: true) { bench, keeper in
+            let oldest = try ids(keeper)[0]
+            try keeper.scaler.wish("nodes") { try $0.remove([oldest]) }
+            #expect(try await bench.turn(keeper) == .watching, "\(keeper.status.detail)")
+            #expect(try await taken(bench) == [12])
+            let drains: [RunEvent] = bench.events.all.filter { $0.kind == .stepStarted && $0.action == .drainNode }
+            let drained: [String] = drains.compactMap { $0.address?.name }
+            #expect(drained == [Bench.worker])
+            try keeper.scaler.wish("nodes") { try $0.grow(by: 2) }
+            #expect(try await bench.turn(keeper) == .watching, "\(keeper.status.detail)")
+            #expect(try await taken(bench) == [12, 11, 13])
+            #expect(try await bench.validate() == [:])
+            #expect(try await bench.update().plan.isEmpty)
+        }
+    }
+
+    @Test func anUnfitSpareIsPassedOverAndThenResourcesAreOut() async throws {
+        try await withKeeper(onHosts: true) { bench, keeper in
+            let unfit: IPv4Address = Self.host(13).address
+            bench.world.with { $0.unfitHosts = [unfit] }
+            try keeper.scaler.wish("nodes") { try $0.grow(by: 2) }
+            #expect(try await bench.turn(keeper, times: 2) == .waiting, "\(keeper.status.detail)")
+            #expect(try await taken(bench) == [11, 12, 14])
+            let last = try #require(try keeper.scaler.pool("nodes").instances.last)
+            var lacksCapacity = false
+            if case .failed(let failure) = last.status { lacksCapacity = failure.lacksCapacity }
+            #expect(lacksCapacity, "\(last)")
+            try keeper.scaler.wish("nodes") { try $0.remove([last.id]) }
+            #expect(try await bench.turn(keeper) == .watching, "\(keeper.status.detail)")
+        }
+    }
+
+    @Test func aSilentHostStaysThoughItIsNamedAndThePoolGrows() async throws {
+        try await withKeeper(onHosts: true) { bench, keeper in
+            bench.world.machine(Bench.worker) { machine in
+                machine.hangs = true
+                machine.record.isSilent = true
+                machine.services[.kubelet] = "failed"
+            }
+            #expect(try await bench.turn(keeper, times: 2, after: 3600) == .needsPerson)
+            let oldest = try ids(keeper)[0]
+            try keeper.scaler.wish("nodes") { try $0.remove([oldest]) }
+            #expect(try await bench.turn(keeper) == .needsPerson)
+            #expect(bench.world.changes.all.isEmpty)
+            try keeper.scaler.wish("nodes") { try $0.grow(by: 1) }
+            try await bench.turn(keeper)
+            #expect(try await taken(bench) == [11, 12, 13], "\(keeper.status.detail)")
+        }
+    }
+
     /// At length, at every failpoint. The next keeper hears no wish.
-    @Test(arguments: [false, true]) func afterAKillTheNextKeeperFinishes(grows: Bool) async throws {
+    @Test(arguments: [false, true], [false, true]) func afterAKillTheNextKeeperFinishes(grows: Bool, onHosts: Bool) async throws {
         var point = Length.isLong ? 1 : 14
         while true {
             let failpoints = Failpoints(last: point)
-            try await Self.created.copy { bench in
+            try await Self.cluster(onHosts: onHosts).copy { bench in
                 let world = SimulatedWorld(copying: bench.world, failpoints: failpoints)
                 let dying = Bench(folder: bench.folder, world: world, store: "state", clock: bench.clock)
                 let first = dying.keeper(store: FailpointStore(bench.store, failpoints: failpoints))

@@ -78,6 +78,23 @@ import Testing
         #expect(next.steps.isEmpty, "a new order moves no machine")
     }
 
+    @Test func aKeeperFinishesAClaimThatTheOtherHostsHaveNotHeardOf() throws {
+        var nodes = pool("nodes", [host(11), host(12)], count: 1)
+        nodes.minimum = 1
+        nodes.maximum = 2
+        var world = World(cluster([nodes]))
+        try world.converge()
+        var growth = KeeperRepair(kind: .grow, pool: "nodes", machines: [], size: 2)
+        let claim = try step(.createMachine, in: try Planner.keep(world.input, repair: growth))
+        world.perform(claim)
+        world.observation.cloud.network?.parts = [HostsCloudSpec.peersPart: "behind on 192.0.2.11"]
+        growth.made = [claim.address.name]
+        let rest = try Planner.keep(world.input, repair: growth)
+        let network = try step(.ensureNetwork, in: rest)
+        let admit = try step(.admitNode, claim.address.name, in: rest)
+        #expect(ancestors(of: admit, in: rest).contains(network.id))
+    }
+
     @Test func onlyANewNetworkIsDescribed() throws {
         var world = World(cluster([pool("nodes", [host(11)])]))
         #expect(try world.plan().networkSummary == "a tunnel between the hosts, on UDP port 8472")

@@ -10,6 +10,16 @@ import Testing
         #expect(errors.allSatisfy { $0.message.contains(words) && $0.line != nil }, "\(errors)", sourceLocation: sourceLocation)
     }
 
+    @Test func aPoolScalesWithinItsList() throws {
+        let hosts = "hosts: [10.0.0.21, 10.0.0.22, 10.0.0.23]"
+        for (limits, least) in [("min: 1, max: 3", 1), ("count: 2, max: 3", 2), ("max: 3", 3)] {
+            let pool = try HostSpecs.cluster(HostSpecs.text(pool: "\(limits), \(hosts)")).spec.pools[0]
+            #expect(pool.count == least && pool.minimum == least && pool.maximum == 3, "\(limits)")
+        }
+        expect(HostSpecs.text(pool: "min: 1, max: 4, \(hosts)"), at: "pools[0].max", "more than the 3 hosts")
+        expect(HostSpecs.text(pool: "min: 0, max: 3, \(hosts)"), at: "pools[0].min", "from zero")
+    }
+
     @Test func aHostThatIsWrong() {
         let cases: [(String, String, String)] = [
             ("node.example.com", "", "an IPv4 address is needed"), ("'ops@10.0.0.21'", "", "more than an IPv4 address"),

@@ -187,7 +187,7 @@ final class KeptCluster: Sendable {
         try await report(.repairing, repair.title)
         scaler.begin(repair)
         let planner: PlanRun.PlanMaker = { open, desired, _ in
-            let plan = try await open.plan(desired) { [repair] in try Planner.keep($0, repair: repair) }
+            let plan = try await open.plan(desired, for: repair)
             try await open.refuseLosses(plan, accepting: "slipway reconcile cluster \(self.name) --yes")
             let made = repair.made
             repair.made += plan.newMachines.map(\.name).filter { !made.contains($0) }

@@ -43,7 +43,8 @@ public struct KeeperRules: Sendable {
 
     public static func verdict(on look: KeeperLook, watch: KeeperWatch, history: KeeperHistory, now: Date) -> KeeperVerdict {
         let rules = KeeperRules(look: look, watch: watch, history: history.settled(by: look), now: now)
-        return rules.ofCluster ?? rules.ofPersons ?? rules.ofStorm ?? rules.ofWorkers
+        if let verdict = rules.ofCluster ?? rules.ofPersons { return verdict }
+        return look.makesMachines ? rules.ofStorm ?? rules.ofWorkers : rules.ofHosts
     }
 
     private var update: String { "slipway update cluster \(look.cluster)" }
@@ -76,7 +77,6 @@ public struct KeeperRules: Sendable {
                 return .needsPerson("a command has not finished its work on pool \(pool); see: \(update)")
             }
         }
-        guard look.makesMachines else { return .needsPerson("\(text(faulty)), and the keeper changes no host; see: \(validate)") }
         return nil
     }
 
@@ -118,7 +118,21 @@ public struct KeeperRules: Sendable {
         verdicts += faulty.filter { $0.condition == .stopped }.map { ofStopped($0) }
         verdicts += faulty.filter { $0.condition == .hung }.map { ofHung($0) }
         verdicts += faulty.filter { $0.condition == .notReady }.map { ofNotReady($0) }
-        return verdicts.reduce(KeeperVerdict.calm) { $1.rank > $0.rank ? $1 : $0 }
+        return Self.highest(of: verdicts)
+    }
+
+    /// Their faults are their owner's. Pools scale all the same: the pods of a host that has failed may need a spare.
+    private var ofHosts: KeeperVerdict {
+        var verdicts: [KeeperVerdict] = []
+        let leaving = look.leaving
+        let failing: [KeeperLook.Machine] = faulty + look.machines.filter { leaving.contains($0.name) && look.isSilentHost($0) }
+        if !failing.isEmpty { verdicts.append(.needsPerson("\(text(failing)), and the keeper repairs no host; see: \(validate)")) }
+        if ofStorm == nil { verdicts += look.pools.flatMap { look.scaling(of: $0) }.map { afterBackOff($0) } }
+        return Self.highest(of: verdicts)
+    }
+
+    private static func highest(of verdicts: [KeeperVerdict]) -> KeeperVerdict {
+        verdicts.reduce(KeeperVerdict.calm) { $1.rank > $0.rank ? $1 : $0 }
     }
 
     private func ofGone(_ machines: [KeeperLook.Machine], in pool: String) -> KeeperVerdict {

@@ -34,7 +34,12 @@ extension Planner {
         let successors = fresh.filter { repair.machines.contains($0.replaces ?? "") }
         let rest = fresh.filter { !repair.machines.contains($0.replaces ?? "") }
         own.formUnion((successors + rest).prefix(repair.kind == .grow ? fresh.count : room).map(\.name))
-        func isOwn(_ step: Step) -> Bool { own.contains(String(step.address.name.prefix { $0 != "/" })) }
+        // The hosts' tables of peers follow from the state alone. They are behind after a kill just after a claim.
+        let ownsNetwork: Bool = repair.kind == .grow && input.borrowsHosts
+        func isOwn(_ step: Step) -> Bool {
+            if ownsNetwork, step.action.name == .ensureNetwork { return true }
+            return own.contains(String(step.address.name.prefix { $0 != "/" }))
+        }
 
         let others = Dictionary(plan.steps.filter { !isOwn($0) }.map { ($0.id, $0) }, uniquingKeysWith: { first, _ in first })
         plan.steps.removeAll { !isOwn($0) }

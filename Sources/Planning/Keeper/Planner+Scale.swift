@@ -1,13 +1,18 @@
 import ClusterModel
 
 extension KeeperLook {
+    /// It cannot be given back, and only its owner may say that it is gone. The autoscaler names it once it has been down for a while.
+    func isSilentHost(_ machine: Machine) -> Bool { !makesMachines && machine.condition == .hung && !machine.isNew }
+
     /// What is to be done about the size of a pool, removals first.
     func scaling(of pool: String) -> [KeeperRepair] {
         guard scales(pool) else { return [] }
         let own = wishes.filter { $0.pool == pool }
-        let removals = own.filter { $0.kind == .shrink }
         let wished: Int? = own.first { $0.kind == .grow }?.size
         let (members, leaving) = (self.members(of: pool), self.leaving)
+        let silent: [String] = members.filter { isSilentHost($0) }.map(\.name)
+        let going: [String] = own.flatMap(\.machines).filter { !silent.contains($0) }
+        let removals: [KeeperRepair] = going.isEmpty ? [] : [KeeperRepair(kind: .shrink, pool: pool, machines: going)]
         let begun: [String] = members.filter { $0.isNew && !leaving.contains($0.name) }.map(\.name)
         // The first new machine would take the place of one that is gone.
         guard wished != nil || !begun.isEmpty, !members.contains(where: { $0.condition == .gone && !$0.isNew }) else { return removals }
@@ -29,12 +34,30 @@ extension Planner {
         let present = input.desired.spec.pools[index].count
         input.unneeded = unneeded
         input.drain.timeout = min(longestDrain, input.desired.spec.pools[index].update.drainTimeout)
-        input.desired.spec.pools[index].count = max(present, change.size ?? 0) - unneeded.count
+        var size: Int = max(present, change.size ?? 0) - unneeded.count
+        if change.kind == .grow, let most = try mostHosts(for: change, input) { size = min(size, most) }
+        input.desired.spec.pools[index].count = size
         var plan = try converge(input, intent: .repair)
         // The autoscaler has moved the pods already: to wait for other nodes of the pool would protect nothing.
         for index in plan.steps.indices {
             plan.steps[index].guards.removeAll { if case .poolAvailable = $0 { true } else { false } }
         }
         return plan
+    }
+
+    /// How many hosts a pool that grows can have now; nil where the cloud makes machines.
+    /// - Throws: an error that `lacksCapacity` when it can get none, and has none to finish.
+    private static func mostHosts(for growth: KeeperRepair, _ input: PlanningInput) throws -> Int? {
+        guard let spares = input.spares(of: growth.pool) else { return nil }
+        guard !spares.isEmpty || !growth.made.isEmpty else {
+            var error = SlipwayError(
+                .failed, at: Address(.cluster, input.state.name), doing: "growing pool \(growth.pool)",
+                cause: "none of its spare hosts can be used", hint: "see: slipway validate hosts -f FILE")
+            error.lacksCapacity = true
+            throw error
+        }
+        let members: [MachineEntry] = input.state.machines.values.filter { $0.design.pool == growth.pool }
+        let living: Int = members.count { !$0.isLost(seen: input.seen.machines[$0.design.name]) }
+        return living + spares.count
     }
 }

@@ -74,7 +74,8 @@ public struct ScaledPool: Sendable {
             return Instance(id: id(of: machine), status: leaving.contains(machine.design.name) ? .deleting : status)
         }
         // The protocol has no other way to say that a wish has failed.
-        guard let reason = failure ?? obstacle.map({ Failure($0) }) else { return named }
+        let isFull: Bool = staying.count + leaving.count >= spec.largestSize
+        guard let reason = failure ?? obstacle.map({ Failure($0, lacksCapacity: isFull) }) else { return named }
         return named + (0..<pending).map { Instance(id: "\(idPrefix)\($0 + 1)", status: .failed(reason)) }
     }
 

@@ -33,7 +33,7 @@ struct NameSource {
         ordinal = max(input.state.highWater[pool] ?? 0, tag ?? 0)
         perZone = Dictionary(zones.map { ($0, 0) }, uniquingKeysWith: { first, _ in first })
         for zone in occupied { perZone[zone]? += 1 }
-        hosts = PoolHosts(pool, of: input.desired.spec)?.free(besides: input.takenHosts)[...]
+        hosts = input.spares(of: pool)?[...]
         guard role == .controlPlane else { return }
         let members = Dictionary(grouping: input.state.machines.values, by: \.pool)
         let waiting = input.desired.spec.pools.first { spec in

@@ -38,7 +38,7 @@ struct HostsFormat: CloudFormat {
         for index in spec.pools.indices {
             let path = FieldPath.pools.index(index)
             let hosts = spec.pools[index].hosts
-            if !given.contains(path.field("count")) { spec.pools[index].count = hosts?.count ?? 1 }
+            if !given.contains(path.field("count")) { spec.pools[index].count = spec.pools[index].minimum ?? hosts?.count ?? 1 }
             if !given.contains(path.field("zones")) { spec.pools[index].zones = zones(of: hosts ?? []) }
             if !given.contains(path.field("update").field("strategy")) { spec.pools[index].update.strategy = .inPlace }
         }

@@ -28,10 +28,10 @@ struct ClusterDraft {
             if !given.contains(path.field("count")) {
                 spec.pools[index].count = spec.pools[index].minimum ?? SpecDefaults.poolCount(zones: spec.pools[index].zones.count)
             }
-            if spec.pools[index].scales, spec.pools[index].minimum == nil { spec.pools[index].minimum = spec.pools[index].count }
             if !given.contains(path.field("instanceType")) { spec.pools[index].instanceType = cloud.defaultInstanceType }
         }
         if cloud.borrowsHosts { HostsFormat.fillMachines(of: &spec, given: given) }
+        for (index, pool) in spec.pools.enumerated() where pool.scales && pool.minimum == nil { spec.pools[index].minimum = pool.count }
         spec.cloud = provider.format.filled(spec, given: given)
         cluster.spec = spec
         return cluster

@@ -1,0 +1,48 @@
+import ClusterModel
+import Planning
+import StateStore
+
+extension ClusterSession {
+    /// Observes and plans a keeper's repair. It passes over spare hosts that cannot be claimed: no person is there to fix them.
+    func plan(_ desired: Cluster, for repair: KeeperRepair) async throws -> Plan {
+        let known: [String: MachineEntry] = try await session.known().machines
+        var unfit: Set<IPv4Address> = []
+        // That ends: each turn leaves out hosts that the plan before it had.
+        while true {
+            let leftOut = unfit
+            let made = try await plan(desired) { (facts: PlanningInput) throws -> Plan in
+                var input = facts
+                input.unfitHosts = leftOut
+                return try Planner.keep(input, repair: repair)
+            }
+            let claims: [MachineDesign] = made.newMachines.filter { $0.host != nil && known[$0.name] == nil }
+            guard !claims.isEmpty else { return made }
+            // Those that were removed while they did not answer pass the checks, as an update cleans them first. The keeper does not.
+            let returned: [IPv4Address] = try await lastObservation().cloud.machines.filter { known[$0.name] == nil }.map(\.loginAddress)
+            unfit.formUnion(returned)
+            if unfit == leftOut { unfit.formUnion(try await unfitHosts(of: claims, in: desired)) }
+            if unfit == leftOut { return made }
+        }
+    }
+
+    /// The checks take seconds, so hosts are asked one by one only if some fail.
+    private func unfitHosts(of claims: [MachineDesign], in desired: Cluster) async throws -> [IPv4Address] {
+        if claims.count > 1, try await objection(to: claims, in: desired) == nil { return [] }
+        var unfit: [IPv4Address] = []
+        for claim in claims {
+            guard let address = claim.host?.address, let cause = try await objection(to: [claim], in: desired) else { continue }
+            context.say("passing over the spare host \(address): \(cause)")
+            unfit.append(address)
+        }
+        return unfit
+    }
+
+    private func objection(to claims: [MachineDesign], in desired: Cluster) async throws -> String? {
+        do {
+            try await cloud.preflight(claims, of: desired)
+            return nil
+        } catch let error as SlipwayError where error.code == .refused {
+            return error.cause
+        }
+    }
+}
