@@ -198,6 +198,22 @@ import Testing
         #expect(new.list("spec.machineType", of: "InstanceGroup/c") == .changed)
     }
 
+    @Test func anAutoscaledGroupKeepsItsLimits() throws {
+        let enabled = "clusterAutoscaler: {enabled: true}"
+        let new = try Sample(cluster: enabled, nodes: "maxSize: 300, autoscale: true").imported()
+        #expect(new.spec.pools[0].minimum == 3 && new.spec.pools[0].maximum == 300)
+        #expect(new.list(ofNodes: "spec.maxSize") == .carried && new.list(ofNodes: "spec.autoscale") == .carried)
+        #expect(new.spec.network.podCIDR.prefix == 11)
+        for nodes in ["maxSize: 3", "maxSize: 9, autoscale: false", "maxSize: 9, manager: Karpenter", "maxSize: 9999999999"] {
+            let pool = try Sample(cluster: enabled, nodes: nodes).imported().spec.pools[0]
+            #expect(pool.count == 3 && pool.minimum == nil && pool.maximum == nil, "\(nodes)")
+        }
+        let other = Sample.group("other", "role: Node, machineType: m5.large, minSize: 0, maxSize: 2, subnets: [a]")
+        let empty = try Sample(cluster: enabled, nodes: "minSize: 0", more: [other]).imported()
+        let minima: [Int] = empty.spec.pools.compactMap(\.minimum)
+        #expect(minima.sorted() == [0, 1])
+    }
+
     @Test func whatScalesGetsItsMinimum() throws {
         let new = try Sample(nodes: "maxSize: 10", more: [Sample.group("api", "role: APIServer")]).imported()
         #expect(new.spec.pools.map(\.count) == [3])

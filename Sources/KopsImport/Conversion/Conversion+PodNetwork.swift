@@ -9,7 +9,7 @@ extension Conversion {
         let taken = oldRanges + [aws.vpcCIDR]
         // While all is rolled at once, with a new control plane node and two bastions.
         var machines = cluster.spec.controlPlane.count + 3
-        for pool in cluster.spec.pools { machines += pool.count + pool.update.maxSurge.count(of: pool.count, roundingUp: true) }
+        for pool in cluster.spec.pools { machines += pool.largestSize + pool.update.maxSurge.count(of: pool.largestSize, roundingUp: true) }
         let room = 1 << (NetworkSpec.machinePodPrefix - SpecDefaults.podCIDR.prefix)
         let usual: [IPv4CIDR] = machines <= room ? [SpecDefaults.podCIDR] : []
         let candidates = usual + Self.widePodRanges

@@ -6,8 +6,9 @@ extension Conversion {
         let name = poolName(for: group)
         let type = Self.instanceTypes(of: group).first ?? Self.defaultType
         let zones = convertZones(of: group, to: "pools[].zones")
-        let count = convertCount(of: group)
+        let (count, maximum) = convertSize(of: group)
         var pool = PoolSpec(name: name, zones: zones, count: count, instanceType: type)
+        if maximum != nil { (pool.minimum, pool.maximum) = (count, maximum) }
         ledger.record(group.root["metadata.name"], name == group.name ? .carried("pools[].name") : .changed("the pool is called \(name)"))
         ledger.record(group.spec["role"], .carried("pools"))
         pool.spot = convertSpot(of: group)
@@ -19,21 +20,42 @@ extension Conversion {
         cluster.spec.pools.append(pool)
     }
 
-    private mutating func convertCount(of group: KopsObject) -> Int {
+    private mutating func convertSize(of group: KopsObject) -> (count: Int, maximum: Int?) {
         let least = group.spec["minSize"]
         let most = group.spec["maxSize"]
+        let given: Int? = least.number.flatMap { number in Self.objection(to: { Self.fit(number, into: &$0) }) == nil ? number : nil }
         // What kops takes without one.
-        var count = 2
-        if let number = least.number, Self.objection(to: { Self.fit(number, into: &$0) }) == nil {
-            count = number
-            ledger.record(least, .carried("pools[].count"))
+        let count: Int = given ?? 2
+        guard let maximum = most.number, maximum > count, isAutoscaled(group), hasRoom(for: maximum) else {
+            if given != nil { ledger.record(least, .carried("pools[].count")) }
+            if most.number == count {
+                ledger.record(most, .carried("pools[].count"))
+            } else if most.number != nil {
+                ledger.record(most, .lost("count is \(count): set it to the machines that run today, or scale with min and max"))
+            }
+            return (count: count, maximum: nil)
         }
-        if most.number == count {
-            ledger.record(most, .carried("pools[].count"))
-        } else if most.number != nil {
-            ledger.record(most, .lost("count is \(count): set it to the machines that run today, or scale with min and max"))
+        ledger.record(most, .carried("pools[].max"))
+        if group.spec["autoscale"].flag == true { ledger.record(group.spec["autoscale"], .carried("pools[].max")) }
+        if groups(.node).allSatisfy({ $0.spec["minSize"].number == 0 }), cluster.spec.pools.allSatisfy({ $0.count == 0 }) {
+            ledger.record(least, .changed("min is 1: some pool must keep a machine for the add-ons"))
+            return (count: 1, maximum: maximum)
         }
-        return count
+        if given != nil { ledger.record(least, .carried("pools[].min")) }
+        return (count: count, maximum: maximum)
+    }
+
+    /// Whether kops gives the group to its cluster-autoscaler. Without that, a group stays at its size whatever its `maxSize`.
+    private func isAutoscaled(_ group: KopsObject) -> Bool {
+        let isManaged: Bool = group.spec["manager"].text == "Karpenter"
+        return old["clusterAutoscaler.enabled"].flag == true && group.spec["autoscale"].flag != false && !isManaged
+    }
+
+    /// Beside the pools that there are so far, each at its largest.
+    private func hasRoom(for machines: Int) -> Bool {
+        let others: Int = cluster.spec.pools.reduce(cluster.spec.controlPlane.count) { $0 + $1.largestSize }
+        let (all, overflows) = others.addingReportingOverflow(machines)
+        return !overflows && Self.objection(to: { Self.fit(all, into: &$0) }) == nil
     }
 
     /// Gives the trial's pool a count, and its pods room for any.

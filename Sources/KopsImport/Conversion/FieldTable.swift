@@ -39,7 +39,7 @@ enum FieldTable {
 
     static let unknown = Verdict.lost("Slipway does not know this field: look up what it does in kops")
     static let scaling = Verdict.lost(
-        "pools have a count: to scale, give them min and max, and run cluster-autoscaler beside slipway serve")
+        "Slipway installs no autoscaler: run cluster-autoscaler beside slipway serve, for the pools that have min and max")
     private static let unread = Verdict.lost("the value cannot be used: check what the spec has in its place")
     private static let flags = Verdict.lost("Kubernetes' components have Slipway's settings: check whether you depend on this one")
     private static let policies = Verdict.lost(
