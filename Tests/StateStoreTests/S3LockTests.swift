@@ -85,6 +85,22 @@ import Testing
         }
     }
 
+    /// As a keeper asks.
+    @Test func triesThatDoNotWaitAddUpWhereTheServiceDoesNotSayTheTime() async throws {
+        try await with(tellsTime: false) { fixture, _ in
+            let first = try await fixture.lock()
+            for _ in 1...2 {
+                try await expectError(.tryAgain) { _ = try await fixture.lock() }
+                fixture.clock.advance(.seconds(51))
+            }
+            let second = try await fixture.lock()
+            try await expectError(.tryAgain) { try await first.ensureHeld(for: .seconds(30)) }
+            // Another holder has its own time.
+            try await expectError(.tryAgain) { _ = try await fixture.lock() }
+            await second.release()
+        }
+    }
+
     /// The heart of it: a process stands still until its lock has ended and another one has worked.
     @Test func whoLostTheLockChangesNothingMore() async throws {
         try await with { fixture, objects in

@@ -31,13 +31,8 @@ extension S3StateStore {
     ) async throws -> Lease {
         let began = clock()
         var told = false
-        // For services that do not say what time it is: a lock that does not change for its length has ended, too.
-        var seen: (etag: String, since: Duration)?
         while true {
-            let attempt = try await attempt(keys, cluster: cluster, as: owner) { etag, length in
-                if seen?.etag != etag { seen = (etag, self.clock()) }
-                return seen.map { length - (self.clock() - $0.since) }
-            }
+            let attempt = try await attempt(keys, cluster: cluster, as: owner)
             guard case .held(let document, _, let endsIn) = attempt else {
                 if case .taken(let lease) = attempt { return lease }
                 continue
@@ -56,10 +51,8 @@ extension S3StateStore {
         }
     }
 
-    /// One try. `remaining` says how long a lock of this length has still to be waited for, when the service does not.
-    private func attempt(
-        _ keys: ClusterKeys, cluster: String, as owner: LockInfo, remaining: (_ etag: String, _ length: Duration) -> Duration?
-    ) async throws -> Attempt {
+    /// One try.
+    private func attempt(_ keys: ClusterKeys, cluster: String, as owner: LockInfo) async throws -> Attempt {
         // Whoever is beaten to it sees by whom the next time.
         while true {
             try Task.checkCancellation()
@@ -69,8 +62,9 @@ extension S3StateStore {
             }
             let document = try LockDocument(found.bytes, cluster: cluster, key: url(keys.lock))
             if document.status == .held, document.process?.isDead != true {
-                let left = timeLeft(found, document) ?? remaining(found.etag, Self.patience(.seconds(document.lease)))
-                guard let left, left <= .zero else { return .held(document, etag: found.etag, endsIn: left) }
+                let age: Duration = sightings.age(of: found.etag, cluster: cluster, now: clock())
+                let left: Duration = timeLeft(found, document) ?? Self.patience(.seconds(document.lease)) - age
+                guard left <= .zero else { return .held(document, etag: found.etag, endsIn: left) }
             }
             let mine = LockDocument(holder: owner, lease: lease).renewed(context)
             let sentAt = clock()

@@ -19,6 +19,7 @@ public struct S3StateStore: StateStore {
     public let key: SecretsKey
     let context: RunContext
     let objects: any ObjectStore
+    let sightings = LockSightings()
     /// How long a lock outlives its holder's last sign of life.
     var lease = S3StateStore.standardLease
     var clock: @Sendable () -> Duration = { BootClock.now() }
