@@ -69,7 +69,8 @@ public struct Inspect: Sendable {
         var all: [ClusterSummary] = []
         for name in try await context.store.clusters() {
             do {
-                if let state = try await context.store.readState(name) { all.append(await summary(state)) }
+                async let status = KeeperFiles(name, in: context.store).status(uid: nil)
+                if let state = try await context.store.readState(name) { all.append(summary(state, keeper: await status)) }
             } catch let error as SlipwayError {
                 all.append(
                     ClusterSummary(
@@ -80,7 +81,12 @@ public struct Inspect: Sendable {
         return all
     }
 
-    public func cluster(_ name: String) async throws -> ClusterSummary { await summary(try await context.recoveredState(of: name)) }
+    public func cluster(_ name: String) async throws -> ClusterSummary {
+        async let status = KeeperFiles(name, in: context.store).status(uid: nil)
+        let state = try await context.recoveredState(of: name)
+        return summary(state, keeper: await status)
+    }
+
     public func spec(_ name: String) async throws -> Cluster { try await context.recoveredState(of: name).desired }
 
     /// Every machine of the state and of the cloud.
@@ -187,8 +193,9 @@ public struct Inspect: Sendable {
         }
     }
 
-    private func summary(_ state: ClusterState) async -> ClusterSummary {
-        let status = await KeeperFiles(state.name, in: context.store).status(uid: state.uid)
+    /// - Parameter word: of the keeper of any cluster of this name.
+    private func summary(_ state: ClusterState, keeper word: KeeperStatus?) -> ClusterSummary {
+        let status: KeeperStatus? = word?.uid == state.uid ? word : nil
         let keeper = status.map { status in
             KeeperSummary(
                 phase: status.isSilent(at: context.run.now()) ? "silent" : status.phase.rawValue, detail: status.detail, who: status.who,

@@ -13,7 +13,12 @@ public struct ValidateCluster: Sendable {
 
     /// - Throws: `.notFound` when the store does not know the cluster; what the cloud throws when it cannot be asked.
     public func callAsFunction(_ name: String, spec: Cluster? = nil) async throws -> ValidationReport {
+        // A keeper's silence is measured at this time: the look at the cluster may take minutes.
+        let asked = context.run.now()
+        async let status = KeeperFiles(name, in: context.store).status(uid: nil)
         let state = try await context.recoveredState(of: name)
+        let word: KeeperStatus? = await status
+        let keeper: KeeperStatus? = word?.uid == state.uid ? word : nil
         let secrets = try await context.store.readSecrets(name)
         let clients = ClusterClients(try context.infrastructure(state.place), secrets: secrets, run: context.run)
         return try await clients.closing {
@@ -26,9 +31,8 @@ public struct ValidateCluster: Sendable {
             ).with(
                 endOfCAs: CertificateRenewal.end(
                     ofCAs: try await clients.secretsCache.existing()?.caExpiry, of: name, now: context.run.now()))
-            let keeper = await KeeperFiles(name, in: context.store).status(uid: state.uid)
             let whole = try await older(than: observation, name).map(report.led) ?? report
-            return whole.with(keeper, now: context.run.now())
+            return whole.with(keeper, now: asked)
         }
     }
 

@@ -1,0 +1,70 @@
+import ClusterModel
+import Foundation
+import Planning
+import StateStore
+import TestSupport
+import Testing
+
+@testable import Operations
+
+@Suite struct KeeperStatusReadTests {
+    /// On S3, one read after the other costs a round trip more. The limit only ends a test that would wait for ever.
+    @Test(.timeLimit(.minutes(30))) func theStatusIsReadBesideTheStateAndIsOfThatCluster() async throws {
+        try await Bench.withCluster { bench throws in
+            func context() -> OperationContext {
+                var made = bench.context
+                made.store = StateAfterStatus(base: bench.store)
+                return made
+            }
+            let own = try await bench.uid
+            for uid in [own, "00000000"] {
+                let keeper = LockInfo.current(operation: "serve", version: "0")
+                let status = KeeperStatus(uid: uid, keeper: keeper, time: bench.clock.now, phase: .watching, detail: "")
+                try await KeeperFiles("demo", in: bench.store).save(status)
+                let one = try await Inspect(context()).cluster("demo")
+                let all = try await Inspect(context()).clusters()
+                let report = try await ValidateCluster(context())("demo")
+                let shown: [Bool] = [one.keeper != nil, all.first?.keeper != nil, report.conditions.contains { $0.name == "keeper" }]
+                #expect(shown == [Bool](repeating: uid == own, count: 3))
+            }
+        }
+    }
+}
+
+/// Answers for a state only once somebody has asked for the keepers' files.
+private struct StateAfterStatus: StateStore {
+    let base: any StateStore
+    let asked = Interrupt()
+
+    var keepers: any KeptFiles {
+        asked.request()
+        return base.keepers
+    }
+
+    func readState(_ cluster: String) async throws -> ClusterState? {
+        await asked.wait()
+        return try await base.readState(cluster)
+    }
+
+    var location: String { base.location }
+    var backups: any KeptFiles { base.backups }
+    var images: any KeptFiles { base.images }
+    func id() async throws -> String? { try await base.id() }
+    func clusters() async throws -> [String] { try await base.clusters() }
+    func readSecrets(_ cluster: String) async throws -> [String: Secret]? { try await base.readSecrets(cluster) }
+    func sealedSecrets(_ cluster: String) async throws -> [UInt8]? { try await base.sealedSecrets(cluster) }
+    func breakLock(_ cluster: String, id: String) async throws -> BrokenLock { try await base.breakLock(cluster, id: id) }
+    func history(_ cluster: String) async throws -> [KeptState] { try await base.history(cluster) }
+    func runs(_ cluster: String) async throws -> [String] { try await base.runs(cluster) }
+    func runEvents(_ cluster: String, run: String) async throws -> [RunEvent] { try await base.runEvents(cluster, run: run) }
+
+    func openSecrets(_ sealed: [UInt8], cluster: String) async throws -> [String: Secret] {
+        try await base.openSecrets(sealed, cluster: cluster)
+    }
+
+    func lock(
+        _ cluster: String, as owner: LockInfo, timeout: Duration, waiting: @Sendable (LockInfo?) -> Void
+    ) async throws -> any StateSession {
+        try await base.lock(cluster, as: owner, timeout: timeout, waiting: waiting)
+    }
+}
