@@ -62,7 +62,8 @@ import Testing
             guard help.contains("\n  --state <") else { return }
             let last: String = help.components(separatedBy: "\n\n").last ?? ""
             #expect(last.hasPrefix("COMMON OPTIONS:\n"))
-            for option in ["state", "key-file", "passphrase-file", "kms-key", "timeout", "log-level", "recover", "ssh-key"] {
+            let ofRuns: [String] = path == ["serve", "run"] ? [] : ["timeout", "log-level", "recover", "ssh-key"]
+            for option in ["state", "key-file", "passphrase-file", "kms-key"] + ofRuns {
                 #expect(last.contains("\n  --\(option) "), "\(option)")
             }
         }

@@ -1,3 +1,4 @@
+import ArgumentParser
 import ClusterModel
 import Foundation
 import Planning
@@ -26,6 +27,20 @@ import Testing
             let run = await shell.run(arguments)
             #expect(run.code == 66, "\(run.messages)")
         }
+    }
+
+    @Test func theHelpListsNothingThatIsRefused() async throws {
+        try await Shell.with { shell in
+            let help = await shell.run("serve", "run", "--help").output
+            #expect(help.contains("--state") && help.contains("--log-level"))
+            for word in ["--timeout", "--recover", "--ssh-key", "yaml"] { #expect(!help.contains(word), "\(word)") }
+        }
+    }
+
+    @Test func aPauseMayLastDays() throws {
+        #expect(try ServePause.parse(["demo", "--for", "2d"]).time == Seconds(48 * 3600))
+        #expect(Seconds(argument: "1d12h") == Seconds(36 * 3600))
+        for wrong in ["d", "1h2d", "1d1d", "1.5d", "1d2", "99999999999999999d"] { #expect(Seconds(argument: wrong) == nil, "\(wrong)") }
     }
 
     @Test func onlyAClusterWithAKeeperShowsOne() async throws {

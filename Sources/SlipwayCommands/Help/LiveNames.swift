@@ -32,7 +32,7 @@ enum LiveNames {
     }
 
     private static func store(_ words: [String]) -> (any StateStore)? {
-        var store = StoreOptions()
+        var store = StoreAccess()
         store.state = option("--state", in: words)
         store.keyFile = option("--key-file", in: words)
         store.passphraseFile = option("--passphrase-file", in: words)

@@ -21,10 +21,10 @@ struct StateMove: AsyncParsableCommand {
 
     func run() async throws {
         let console = Console.current
-        let destination = try store.store(at: to)
+        let destination = try store.access.store(at: to)
         try await CommandContext.with(store, lock: lock) { context in
             if destination.location == context.store.location, try await Inspect(context).state(name, serial: nil).movingTo != nil {
-                try await MoveState.takeBack(name, context) { try store.store(at: $0) }
+                try await MoveState.takeBack(name, context) { try store.access.store(at: $0) }
                 console.say("took the move back; cluster \(name) is in \(destination.location)")
                 return
             }

@@ -39,16 +39,16 @@ struct StateRotateKey: AsyncParsableCommand {
         let console = Console.current
         let successor: SecretsKey.Successor
         if let newPassphraseFile {
-            successor = .passphrase(StoreOptions.passphrase(in: newPassphraseFile, asking: "New passphrase"))
+            successor = .passphrase(StoreAccess.passphrase(in: newPassphraseFile, asking: "New passphrase"))
         } else if let newKmsKey {
-            successor = .kms(try StoreOptions.kms(newKmsKey))
+            successor = .kms(try StoreAccess.kms(newKmsKey))
         } else {
             successor = try newKeyFile.map { .keyFile(try Places.current.key($0)) } ?? .sameKeyFile
         }
         try await CommandContext.with(store, lock: lock, successor: successor) { context in
             for name in names { _ = try await Inspect(context).cluster(name) }
             if case .sameKeyFile = successor {
-                let file = try store.key().keyFile
+                let file = try store.access.key().keyFile
                 let keys = try file.rotate()
                 console.say("put the key \(keys.new) into \(file.path), before \(keys.old): back it up")
             }

@@ -2,7 +2,7 @@ import ClusterModel
 import StateStore
 
 /// Where the key of the secrets comes from. A passphrase is never an argument: others can read those.
-extension StoreOptions {
+extension StoreAccess {
     /// - Throws: `.usage` for what is no KMS key's name.
     func key() throws -> SecretsKey {
         let surroundings = Surroundings.current

@@ -1,0 +1,56 @@
+import AWSAPI
+import ArgumentParser
+import ClusterModel
+import Operations
+import StateStore
+
+/// Where clusters are remembered, and the key that their secrets are encrypted with.
+struct StoreAccess: ParsableArguments {
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "The state store: a folder, or s3://BUCKET/PREFIX (or $SLIPWAY_STATE). Default: ./state", valueName: "url"))
+    var state: String?
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "The key that secrets are encrypted with (or $SLIPWAY_KEY_FILE). Default: ~/.config/slipway/key", valueName: "file"))
+    var keyFile: String?
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "A file with the passphrase that encrypts secrets instead, or - to be asked for it (or $SLIPWAY_PASSPHRASE_FILE, or the passphrase in $SLIPWAY_PASSPHRASE).",
+            valueName: "file"))
+    var passphraseFile: String?
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "A key of AWS KMS that encrypts secrets instead: its ARN, its id, or alias/NAME (or $SLIPWAY_KMS_KEY).", valueName: "key"))
+    var kmsKey: String?
+
+    /// The store that the options name. `successor`: what seals secrets from now on.
+    func store(successor: SecretsKey.Successor? = nil) throws -> any StateStore {
+        try store(at: state, successor: successor)
+    }
+
+    /// Another store, with the same key.
+    func store(at location: String?, successor: SecretsKey.Successor? = nil) throws -> any StateStore {
+        var key = try key()
+        key.successor = successor
+        return try Places.current.store(location).open(key: key, environment: Surroundings.current.environment)
+    }
+
+    /// Options that name the same store and key from another folder, and without this shell's variables. They hold no secret.
+    func fromAnywhere() throws -> [String] {
+        let (places, surroundings) = (Places.current, Surroundings.current)
+        var options = ["--state", try places.store(state).url, "--key-file", try places.key(keyFile).path]
+        if let path = passphraseFile ?? surroundings.variable("SLIPWAY_PASSPHRASE_FILE"), path != "-" {
+            options += ["--passphrase-file", UserFile.absolute(path)]
+        }
+        if let key = kmsKey ?? surroundings.variable("SLIPWAY_KMS_KEY") { options += ["--kms-key", key] }
+        return options
+    }
+}
