@@ -33,15 +33,13 @@ struct ServeRun: AsyncParsableCommand {
     @Option(name: .long, help: "Answer /healthz and /metrics at this port of 127.0.0.1; 0 for any free one.") var port: Int?
     @Option(name: .long, help: ArgumentHelp("Answer cluster-autoscaler at NAME.sock in this folder.", valueName: "folder"))
     var sockets: String?
-    @Option(name: .shortAndLong, help: "Format of the log on standard error: table or json.") var output: OutputFormat = .table
-    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
+    @Option(name: .shortAndLong, help: "Format of the log on standard error: table or json.") var output: LogFormat = .table
+    @Option(name: .long, help: ArgumentHelp("Log level.", valueName: "level")) var logLevel: LogLevel = .info
+    @OptionGroup(title: StoreOptions.title) var store: StoreAccess
 
     mutating func validate() throws {
         guard (0...65535).contains(port ?? 0) else { throw ValidationError("--port is a number from 0 to 65535") }
         guard sockets == nil || yes else { throw ValidationError("--sockets needs --yes: cluster-autoscaler drains nodes by the answers") }
-        guard output != .yaml else { throw ValidationError("the log is table or json") }
-        guard store.timeout == nil else { throw ValidationError("serve takes no --timeout: it runs until Ctrl-C or SIGTERM") }
-        guard !store.recover else { throw ValidationError("serve takes no --recover: run slipway update cluster NAME --recover first") }
     }
 
     func run() async throws {
@@ -54,7 +52,7 @@ struct ServeRun: AsyncParsableCommand {
 
     private func serve(in surroundings: Surroundings) async throws {
         let console = surroundings.console
-        let lines = EventLines(console: console, json: output == .json, level: store.logLevel, namesCtrlC: false)
+        let lines = EventLines(console: console, json: output == .json, level: logLevel, namesCtrlC: false)
         let show: @Sendable (RunEvent) -> Void = { event in
             // What the keeper says belongs to no run, and so has no time since its start.
             guard !lines.json, event.kind == .message else { return lines.show(event) }
@@ -97,7 +95,7 @@ struct ServePause: AsyncParsableCommand {
         discussion: "A repair that runs is interrupted, and continues after the pause.")
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
-    @Option(name: .customLong("for"), help: ArgumentHelp("How long, for example 2h.", valueName: "duration")) var time: Seconds
+    @Option(name: .customLong("for"), help: ArgumentHelp("How long, for example 2h or 3d.", valueName: "duration")) var time: Seconds
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     mutating func validate() throws {
