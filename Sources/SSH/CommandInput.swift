@@ -17,7 +17,8 @@ struct LocalFileFailure: Error {
 /// Gives out a command's standard input piece by piece from memory that does not move: libssh2 wants the same pointer
 /// again when it could not send at once. Used on one thread.
 final class InputReader {
-    private static let chunk = 1 << 20
+    /// Four of libssh2's largest packets: that stays in the processor's cache from the read to the cipher, and leaves no rest to send.
+    private static let chunk = 4 * 32_700
 
     private let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: InputReader.chunk, alignment: 16)
     private var filled = 0

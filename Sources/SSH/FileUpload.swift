@@ -9,6 +9,10 @@ struct FileUpload {
     /// loses its power must not come back with an empty one. What is bigger (binaries) is checked by digest later.
     private static let flushLimit = 1 << 20
 
+    /// sshd hands the input over through a pipe of 64 kB, and keeps what does not fit in a buffer that it copies whenever it grows. That
+    /// took a sixth of an upload's processor time. 1031 is F_SETPIPE_SZ, and 1 MB what Linux allows everybody.
+    private static let widenPipe = "perl -e 'fcntl STDIN, 1031, 1 << 20' 2>/dev/null || :"
+
     private let host: HostEndpoint
     private let path: String
     private let input: CommandInput
@@ -43,7 +47,8 @@ struct FileUpload {
             input = .file(path: file)
             isFlushed = false
         }
-        // OpenSSL, where it is, takes longer to start and less time for a large file.
+        // OpenSSL, where it is, takes longer to start and less time for a large file. It reads the file again: behind `tee` it costs
+        // more.
         script = """
             set -eu
             umask 022
@@ -54,6 +59,7 @@ struct FileUpload {
             new=$(mktemp -- "$folder/.slipway-XXXXXXXXXX")
             trap 'rm -f -- "$new"' EXIT
             trap 'exit 1' HUP INT PIPE TERM
+            \(isFlushed ? ":" : Self.widenPipe)
             cat > "$new"
             sum=$(\(isFlushed ? "" : "openssl dgst -r -sha256 < \"$new\" 2>/dev/null || ")sha256sum < "$new")
             if [ "${sum%% *}" != \(sha256.shellQuoted) ]; then

@@ -64,6 +64,17 @@ extension SSHTests {
             }
         }
 
+        @Test func `A large file goes through a wide pipe`() async throws {
+            try await TestServer.with { server, hosts in
+                let bytes = noise(2 << 20)
+                let upload = try FileUpload(.bytes(bytes), to: "\(server.folder)/remote", mode: 0o600, on: server.endpoint)
+                // F_GETPIPE_SZ
+                let script = upload.command(timeout: .zero).script + "\nperl -e 'print fcntl STDIN, 1032, 0'"
+                let result = try await hosts.run(script, on: server.endpoint, input: bytes, timeout: .seconds(300))
+                #expect(result.text == "1048576")
+            }
+        }
+
         @Test(arguments: [
             "two words", "it's", "\"quoted\"", "$HOME", "$(touch ran)", "`touch ran`", "new\nline", "-n", "back\\slash", "*", "~", "é🛥",
             ";&|",
