@@ -1,5 +1,6 @@
 #!/bin/sh
 # Prints what decides whether this host can become a node, a line for each fact. Changes nothing.
+# Environment: MISSING, the script that names the programs that the host lacks.
 set +e
 echo "time $(date +%s.%N)"
 # shellcheck disable=SC1091 # the host's own
@@ -18,6 +19,9 @@ done
 for program in apt-get perl ip ss flock; do
     ! command -v "$program" >/dev/null || echo "program $program"
 done
+# Only where the release of Kubernetes runs on the system's own.
+case $MISSING in *:containerd*) /usr/bin/containerd --version 2>/dev/null | awk '{ print "version containerd", $3 }' ;; esac
+case $MISSING in *:etcd-server*) /usr/bin/etcd --version 2>/dev/null | awk 'NR == 1 { print "version etcd", $3 }' ;; esac
 
 ip -4 -o address show scope global 2>/dev/null | awk '{ sub(/\/.*/, "", $4); print "address", $4, $2 }'
 ip -4 route show 2>/dev/null | awk '$1 ~ /^[0-9]/ { print "route", $1 }'
@@ -70,11 +74,27 @@ dropping_tables() {
         END { for (table in drops) if (!(table in tunnel) || !(table in bridge)) print "firewall nftables", table }'
 }
 nft list ruleset 2>/dev/null | dropping_tables
+
+# firewalld has one set of settings for now, and one for after its next reload. A link without a zone is in the default one.
+firewalld_trusts_pods() {
+    for how in '' --permanent; do
+        for link in cni0 slipway0; do
+            # shellcheck disable=SC2086 # no word, or one
+            [ "$(firewall-cmd $how --get-zone-of-interface=$link 2>/dev/null || firewall-cmd --get-default-zone)" = trusted ] || return 1
+        done
+    done
+}
 if systemctl is-active --quiet firewalld.service 2>/dev/null; then
-    for link in cni0 slipway0; do
-        [ "$(firewall-cmd --get-zone-of-interface=$link 2>/dev/null)" = trusted ] || echo 'firewall firewalld'
-    done | uniq
+    firewalld_trusts_pods || echo 'firewall firewalld'
+    # Before version 2 it empties the tables of iptables although its own rules are not there. Direct rules are there.
+    if firewall-cmd --version | grep -q '^[01]\.' || grep -qs '^FirewallBackend=iptables' /etc/firewalld/firewalld.conf ||
+        grep -qsE '<(rule|chain|passthrough) ' /etc/firewalld/direct.xml; then
+        echo firewalld-flushes
+    fi
+elif [ "$(systemctl is-enabled firewalld.service 2>/dev/null)" = enabled ]; then
+    echo firewalld-stopped
 fi
+
 # iptables cannot list a table of its own name that has rules of nft, so nobody could take a node's rules out again.
 iptables-save 2>&1 | sed -n "s/^# Table .\(.*\)' is incompatible.*/unreadable-table \1/p"
 if systemctl is-active --quiet nftables.service 2>/dev/null && grep -qsE '^\s*flush ruleset' /etc/nftables.conf; then echo flushes; fi

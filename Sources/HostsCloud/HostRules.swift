@@ -23,7 +23,11 @@ struct HostRules {
     let architecture: Architecture?
 
     var findings: [Finding] {
-        [system, owner, address, ports, ranges, clock, resolver, sharedRules, firewall, modules, packages, size, disk].flatMap(\.self)
+        let all: [[Finding]] = [
+            system, owner, address, ports, ranges, clock, resolver, sharedRules, firewalld, firewall, modules, packages, versions, size,
+            disk,
+        ]
+        return all.flatMap(\.self)
     }
 
     /// What a host that is still another machine of the cluster can be asked already.
@@ -147,6 +151,23 @@ struct HostRules {
         return unreadable + [flush]
     }
 
+    private var firewalld: [Finding] {
+        var all: [Finding] = []
+        if facts.lines.first("firewalld-stopped") != nil {
+            all.append(
+                Finding(
+                    .error, "firewall", "firewalld is stopped, so its rules cannot be checked, and it starts at the next boot",
+                    remedy: "start it and check again, or: systemctl disable firewalld"))
+        }
+        if facts.lines.first("firewalld-flushes") != nil {
+            all.append(
+                Finding(
+                    .warning, "firewall", "each reload of firewalld will remove the rules of pods and Services for up to a minute",
+                    remedy: "in place of a reload, run each firewall-cmd twice: with and without --permanent"))
+        }
+        return all
+    }
+
     private var firewall: [Finding] {
         let bridges = facts.lines.all("bridge").map { bridge in
             Finding(
@@ -160,9 +181,7 @@ struct HostRules {
                 guard row.first == "nftables" else {
                     return Finding(
                         .error, "firewall", "firewalld would drop the packets of pods",
-                        remedy:
-                            "firewall-cmd --permanent --zone=trusted --add-interface=cni0 --add-interface=slipway0 && firewall-cmd --reload"
-                    )
+                        remedy: Firewalld.command(zone: "trusted", ["--change-interface=cni0", "--change-interface=slipway0"]))
                 }
                 return Finding(
                     .error, "firewall", "the table \(row.dropFirst().joined(separator: " ")) of nftables would drop the packets of pods",
@@ -204,6 +223,23 @@ struct HostRules {
             Finding(
                 .warning, "packages", "Slipway will install \(list), and they stay", remedy: "or do it yourself: apt-get install \(list)")
         ]
+    }
+
+    /// Of the system's own programs, where they are used. Ubuntu 22.04 has etcd 3.3, which knows no learners; containerd 2 has dropped the
+    /// interface that kubelet 1.20 speaks.
+    private var versions: [Finding] {
+        facts.lines.rows("version").compactMap { row -> Finding? in
+            guard row.count == 2 else { return nil }
+            let numbers: [Int] = row[1].split(whereSeparator: { !$0.isNumber }).compactMap { Int($0) }
+            guard numbers.count >= 2 else { return nil }
+            let isEtcd = row[0] == "etcd"
+            let fits: Bool = isEtcd ? !numbers.lexicographicallyPrecedes([3, 4]) : numbers[0] == 1
+            guard !fits else { return nil }
+            let needed = isEtcd ? "3.4 or later" : "version 1"
+            return Finding(
+                .error, "packages", "it has \(row[0]) \(row[1]), and this release of Kubernetes needs \(needed)",
+                remedy: "choose a later spec.kubernetesVersion, for which Slipway brings \(row[0]) itself")
+        }
     }
 
     private var size: [Finding] {

@@ -162,10 +162,11 @@ extension HostsCloud: HostChecking {
         }
     }
 
-    /// Hosts with other errors are left out: their ports may be somebody else's, and nothing is sent to those.
+    /// Hosts with other errors are left out: their ports may be somebody else's, and nothing is sent to those. A firewall's faults are
+    /// no such error, and its owner wants all of them at once.
     private func probe(_ lines: inout [Line]) async throws {
         var peers: [ReachProbe.Peer] = []
-        for index in lines.indices where lines[index].report.errors.isEmpty {
+        for index in lines.indices where lines[index].report.errors.allSatisfy({ $0.check == "firewall" }) {
             let line = lines[index]
             guard let address = line.address else { continue }
             guard line.inspection?.has("perl") == true else {
@@ -191,7 +192,7 @@ extension HostsCloud: HostChecking {
         let ports = Dictionary(listening, uniquingKeysWith: { first, _ in first })
         // All at the same time: each one answers only while it tries.
         let outputs = try await peers.concurrentMap(atOnce: peers.count) { peer in
-            let script = probe.script(for: peer, listening: ports)
+            let script = probe.script(for: peer, listening: ports) + "\n" + Firewalld.zoneScript(of: peer.address)
             return (peer.address, try await self.attempt(script, on: peer.host, timeout: .seconds(60)).text)
         }
         var found = probe.findings(Dictionary(outputs, uniquingKeysWith: +))

@@ -48,7 +48,7 @@ struct ReachProbe: Sendable {
     }
 
     /// What is wrong, by the address of the host that could not be reached.
-    /// - Parameter outputs: of each host's script, by its address.
+    /// - Parameter outputs: of each host's script and of `Firewalld.zoneScript`, by its address.
     func findings(_ outputs: [IPv4Address: String]) -> [IPv4Address: [HostReport.Finding]] {
         var failed: [IPv4Address: [Way: [IPv4Address]]] = [:]
         for (source, output) in outputs {
@@ -60,9 +60,13 @@ struct ReachProbe: Sendable {
                 failed[target, default: [:]][Way(kind: String(words[1]), port: port), default: []].append(source)
             }
         }
-        return failed.mapValues { ways in
-            ways.sorted { ($0.key.port, $0.key.kind) < ($1.key.port, $1.key.kind) }.map { finding($0.key, from: $0.value.sorted()) }
+        var found: [IPv4Address: [HostReport.Finding]] = [:]
+        for (target, ways) in failed {
+            let zone = Firewalld.zone(in: outputs[target] ?? "")
+            let ordered = ways.sorted { ($0.key.port, $0.key.kind) < ($1.key.port, $1.key.kind) }
+            found[target] = ordered.map { finding($0.key, from: $0.value.sorted(), zone: zone) }
         }
+        return found
     }
 
     private struct Way: Hashable {
@@ -70,7 +74,8 @@ struct ReachProbe: Sendable {
         var port: Int
     }
 
-    private func finding(_ way: Way, from sources: [IPv4Address]) -> HostReport.Finding {
+    /// - Parameter zone: of firewalld, on the host that was not reached; nil where that does not run.
+    private func finding(_ way: Way, from sources: [IPv4Address], zone: String?) -> HostReport.Finding {
         let names = sources.prefix(3).map { "\($0)" }.joined(separator: ", ") + (sources.count > 3 ? " and \(sources.count - 3) more" : "")
         guard way.kind != "large" else {
             let mtu = tunnel?.mtu ?? 0
@@ -79,10 +84,16 @@ struct ReachProbe: Sendable {
                 remedy:
                     "take the smallest MTU on the way less \(TunnelSpec.overhead), for example: spec.cloud.hosts.tunnel.mtu: \(mtu - 100)")
         }
+        let networks: [IPv4CIDR] = Set(sources.compactMap(Self.network)).sorted { $0.base < $1.base }
+        let example: String
+        if let zone {
+            example = Firewalld.opening(way.kind, port: way.port, to: networks, zone: zone)
+        } else {
+            example = networks.map { "ufw allow proto \(way.kind) from \($0) to any port \(way.port)" }.joined(separator: " && ")
+        }
         return HostReport.Finding(
             .error, "reach", "\(way.kind.uppercased()) port \(way.port) does not answer \(names)",
-            remedy: "open it to the cluster's hosts in every firewall on the way, for example: "
-                + "ufw allow proto \(way.kind) from \(sources.first.flatMap(Self.network) ?? .everywhere) to any port \(way.port)")
+            remedy: "open it to the cluster's hosts in every firewall on the way, for example: \(example)")
     }
 
     /// An example of a range with room for the hosts that come later.

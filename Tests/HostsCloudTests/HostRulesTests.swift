@@ -30,6 +30,10 @@ import Testing
         ("time 1071", "error clock", "61 seconds ahead"),
         ("time 939", "error clock", "61 seconds behind"),
         ("firewall firewalld", "error firewall", "firewalld"),
+        ("firewalld-stopped", "error firewall", "starts at the next boot"),
+        ("firewalld-flushes", "warning firewall", "each reload of firewalld"),
+        ("version etcd 3.3.25", "error packages", "etcd 3.3.25"),
+        ("version containerd v2.1.3", "error packages", "needs version 1"),
         ("firewall nftables inet filter", "error firewall", "the table inet filter"),
         ("unreadable-table filter", "error firewall", "the table ip filter"),
         ("flushes", "warning firewall", "each reload of nftables"),
@@ -55,6 +59,11 @@ import Testing
     @Test(arguments: ["", "systemd 247", "time 1070", "time 940", "route 0.0.0.0/1", "port tcp 8472 x", "port tcp 6443 slipway-probe"])
     func theseAreNoFaults(lines: String) throws {
         let findings = found(try rules(lines))
+        #expect(findings == [])
+    }
+
+    @Test func theProgramsOfDebianFit() throws {
+        let findings = found(try rules("version etcd 3.4.23\nversion etcd 3.5.16\nversion containerd 1.6.20~ds1\nversion containerd "))
         #expect(findings == [])
     }
 

@@ -36,6 +36,23 @@ import Testing
         }
     }
 
+    /// The zone of the links now, that after a reload, the default one, and whether pods get through.
+    private static let zones: [(String, String, String, Bool)] = [
+        ("trusted", "trusted", "public", true), ("trusted", "", "public", false), ("", "trusted", "public", false),
+        ("", "", "trusted", true), ("home", "home", "trusted", false),
+    ]
+
+    /// Like firewalld, the stand-in fails for a link without a zone.
+    @Test func firewalldHasToTrustPodsNowAndAfterAReload() async throws {
+        let check = function("firewalld_trusts_pods", of: HostTemplates.inspectScript).replacing("firewall-cmd", with: "ask")
+        for (now, stored, other, trusts) in Self.zones {
+            let ask = "ask() { case $1 in --perm*) z=\(stored) ;; --get-def*) z=\(other) ;; *) z=\(now) ;; esac; [ $z ] && echo $z; }"
+            let output = try await shell("\(ask)\n\(check)firewalld_trusts_pods; echo $?")
+            let expected: String = trusts ? "0\n" : "1\n"
+            #expect(output == expected, "\(ask)")
+        }
+    }
+
     /// The stand-in fails twice, as the pauses count down.
     @Test(arguments: [("E: Could not get lock /var/lib/apt/lists/lock", "pause\npause\n0\n"), ("E: Unable to locate package", "1\n")])
     func aptIsOnlyTriedAgainForALock(error: String, expected: String) async throws {
