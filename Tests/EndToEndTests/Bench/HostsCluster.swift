@@ -14,7 +14,9 @@ struct HostsCluster: Sendable {
 
     /// Writes `specFile`, with the host keys that the hosts have now.
     /// - Parameter unpinned: a host whose key is left out.
-    func writeSpec(workers: [Host], count: Int = 2, controlPlaneCount: Int = 3, unpinned: Host? = nil) throws {
+    func writeSpec(
+        controlPlane: [Host] = Host.controlPlane, workers: [Host], count: Int = 2, controlPlaneCount: Int = 3, unpinned: Host? = nil
+    ) throws {
         func list(_ hosts: [Host]) throws -> String {
             try hosts.map { host -> String in
                 if host == unpinned { return "{address: \(host.address)}" }
@@ -23,7 +25,7 @@ struct HostsCluster: Sendable {
         }
         let version = try String(contentsOfFile: "\(bench.mirror)/stable.txt", encoding: .utf8).filter { $0.isNumber || $0 == "." }
         let jumpKey = try world.jumpFingerprint
-        let (controlPlane, nodes) = (try list(Host.controlPlane), try list(workers))
+        let (first, nodes) = (try list(controlPlane), try list(workers))
         let spec = """
             apiVersion: slipway.dev/v1alpha1
             kind: Cluster
@@ -37,7 +39,7 @@ struct HostsCluster: Sendable {
                     user: ops
                     identity: "\(world.keyFile)"
                     via: [{address: \(HostsWorld.jumpAddress), user: \(HostsWorld.jumpUser), hostKey: "\(jumpKey)"}]
-              controlPlane: {count: \(controlPlaneCount), hosts: [\(controlPlane)]}
+              controlPlane: {count: \(controlPlaneCount), hosts: [\(first)]}
               pools:
                 - {name: nodes, count: \(count), hosts: [\(nodes)]}
               addons: []

@@ -2,15 +2,17 @@
 struct HostsFirewalls: Sendable {
     private static let network = "10.77.0.0/16"
     private static let controlPlane = "10.77.1.8/29"
+    private static let python = ["python3-minimal", "python3.11-minimal", "libpython3.11-minimal", "libpython3.11-stdlib"]
 
     let world: HostsWorld
 
     /// Lets logins in, and nothing else.
     func enableUFW(on host: HostsWorld.Host) async throws {
-        try await world.addUFW(to: host)
+        try await world.unpack(["ufw"] + Self.python, on: host)
         try await world.on(
             host,
             """
+            install -m 640 /usr/share/ufw/iptables/*.rules /usr/share/ufw/ufw.conf /etc/ufw
             ufw default deny incoming
             ufw default deny routed
             ufw allow proto tcp from \(Self.network) to any port 22
@@ -26,6 +28,22 @@ struct HostsFirewalls: Sendable {
             ufw allow proto udp from \(Self.network) to any port 8472
             ufw allow proto tcp from \(Self.network) to any port 6443
             ufw allow proto tcp from \(Self.controlPlane) to any port 2379,2380,10250
+            """)
+    }
+
+    /// As Debian sets it up: it lets logins in. Root needs no polkit.
+    func enableFirewalld(on host: HostsWorld.Host) async throws {
+        let packages: [String] = [
+            "firewalld", "python3-firewall", "python3-nftables", "python3-jsonschema", "python3-attr", "python3-pyrsistent",
+            "python3-dbus", "python3-gi", "gir1.2-glib-2.0", "libgirepository-1.0-1",
+        ]
+        try await world.unpack(packages + Self.python, on: host)
+        try await world.on(
+            host,
+            """
+            systemctl try-reload-or-restart dbus.service
+            systemctl enable --now firewalld.service
+            until firewall-cmd --state; do sleep 0.5; done
             """)
     }
 

@@ -99,8 +99,10 @@ struct HostsWorld: Sendable {
         bench.say("\(text(result.seconds))  \(fate.rawValue) \(host.rawValue)")
     }
 
-    /// Gives the host ufw, switched off.
-    func addUFW(to host: Host) async throws { try await bench.run(Self.script, ["add-ufw", folder, host.rawValue]).expect(0) }
+    /// Gives the host the files of Debian's packages. What their scripts would do is left to the caller.
+    func unpack(_ packages: [String], on host: Host) async throws {
+        try await bench.run(Self.script, ["unpack", folder, host.rawValue] + packages).expect(0)
+    }
 
     /// Puts Debian's package where the host's apt finds it.
     func offer(_ package: String, to host: Host) async throws {

@@ -1,0 +1,79 @@
+import ClusterModel
+import Foundation
+import Testing
+
+/// Hosts with services that the others lack: `w3` has firewalld, and `w2` those parts of Ubuntu Server that Debian has, too.
+@Suite("HostsSystemsTests", .serialized, .bench("hosts-systems"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+struct HostsSystemsTests {
+    private static let workers: [HostsWorld.Host] = [.w2, .w3]
+
+    @Test("pods reach each other behind firewalld and beside networkd, also after both were reloaded")
+    func firewalldAndNetworkd() async throws {
+        try await onBench { bench in
+            try await HostsWorld.with(bench, hosts: [.cp1] + Self.workers) { world in
+                let cluster = HostsCluster(world: world)
+                try await HostsFirewalls(world: world).enableFirewalld(on: .w3)
+                try await addPartsOfUbuntu(to: .w2, in: world)
+                try cluster.writeSpec(controlPlane: [.cp1], workers: Self.workers, controlPlaneCount: 1)
+                try await followAdvice(cluster)
+                // A reload lists the same rules in another order.
+                try await world.on(.w3, "firewall-cmd --reload")
+                let found = try await HostsAsFound(world)
+
+                let said = try await cluster.slipway("create", "cluster", cluster.name, "-f", cluster.specFile, "--yes").expect(0).errors
+                #expect(said.contains("each reload of firewalld"))
+                let traffic = HostsTraffic(cluster: cluster, replicas: 2)
+                try await traffic.deploy()
+                try await traffic.expectPodsReachEachOther(on: .w2, .w3)
+                let nameServers = try await world.on(.w2, "grep ^nameserver /run/slipway/resolv.conf")
+                #expect(nameServers == "nameserver 10.77.2.1")
+
+                try await world.on(.w3, "firewall-cmd --reload")
+                try await world.on(.w2, "systemctl restart systemd-networkd.service")
+                _ = try await until(within: .seconds(120), "the tunnel is closed to strangers again") { () async throws -> Bool? in
+                    let rules = try await world.on(.w3, "iptables-save -t mangle")
+                    return rules.contains("-A SLIPWAY-TUNNEL -j DROP") ? true : nil
+                }
+                try await traffic.expectPodsReachEachOther(on: .w2, .w3)
+                try await cluster.expectHealthy(controlPlane: [.cp1], workers: Self.workers)
+
+                try await cluster.slipway("delete", "cluster", cluster.name, "--yes").expect(0)
+                try await found.expectUnchanged(world.hosts)
+            }
+        }
+    }
+
+    /// One look names all that firewalld is in the way of, and its owner pastes the lines.
+    private func followAdvice(_ cluster: HostsCluster) async throws {
+        let report = try await cluster.refusal()
+        let links = try report.expectErrors(of: "firewall", at: .w3)
+        let ports = try report.expectErrors(of: "reach", at: .w3)
+        #expect(links.map(\.cause) == ["firewalld would drop the packets of pods"])
+        for finding in links + ports {
+            let line = try unwrap(finding.remedy.firstMatch(of: /for how in .+/), "nothing to paste is in: \(finding.remedy)").output
+            try await cluster.world.on(.w3, String(line))
+        }
+        try await cluster.slipway("validate", "hosts", "-f", cluster.specFile).expect(0)
+    }
+
+    /// networkd has the card, as netplan would arrange it; `/etc/resolv.conf` names the stub of resolved; and awk is gawk.
+    private func addPartsOfUbuntu(to host: HostsWorld.Host, in world: HostsWorld) async throws {
+        try await world.unpack(["systemd-resolved", "gawk", "libmpfr6", "libsigsegv2", "libreadline8"], on: host)
+        try await world.on(
+            host,
+            """
+            ln -sfT /usr/bin/gawk /etc/alternatives/awk
+            router=$(ip -4 route show default | awk '{ print $3 }')
+            printf '%s\\n' '[Match]' Name=eth0 '[Network]' Address=\(host.address)/24 "Gateway=$router" "DNS=$router" \
+                LLMNR=no LinkLocalAddressing=no IPv6AcceptRA=no >/etc/systemd/network/10-netplan-eth0.network
+            systemd-sysusers
+            systemctl try-reload-or-restart dbus.service
+            systemctl unmask systemd-networkd.service
+            systemctl start systemd-networkd.service systemd-resolved.service
+            ln -sfT ../run/systemd/resolve/stub-resolv.conf /etc/resolv.conf
+            /lib/systemd/systemd-networkd-wait-online --interface=eth0 --timeout=90
+            until grep -q "^nameserver $router" /run/systemd/resolve/resolv.conf; do sleep 0.2; done
+            grep -q '^nameserver 127.0.0.53' /etc/resolv.conf
+            """)
+    }
+}
