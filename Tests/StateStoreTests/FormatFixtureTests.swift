@@ -511,6 +511,8 @@ import Testing
             issuer: "https://login.example.com", clientID: "kubernetes", certificateAuthority: "-----BEGIN CERTIFICATE-----")
         newer.desired.spec.network.egress = true
         newer.desired.spec.backups = BackupSpec(store: "s3://backups/slipway")
+        newer.desired.spec.keeper = KeeperSpec(
+            package: "/a.deb", sha256: String(repeating: "a", count: 64), store: "s3://all", kmsKey: "key")
         for name in newer.machines.keys {
             newer.machines[name]?.version = Fixtures.version
             newer.machines[name]?.replaces = "another"

@@ -42,6 +42,8 @@ public struct ClusterSpec: Codable, Sendable, Equatable {
     public var registries: [RegistrySpec]?
     /// Images that its user has loaded. Nil: none.
     public var images: [ImageSpec]?
+    /// Nil: no keeper runs on the control plane.
+    public var keeper: KeeperSpec?
 
     public init(
         kubernetesVersion: KubernetesVersion?, cloud: CloudSpec, access: AccessSpec, controlPlane: ControlPlaneSpec, pools: [PoolSpec],

@@ -31,6 +31,8 @@ extension ClusterSpec {
             example: "{name: docker.io/library/web:1, sha256: DIGEST}", without: nil),
         SpecField("assets", \.assets, AssetsSpec.fields, example: "{source: official}"),
         SpecField("backups", \.backups, blank: BackupSpec(), BackupSpec.fields, example: "{every: 1h, keep: 24}"),
+        SpecField(
+            "keeper", \.keeper, blank: KeeperSpec(), KeeperSpec.fields, example: "{package: URL, sha256: DIGEST, store: s3://BUCKET}"),
         SpecField("deletionProtection", \.deletionProtection, .flag, "While true, delete refuses."),
     ]
 }

@@ -38,6 +38,7 @@ struct SpecRules {
         checkImages()
         checkAssets()
         checkBackups()
+        checkKeeper()
     }
 
     mutating func error(

@@ -1,0 +1,21 @@
+/// `slipway serve` on each control plane machine.
+public struct KeeperSpec: Codable, Sendable, Hashable {
+    /// Slipway's Debian package: a URL, or a path on those machines.
+    public var package: String
+    /// The package's digest.
+    public var sha256: String
+    /// The cluster's state store, as a URL (`S3Folder`). The spec repeats it, as units and permissions follow from the spec alone.
+    public var store: String
+    /// The ARN of the KMS key that encrypts the cluster's secrets. Nil where machines have no roles.
+    public var kmsKey: String?
+
+    public init(package: String = "", sha256: String = "", store: String = "", kmsKey: String? = nil) {
+        self.package = package
+        self.sha256 = sha256
+        self.store = store
+        self.kmsKey = kmsKey
+    }
+
+    /// Nil for a URL that was not checked.
+    public var folder: S3Folder? { try? S3Folder(store) }
+}

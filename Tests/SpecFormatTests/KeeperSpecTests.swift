@@ -1,0 +1,56 @@
+import ClusterModel
+import SpecFormat
+import TestSupport
+import Testing
+
+@Suite struct KeeperSpecTests {
+    private static let digest = String(repeating: "a", count: 64)
+    private static let key = "arn:aws:kms:eu-central-1:111122223333:key/1234abcd-12ab-34cd-56ef-1234567890ab"
+    private static let line = "keeper: {package: 'https://example.com/slipway_1_amd64.deb', sha256: \(digest), store: 's3://all/ours'}"
+
+    /// The errors that the keeper adds to a cluster.
+    private func errors(_ cluster: Cluster, _ change: (inout KeeperSpec) -> Void = { _ in }) -> [String] {
+        let others: [String] = SpecValidation.diagnostics(for: cluster).map(\.message)
+        var keeper = KeeperSpec(package: "/srv/slipway.deb", sha256: Self.digest, store: "s3://all")
+        change(&keeper)
+        var changed = cluster
+        changed.spec.keeper = keeper
+        return SpecValidation.diagnostics(for: changed).map(\.message).filter { !others.contains($0) }
+    }
+
+    @Test func itIsReadAndWrittenAgain() throws {
+        let cluster = try HostSpecs.cluster(HostSpecs.text(more: Self.line))
+        #expect(cluster.spec.keeper?.folder?.url == "s3://all/ours")
+        #expect(try HostSpecs.cluster(SpecEncoder.yaml(cluster)) == cluster)
+    }
+
+    @Test func whatCannotWorkOnHostsIsNamed() throws {
+        let hosts = try HostSpecs.cluster(HostSpecs.text())
+        #expect(errors(hosts) == [])
+        for text in ["", "slipway.deb", "https://example.com", "https://ann:secret@example.com/a.deb", "https://example.com/a.deb?b=c"] {
+            let found: [String] = errors(hosts) { $0.package = text }
+            #expect(found == ["this is neither a URL nor an absolute path"], "\(text)")
+        }
+        let digest: [String] = errors(hosts) { $0.sha256 = "abc" }
+        let folder: [String] = errors(hosts) { $0.store = "/srv/slipway" }
+        let key: [String] = errors(hosts) { $0.kmsKey = Self.key }
+        #expect(digest == ["this is not a valid SHA-256 digest"])
+        #expect(folder == ["machines can only share a store in a bucket"])
+        #expect(key == ["machines of this cloud have no role that could use the key"])
+        #expect(errors(try Specs.cluster()) == ["local machines cannot repair each other"])
+    }
+
+    @Test func onAWSItNeedsAKeyAndAssetsThatMachinesReach() {
+        var aws = Fixtures.cluster(zones: ["eu-central-1a"])
+        aws.spec.cloud = CloudSpec(provider: .aws, aws: AWSCloudSpec(region: "eu-central-1"))
+        aws.spec.assets = AssetsSpec()
+        let whole: [String] = errors(aws) { $0.kmsKey = Self.key }
+        let alias: [String] = errors(aws) { $0.kmsKey = "alias/slipway" }
+        #expect(whole == [])
+        #expect(alias == ["the keeper needs the ARN of the KMS key of the secrets"])
+        #expect(errors(aws) == alias)
+        aws.spec.assets = AssetsSpec(source: "/mirror")
+        let folder: [String] = errors(aws) { $0.kmsKey = Self.key }
+        #expect(folder == ["the keeper cannot read the folder of assets.source"])
+    }
+}
