@@ -72,8 +72,11 @@ public actor APIConnection {
         return try connect(endpoint)
     }
 
-    /// The network's address; on hosts, which have none, every control plane machine.
+    /// The network's address; on hosts, which have none, every control plane machine. The same from inside: a load balancer does not
+    /// bring a machine's connection back to that machine.
     private func servers(of state: ClusterState, _ network: NetworkRecord) async throws -> [Server] {
+        let inside: [Server] = state.apiMachines.compactMap { insideServer(on: $0) }
+        guard inside.isEmpty else { return inside }
         guard state.desired.spec.cloud.provider.traits.borrowsHosts else { return [Server(url: network.accessURL)] }
         var servers: [Server] = []
         // One that was rebuilt from what is left of it has no host.
@@ -81,11 +84,17 @@ public actor APIConnection {
         return servers
     }
 
+    private func insideServer(on machine: MachineEntry) -> Server? {
+        guard let address = login?.insideAddress(of: machine) else { return nil }
+        return Server(url: "https://\(address):\(NodePorts.api)")
+    }
+
     /// Its certificate is not for the address that it has outside, which may change; the machine's name is always in it.
     private func server(on machine: MachineEntry, state: ClusterState) async throws -> Server {
         guard let address = machine.address else {
             throw SlipwayError(.unreachable, doing: "asking the API server", cause: "the API endpoint has no address yet")
         }
+        if let inside = insideServer(on: machine) { return inside }
         if machine.host != nil, let login,
             let port = try await login.hosts.tunnel(to: UInt16(NodePorts.api), on: login.endpoint(machine.name, state: state))
         {

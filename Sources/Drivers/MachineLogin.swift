@@ -6,8 +6,11 @@ import PKI
 public struct MachineLogin: Sendable {
     let hosts: any HostAccess
     let secretsCache: SecretsCache
+    /// Whether this process is in the cluster's network. Firewalls do not let it in at the machines' addresses outside.
+    private let isInside: Bool
 
-    public init(hosts: any HostAccess, secretsCache: SecretsCache) {
+    public init(hosts: any HostAccess, secretsCache: SecretsCache, isInside: Bool = false) {
+        self.isInside = isInside
         self.hosts = hosts
         self.secretsCache = secretsCache
     }
@@ -21,15 +24,19 @@ public struct MachineLogin: Sendable {
                 hint: "list the machines: slipway get machines \(state.name)")
         }
         let identity = try await secretsCache.secrets().sshKey.privateKeyFile
+        let inside = insideAddress(of: entry)
         var endpoint = HostEndpoint(
-            machine: machine, address: address, acceptedFingerprints: entry.acceptedFingerprints, identity: identity)
-        if let bastion = state.bastion(to: entry), let way = bastion.loginAddress {
+            machine: machine, address: inside ?? address, acceptedFingerprints: entry.acceptedFingerprints, identity: identity)
+        if inside == nil, let bastion = state.bastion(to: entry), let way = bastion.loginAddress {
             endpoint.via = [
                 HostEndpoint(machine: bastion.name, address: way, acceptedFingerprints: bastion.acceptedFingerprints, identity: identity)
             ]
         }
         return endpoint
     }
+
+    /// Nil from outside, and for a host: its line in the spec says how it is reached.
+    func insideAddress(of machine: MachineEntry) -> IPv4Address? { isInside && machine.host == nil ? machine.address : nil }
 
     /// Runs a script and takes any status but zero for a failure.
     @discardableResult

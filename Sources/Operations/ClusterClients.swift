@@ -16,7 +16,7 @@ struct ClusterClients: Sendable {
         self.infrastructure = infrastructure
         self.secretsCache = secretsCache
         self.run = run
-        login = MachineLogin(hosts: infrastructure.hosts, secretsCache: secretsCache)
+        login = MachineLogin(hosts: infrastructure.hosts, secretsCache: secretsCache, isInside: infrastructure.isInside)
         api = APIConnection(secretsCache: secretsCache, run: run, login: login, connect: infrastructure.connect)
     }
 

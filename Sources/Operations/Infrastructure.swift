@@ -11,6 +11,8 @@ public struct Infrastructure: Sendable {
     public var mirrors: @Sendable () -> [KubernetesVersion: String]
     /// For a cloud that does not know its machines itself: the cloud of some hosts, and the way to them.
     public var ofHosts: (@Sendable (HostInventory) -> (cloud: any Cloud, hosts: any HostAccess))?
+    /// Whether this process runs in the cluster's own network.
+    public var isInside = false
 
     public init(
         cloud: any Cloud, hosts: any HostAccess, assets: @escaping @Sendable (String, Architecture) throws -> any AssetSource,

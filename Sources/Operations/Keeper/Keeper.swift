@@ -54,7 +54,7 @@ public struct Keeper: Sendable {
     /// - Throws: `.notFound` for a name that the store does not have at the start.
     public func serve(_ names: [String]) async throws {
         // A keeper that cannot read its store would look healthy, and have nothing to alert on.
-        if try await store.clusters().isEmpty, names.isEmpty { say("\(store.location) has no cluster yet (is --state right?)") }
+        if names.isEmpty, try await store.clusters().isEmpty { say("\(store.location) has no cluster yet (is --state right?)") }
         let ways = open(stop)
         for name in names { _ = try await ways.context.recoveredState(of: name) }
         await ways.close()
@@ -75,10 +75,25 @@ public struct Keeper: Sendable {
 
     private func clusters(among names: [String]) async -> [String] {
         do {
-            return try await store.clusters().filter { names.isEmpty || names.contains($0) }
+            guard !names.isEmpty else { return try await store.clusters() }
+            // A listing reads objects of other clusters, and a keeper may have no right to those.
+            var present: [String] = []
+            for name in names {
+                if await has(name) { present.append(name) }
+            }
+            return present
         } catch {
             say("\(SlipwayError(wrapping: error, doing: "listing the clusters"))")
             return []
+        }
+    }
+
+    /// A state that cannot be read counts: its loop says what is wrong with it.
+    private func has(_ name: String) async -> Bool {
+        do {
+            return try await store.readState(name) != nil
+        } catch {
+            return true
         }
     }
 

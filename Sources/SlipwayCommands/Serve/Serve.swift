@@ -33,6 +33,7 @@ struct ServeRun: AsyncParsableCommand {
     @Option(name: .long, help: "Answer /healthz and /metrics at this port of 127.0.0.1; 0 for any free one.") var port: Int?
     @Option(name: .long, help: ArgumentHelp("Answer cluster-autoscaler at NAME.sock in this folder.", valueName: "folder"))
     var sockets: String?
+    @Flag(name: .long, help: "Reach machines at their addresses in the cluster's network.") var inside = false
     @Option(name: .shortAndLong, help: "Format of the log on standard error: table or json.") var output: LogFormat = .table
     @Option(name: .long, help: ArgumentHelp("Log level.", valueName: "level")) var logLevel: LogLevel = .info
     @OptionGroup(title: StoreOptions.title) var store: StoreAccess
@@ -64,8 +65,13 @@ struct ServeRun: AsyncParsableCommand {
         let opened = try store.store()
         if yes, let folder = opened as? FileStateStore { try folder.checkOwner() }
         let stage = try surroundings.stage(opened) { surroundings.variable($0) }
+        let isInside = inside
         var keeper = Keeper(store: stage.store, run: surroundings.run, acts: yes, stop: stop, emit: show) { interrupt in
-            let ways = Ways { place in try stage.infrastructure(place) ?? surroundings.infrastructure(place, { console.say($0) }) }
+            let ways = Ways { (place: CloudPlace) throws -> Infrastructure in
+                var infrastructure = try stage.infrastructure(place) ?? surroundings.infrastructure(place, { console.say($0) })
+                infrastructure.isInside = isInside
+                return infrastructure
+            }
             let context = OperationContext(
                 run: surroundings.run, store: stage.store, infrastructure: { try ways.infrastructure($0) }, interrupt: interrupt, emit: show
             )
