@@ -157,11 +157,14 @@ struct NetworkRemoval: Sendable {
     }
 
     private func profiles() async throws {
+        let keepers: [String] = KeeperPermission.allCases.map(\.rawValue)
+        let hasKeeper: Bool = found.permitted.contains { $0.hasPrefix(KeeperPermission.cluster.rawValue) }
         try await each(MachineRole.ofNodes) { role in
             let name = names.profile(role)
             if let profile = found.profiles[role] {
                 // Before the profile, whose tags tell of them.
                 try await cloud.revoke(profile.nodeRights.items, from: name)
+                if role == .controlPlane, hasKeeper { try await cloud.revoke(keepers, from: name) }
                 let policies = profile.ownPolicies.items
                 if !policies.isEmpty {
                     // A role that is in no profile may well be gone: it is not waited for as a new one is.
@@ -181,8 +184,18 @@ struct NetworkRemoval: Sendable {
             if role == .controlPlane { try await permissions(of: name) }
             // A role without its profile is what a run has left that was killed in between. Permissions that people gave it
             // are theirs to take away, and AWS says so.
-            try await cloud.unlessDone("NoSuchEntity") { _ = try await aws.send(IAM.DeleteRoleRequest(roleName: name)) }
+            do {
+                try await deleteRole(name)
+            } catch let error as AWSError where error.code == "DeleteConflict" && role == .controlPlane {
+                // A run may have been killed before it noted them.
+                try await cloud.revoke(keepers, from: name)
+                try await deleteRole(name)
+            }
         }
+    }
+
+    private func deleteRole(_ name: String) async throws {
+        try await cloud.unlessDone("NoSuchEntity") { _ = try await aws.send(IAM.DeleteRoleRequest(roleName: name)) }
     }
 
     /// Also those that a run has left that was killed before it noted them.

@@ -12,11 +12,15 @@ enum RolePermissions {
     static func document(for permission: String, cluster: ClusterIdentity, region: String) throws -> String {
         let own: JSONValue = ["StringEquals": ["aws:ResourceTag/\(AWSTags.ofKubernetes(cluster.name))": "owned"]]
         let backups = "\(AWSNetworkDesign.backups):"
-        let statements =
-            permission.hasPrefix(backups)
-            ? sending(to: try S3Folder("s3://\(permission.dropFirst(backups.count))"), of: cluster, region: region)
-            : statements(permission, cluster: cluster.name, own: own, arn: "arn:\(partition(region))")
-        let policy: JSONValue = ["Version": "2012-10-17", "Statement": .array(statements)]
+        let arn = "arn:\(partition(region))"
+        let allowed: [JSONValue]
+        if permission.hasPrefix(backups) {
+            allowed = sending(to: try S3Folder("s3://\(permission.dropFirst(backups.count))"), of: cluster, region: region)
+        } else {
+            allowed =
+                try ofKeeper(permission, cluster: cluster, arn: arn) ?? statements(permission, cluster: cluster.name, own: own, arn: arn)
+        }
+        let policy: JSONValue = ["Version": "2012-10-17", "Statement": .array(allowed)]
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         return String(decoding: try encoder.encode(policy), as: UTF8.self)
@@ -68,10 +72,16 @@ enum RolePermissions {
 
     private static func partition(_ region: String) -> String { AWSPartition(assumedFor: region).rawValue }
 
-    private static func allow(_ actions: [String], on resource: String = "*", where condition: JSONValue? = nil) -> JSONValue {
-        var statement: [String: JSONValue] = [
-            "Effect": "Allow", "Action": .array(actions.map { .string($0) }), "Resource": .string(resource),
-        ]
+    static func allow(_ actions: [String], on resource: String = "*", where condition: JSONValue? = nil) -> JSONValue {
+        statement(actions, resource: .string(resource), condition)
+    }
+
+    static func allow(_ actions: [String], on resources: [String], where condition: JSONValue? = nil) -> JSONValue {
+        statement(actions, resource: .array(resources.map { JSONValue.string($0) }), condition)
+    }
+
+    private static func statement(_ actions: [String], resource: JSONValue, _ condition: JSONValue?) -> JSONValue {
+        var statement: [String: JSONValue] = ["Effect": "Allow", "Action": .array(actions.map { .string($0) }), "Resource": resource]
         statement["Condition"] = condition
         return .object(statement)
     }

@@ -56,7 +56,8 @@ public struct AWSNetworkDesign: Sendable, Equatable {
     /// Zones with control plane machines, sorted: those that load balancers are in.
     public let controlPlaneZones: [String]
     public let exposure: AWSAPIExposure
-    /// What the control plane's machines are permitted to ask AWS for: what these add-ons need, sorted, and last `backups` to a folder.
+    /// What the control plane's machines are permitted to ask AWS for: what these add-ons need, sorted, then each
+    /// `KeeperPermission`, and last `backups` to a folder.
     public let permitted: [String]
     /// Of the record under which people reach the API; nil without one.
     public let dnsName: String?
@@ -117,9 +118,9 @@ public struct AWSNetworkDesign: Sendable, Equatable {
         rules = SecurityRule.all(spec, vpcCIDR: aws.vpcCIDR)
         roles = MachineRole.ofNodes + (spec.hasBastion ? [.bastion] : [])
         exposure = aws.apiExposure
-        permitted =
-            (spec.addons ?? []).map(\.name).filter { Self.askingAddons.contains($0) }.sorted()
-            + (spec.backups?.folder.map { [Self.backups(to: $0)] } ?? [])
+        let asking: [String] = (spec.addons ?? []).map(\.name).filter { Self.askingAddons.contains($0) }.sorted()
+        let sending: [String] = spec.backups?.folder.map { [Self.backups(to: $0)] } ?? []
+        permitted = asking + KeeperPermission.items(for: spec) + sending
         dnsName = aws.dnsName
         hostedZone = aws.hostedZone
         tags = aws.tags ?? [:]

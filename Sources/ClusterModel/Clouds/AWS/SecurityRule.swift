@@ -105,6 +105,10 @@ public struct SecurityRule: Sendable, Hashable {
             allow(.worker, "-1", from: .group(.worker), "services by node port, and nodes among themselves"),
             allow(.worker, "-1", from: pods, "pods among themselves"),
         ]
+        if spec.keeper != nil {
+            let closed: [MachineRole] = hasBastion ? [.controlPlane, .bastion] : [.controlPlane]
+            rules += closed.map { allow($0, "tcp", 22, from: .group(.controlPlane), "SSH of the keeper") }
+        }
         // Tunnels, routing protocols and health checks between nodes: which ones depends on what the user installs.
         if !spec.network.connectsPods {
             rules += MachineRole.ofNodes.map { allow(.controlPlane, "-1", from: .group($0), "network of pods") }

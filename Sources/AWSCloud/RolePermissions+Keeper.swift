@@ -1,0 +1,94 @@
+import ClusterModel
+
+/// The keeper's part of what a run may do. It changes only what has the cluster's uid, and of machines only workers.
+extension RolePermissions {
+    /// Nil for a permission that is not the keeper's.
+    /// - Parameter arn: what ARNs of the region's partition begin with.
+    static func ofKeeper(_ permission: String, cluster: ClusterIdentity, arn: String) throws -> [JSONValue]? {
+        let name = String(permission.prefix { $0 != ":" })
+        let value = String(permission.dropFirst(name.count + 1))
+        guard let kind = KeeperPermission(rawValue: name) else { return nil }
+        switch kind {
+        case .cluster:
+            let store = try S3Folder("s3://\(value)")
+            return observing(cluster, arn: arn) + repairing(cluster, arn: arn) + keeping(cluster, in: store, arn: arn)
+        case .key:
+            return [allow(["kms:Decrypt"], on: value, where: equal(["kms:EncryptionContext:slipway:cluster": cluster.name]))]
+        case .sharedVPC:
+            let inside: JSONValue = ["ArnLike": ["ec2:Vpc": .string("\(arn):ec2:*:*:vpc/\(value)")]]
+            return [
+                allow(["ec2:RunInstances"], on: ec2(["security-group", "subnet"], arn), where: inside),
+                allow(routing, on: ec2(["route-table"], arn), where: inside),
+            ]
+        case .record:
+            return [allow(["route53:ListHostedZonesByName", "route53:ListResourceRecordSets"])]
+        }
+    }
+
+    private static let routing = ["ec2:CreateRoute", "ec2:DeleteRoute", "ec2:ReplaceRoute"]
+
+    /// Not `ec2:Describe*`, which also reads the user data of every instance of the account.
+    private static func observing(_ cluster: ClusterIdentity, arn: String) -> [JSONValue] {
+        let described: [String] = [
+            "Addresses", "AvailabilityZones", "Images", "InstanceTypeOfferings", "InstanceTypes", "Instances", "InternetGateways",
+            "ManagedPrefixLists", "NatGateways", "NetworkInterfaces", "RouteTables", "SecurityGroups", "Subnets", "Tags", "Volumes",
+            "VpcAttribute", "Vpcs",
+        ]
+        let others: [String] = [
+            "ec2:GetEbsDefaultKmsKeyId", "elasticloadbalancing:Describe*", "kms:DescribeKey", "servicequotas:GetAWSDefaultServiceQuota",
+            "servicequotas:GetServiceQuota",
+        ]
+        let own: [String] = [
+            "instance-profile/*slipway-\(cluster.uid)-*", "role/*slipway-\(cluster.uid)-*", "oidc-provider/*/\(cluster.uid)",
+        ]
+        return [
+            allow(described.map { "ec2:Describe\($0)" } + others),
+            allow(["ssm:GetParameter"], on: "\(arn):ssm:*:*:parameter/aws/service/*"),
+            allow(
+                ["iam:GetInstanceProfile", "iam:GetOpenIDConnectProvider", "iam:ListAttachedRolePolicies"],
+                on: own.map { "\(arn):iam::*:\($0)" }),
+        ]
+    }
+
+    private static func repairing(_ cluster: ClusterIdentity, arn: String) -> [JSONValue] {
+        func worker(_ source: String) -> JSONValue {
+            equal(["\(source)/\(Tag.clusterUID)": cluster.uid, "\(source)/\(Tag.role)": MachineRole.worker.rawValue])
+        }
+        let own: JSONValue = equal(["aws:ResourceTag/\(Tag.clusterUID)": cluster.uid])
+        let changing: [String] = [
+            "ec2:CreateTags", "ec2:GetConsoleOutput", "ec2:ModifyInstanceAttribute", "ec2:StartInstances", "ec2:StopInstances",
+            "ec2:TerminateInstances",
+        ]
+        let throughEC2: JSONValue = ["StringLike": ["kms:ViaService": "ec2.*.amazonaws.com"]]
+        return [
+            allow(["ec2:RunInstances"], on: ec2(["instance", "network-interface", "volume"], arn), where: worker("aws:RequestTag")),
+            allow(["ec2:RunInstances"], on: ec2(["image", "spot-instances-request"], arn)),
+            // The network's tags have the highest ordinals.
+            allow(["ec2:CreateTags", "ec2:RunInstances"], on: ec2(["security-group", "subnet", "vpc"], arn), where: own),
+            allow(["ec2:CreateTags"], where: equal(["ec2:CreateAction": "RunInstances"])),
+            allow(changing, where: worker("aws:ResourceTag")),
+            allow(routing, where: own),
+            allow(["iam:PassRole"], on: "\(arn):iam::*:role/*\(AWSNames(cluster: cluster).profile(.worker))"),
+            allow(["iam:CreateServiceLinkedRole"], where: equal(["iam:AWSServiceName": "spot.amazonaws.com"])),
+            allow(AWSCloud.keyActions, where: throughEC2),
+        ]
+    }
+
+    /// S3 answers "no such object" only to those who may list the bucket.
+    private static func keeping(_ cluster: ClusterIdentity, in store: S3Folder, arn: String) -> [JSONValue] {
+        let bucket = "\(arn):s3:::\(store.bucket)"
+        let root: String = store.prefix.isEmpty ? bucket : "\(bucket)/\(store.prefix)"
+        let written: [String] = ["\(root)/\(cluster.name)/*", "\(root)/.keepers/\(cluster.name)/*"]
+        return [
+            allow(["s3:DeleteObject", "s3:GetObject", "s3:PutObject"], on: written),
+            allow(["s3:GetObject"], on: "\(root)/.images/\(cluster.name)/*"),
+            allow(["s3:ListBucket"], on: bucket),
+        ]
+    }
+
+    private static func ec2(_ types: [String], _ arn: String) -> [String] { types.map { "\(arn):ec2:*:*:\($0)/*" } }
+
+    private static func equal(_ values: [String: String]) -> JSONValue {
+        .object(["StringEquals": .object(values.mapValues { JSONValue.string($0) })])
+    }
+}
