@@ -47,7 +47,7 @@ let nodeTemplates = [
     "node-control-plane.service", "node-etcd-backup-send.sh", "node-etcd-backup.service", "node-etcd-backup.sh", "node-etcd-backup.timer",
     "node-etcd-defragment.sh", "node-etcd-start.sh",
     "node-etcd.service", "node-fetch.sh", "node-hardening.conf", "node-host-key-activate.sh",
-    "node-host-key-proof.sh", "node-host-key-stage.sh", "node-install.sh",
+    "node-host-key-proof.sh", "node-host-key-stage.sh", "node-install.sh", "node-keeper.service", "node-keeper.sh",
     "node-kube-apiserver.service", "node-kube-proxy.service", "node-kubelet-prepare.sh", "node-kubelet.service",
     "node-network-gate.sh", "node-observe.sh", "node-pod-bridge.service", "node-pod-bridge.sh", "node-required-programs.sh",
     "node-spot-notice.service", "node-spot-notice.sh",

@@ -23,6 +23,8 @@ public enum NodeTemplates {
     /// Sandboxing options of a unit that needs nothing of the machine but files and sockets.
     public static var hardening: String { text(PackageResources.node_hardening_conf) }
     public static var installScript: String { text(PackageResources.node_install_sh) }
+    public static var keeperUnit: String { text(PackageResources.node_keeper_service) }
+    public static var keeperScript: String { text(PackageResources.node_keeper_sh) }
     public static var apiserverUnit: String { text(PackageResources.node_kube_apiserver_service) }
     public static var proxyUnit: String { text(PackageResources.node_kube_proxy_service) }
     public static var kubeletUnit: String { text(PackageResources.node_kubelet_service) }

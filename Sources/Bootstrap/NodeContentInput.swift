@@ -25,6 +25,7 @@ public struct NodeContentInput: Sendable, Hashable {
     public var registries: [RegistrySpec] = []
     public var pullsFromECR = false
     public var backups = BackupSpec()
+    public var keeper: KeeperSpec?
     /// Of the cluster's cloud; nil where it has none.
     public var region: String?
     /// Whose tokens the API takes besides certificates.
@@ -83,6 +84,7 @@ public struct NodeContentInput: Sendable, Hashable {
         registries = spec.registries ?? []
         pullsFromECR = spec.pullsFromECR
         backups = spec.backups ?? BackupSpec()
+        keeper = spec.keeper
         region = spec.cloud.place.region
         oidc = spec.access.oidc
         isSpot = machine.market == .spot

@@ -81,6 +81,14 @@ extension NodeContent {
             effects.reloadsUnits = true
             effects.starts = [SpotNotice.unit]
         }
+        if !NodeKeeper.paths.isDisjoint(with: paths) {
+            effects.reloadsUnits = true
+            if file(at: NodePaths.unit(NodeKeeper.unit)) == nil {
+                effects.removals = [NodeKeeper.removalScript]
+            } else {
+                effects.starts.append(NodeKeeper.unit)
+            }
+        }
         effects.restart = services.filter(restarted.contains)
         effects.reload = services.filter { reloaded.contains($0) && !restarted.contains($0) }
         return effects
@@ -90,7 +98,9 @@ extension NodeContent {
 /// The effects of several changed files, taken together. Services are in the order of starting. On a machine where a
 /// service does not run yet there is nothing to restart (`systemctl try-restart`).
 public struct ContentEffects: Sendable, Equatable {
-    /// `systemctl daemon-reload` is due before anything else.
+    /// Scripts that take away what the content no longer has. They come first, while systemd still knows the units.
+    public var removals: [String] = []
+    /// `systemctl daemon-reload` is due before all that follows.
     public var reloadsUnits = false
     public var reload: [NodeService] = []
     public var restart: [NodeService] = []

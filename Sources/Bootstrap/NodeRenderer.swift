@@ -43,6 +43,7 @@ struct NodeRenderer {
             try copy.addAPIServer()
             try copy.addControllerManager()
             try copy.addScheduler()
+            if let keeper = input.keeper { try copy.addKeeper(keeper) }
         }
         try copy.addPodNetwork()
         try copy.addContainerd()

@@ -71,7 +71,7 @@ extension MachineDriver {
 
     /// Restarts only what runs: on a new machine nothing does yet.
     private func execute(_ effects: ContentEffects, on machine: String, state: ClusterState, context: StepContext) async throws {
-        var lines = ["set -eu"]
+        var lines: [String] = ["set -eu"] + effects.removals
         if effects.reloadsUnits { lines.append("systemctl daemon-reload") }
         for service in effects.reload { lines.append("systemctl try-reload-or-restart \(service.unit)") }
         // All at once, and systemd keeps their order: an API server ends only when those that watch it do.

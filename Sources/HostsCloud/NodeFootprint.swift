@@ -10,7 +10,7 @@ struct NodeFootprint {
     /// Folders that others use, too. They go if they were not there before, and are empty.
     static let parents = [
         "/etc/systemd/logind.conf.d", "\(NodePaths.units)/sockets.target.wants", "\(NodePaths.units)/timers.target.wants", "/usr/libexec",
-        "/var/lib/slipway", "/run/slipway", "/run/netns",
+        "\(NodePaths.units)/kubelet.service.d", "/var/lib/slipway", "/run/slipway", "/run/netns",
     ]
 
     private let role: MachineRole
@@ -21,7 +21,7 @@ struct NodeFootprint {
     private var units: [String] {
         let controlPlane =
             NodeService.controlPlane.filter { $0 != .apiAddress }.map(\.unit) + [
-                "slipway-api-watch.service", "slipway-etcd-backup.service",
+                "slipway-api-watch.service", "slipway-etcd-backup.service", "slipway-keeper.service",
             ]
         return NodeService.node.map(\.unit) + (role == .controlPlane ? controlPlane : [])
     }
@@ -40,7 +40,8 @@ struct NodeFootprint {
         ]
         let controlPlane = [
             "/usr/local/bin/etcdctl", "/usr/local/bin/etcdutl", NodePaths.etcdData, "/var/lib/slipway/etcd-*",
-            "/var/lib/systemd/timers/stamp-slipway-*", "/run/slipway/api-restarts",
+            "/var/lib/systemd/timers/stamp-slipway-*", "/run/slipway/api-restarts", "/run/slipway/keeper",
+            "\(NodePaths.units)/kubelet.service.d/slipway-keeper.conf*",
         ]
         return unitFiles + node + (role == .controlPlane ? controlPlane : [])
     }

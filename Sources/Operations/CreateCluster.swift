@@ -25,6 +25,7 @@ public struct CreateCluster: Sendable {
             let isNew = await session.state == nil
             // What cannot be made here is not stored either.
             if isNew {
+                try context.checkKeeper(of: cluster)
                 let cloud = try context.infrastructure(cluster.spec.place).cloud
                 if yes || cloud.provider.traits.isCheckedInPreview { try await cloud.preflight(cluster) }
             }

@@ -23,7 +23,7 @@ struct PlanRun {
     var begins: StateChange?
     /// Whether the store must have the archives of images that the spec names.
     var needsImages = true
-    /// Whether the cloud is asked first if it can be used.
+    /// Whether the cloud is asked first if it can be used, and the store if it is the one of the spec's keeper.
     var checksCloud = true
     /// Whether the person lets the spec open the cluster to everybody.
     var opensToWorld = false
@@ -60,6 +60,7 @@ extension OperationContext {
         let state = try await session.known()
         let desired = try run.desired(state)
         try OpenToWorld.check(desired, stored: state.desired, allowed: run.opensToWorld)
+        if run.checksCloud { try checkKeeper(of: desired) }
         if run.needsImages { try await ImageShelf(state.name, in: store).check(desired, stored: state.desired) }
         return try await ClusterSession.open(self, session, place: state.place(towards: desired)) { open in
             if run.checksCloud, yes || open.cloud.provider.traits.isCheckedInPreview {

@@ -32,7 +32,7 @@ public struct ValidateCluster: Sendable {
                 endOfCAs: CertificateRenewal.end(
                     ofCAs: try await clients.secretsCache.existing()?.caExpiry, of: name, now: context.run.now()))
             let whole = try await older(than: observation, name).map(report.led) ?? report
-            return whole.with(keeper, now: asked)
+            return whole.with(keeper, isExpected: state.desired.spec.keeper != nil, now: asked)
         }
     }
 

@@ -34,14 +34,21 @@ public struct KeeperStatus: Codable, Sendable, Equatable {
 extension ValidationReport {
     /// The same for a cluster without a keeper. One that gave up fails only a cluster that is not healthy anyway: its word may be from
     /// before the command that has just fixed everything.
-    func with(_ status: KeeperStatus?, now: Date) -> ValidationReport {
-        guard let status else { return self }
+    /// - Parameter isExpected: whether the spec has keepers on the control plane.
+    func with(_ status: KeeperStatus?, isExpected: Bool = false, now: Date) -> ValidationReport {
+        let remedy = "read its log on a control plane machine: slipway ssh \(cluster) MACHINE -- journalctl -u slipway-keeper"
+        guard let status else {
+            guard isExpected else { return self }
+            return with(keeper: "none", problem: (cause: "the spec has a keeper, and none is at work", remedy: remedy))
+        }
         var problem: (cause: String, remedy: String)?
         if status.isSilent(at: now) {
             problem = (
                 "its keeper \(status.who) has been silent since \(status.time.formatted(.iso8601))",
                 "start it again: slipway serve \(cluster) --yes; a keeper that ends by Ctrl-C or SIGTERM signs off"
             )
+        } else if isExpected, status.phase == .held, status.isBlind == true {
+            problem = ("its keeper cannot see the cluster: \(status.detail)", remedy)
         } else if !isHealthy, status.phase == .held || status.phase == .needsPerson {
             problem = ("its keeper repairs nothing: \(status.detail)", "fix that, and the keeper continues by itself")
         }

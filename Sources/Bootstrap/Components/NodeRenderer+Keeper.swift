@@ -1,0 +1,47 @@
+import ClusterModel
+import Templates
+
+/// `slipway serve` on a control plane machine.
+enum NodeKeeper {
+    static let name = "slipway-keeper"
+    static let unit = "\(name).service"
+    /// What it fetches.
+    static let folder = "/opt/slipway/keeper"
+    /// Its `$HOME`, where the operator of hosts puts keys and credentials.
+    static let home = "/etc/slipway-keeper"
+    static let dropIn = NodePaths.unit("\(NodeService.kubelet.unit).d/\(name).conf")
+    /// Those that it runs from.
+    static let paths: Set<String> = [NodePaths.script(name), NodePaths.unit(unit)]
+
+    /// For a machine whose content no longer has it. Status 5 says that systemd does not know the unit.
+    static let removalScript = """
+        systemctl stop \(unit) 2>/dev/null || [ $? = 5 ]
+        systemctl reset-failed \(unit) 2>/dev/null || true
+        rm -rf \(folder) /run/slipway/keeper \(dropIn) \(NodePaths.unit(unit))
+        """
+}
+
+extension NodeRenderer {
+    mutating func addKeeper(_ keeper: KeeperSpec) throws {
+        addScript(NodeKeeper.name, NodeTemplates.keeperScript, effect: .nothing)
+        addScript("\(NodeKeeper.name)-fetch", NodeTemplates.fetchScript, effect: .nothing)
+        let url: String = keeper.package.hasPrefix("/") ? "file://\(keeper.package)" : keeper.package
+        var command = CommandText(
+            NodePaths.script(NodeKeeper.name), url, keeper.sha256, "\(NodeKeeper.folder)/program", "serve", "run", input.cluster.name,
+            "--yes", "--inside")
+        command.flag("state", keeper.store)
+        if let key = keeper.kmsKey { command.flag("kms-key", key) }
+        command.flag("port", 9478)
+        command.flag("sockets", "/run/slipway/keeper")
+        command.flag("output", "json")
+        var variables: [(String, String)] = [("HOME", NodeKeeper.home), ("SLIPWAY_CACHE", "\(NodeKeeper.folder)/cache")]
+        if let region = input.region { variables.append(("AWS_REGION", region)) }
+        let values: [String: String] = [
+            "command": command.text, "environment": environment(variables), "own": "\(NodeKeeper.home)/environment",
+        ]
+        let unit = try unitText(NodeTemplates.keeperUnit, values: values)
+        addConfiguration(NodePaths.unit(NodeKeeper.unit), unit, part: .pool, effect: .nothing)
+        // Kubelet starts it after a reboot, and on hosts after a `stop`.
+        addConfiguration(NodeKeeper.dropIn, "[Unit]\nWants=\(NodeKeeper.unit)\n", part: .pool, effect: .nothing)
+    }
+}

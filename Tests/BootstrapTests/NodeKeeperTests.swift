@@ -1,0 +1,80 @@
+import Bootstrap
+import ClusterModel
+import Foundation
+import TestSupport
+import Testing
+
+/// The keeper on a control plane machine.
+@Suite struct NodeKeeperTests {
+    private static let script = "\(NodePaths.scripts)/slipway-keeper"
+    private static let unit = "\(NodePaths.units)/slipway-keeper.service"
+    private static let keeper = KeeperSpec(package: "/srv/slipway.deb", sha256: "DIGEST", store: "s3://all/ours", kmsKey: "KEY")
+
+    private func content(_ role: MachineRole = .controlPlane, _ keeper: KeeperSpec?) throws -> NodeContent {
+        var input = try Fixture.input(role)
+        input.keeper = keeper
+        return try NodeContent.render(input)
+    }
+
+    @Test func itComesAndGoesWithoutARestartOfAnythingElse() throws {
+        let plain = try content(.controlPlane, nil)
+        let kept = try content(.controlPlane, Self.keeper)
+        let added: [String] = kept.files.filter { plain.file(at: $0.path) != $0 }.map(\.path)
+        let dropIn = "\(NodePaths.units)/kubelet.service.d/slipway-keeper.conf"
+        #expect(Set(added) == [Self.script, "\(Self.script)-fetch", Self.unit, dropIn])
+        let coming = kept.effects(ofChanged: added)
+        #expect(coming.reloadsUnits && coming.starts == ["slipway-keeper.service"])
+        #expect(coming.restart.isEmpty && coming.removals.isEmpty)
+        let going = plain.effects(ofChanged: added)
+        #expect(going.reloadsUnits && going.starts.isEmpty && going.restart.isEmpty)
+        #expect(going.removals.first?.hasPrefix("systemctl stop slipway-keeper.service") == true)
+        let others = kept.effects(ofChanged: plain.files.map(\.path))
+        #expect(others.starts.isEmpty && others.removals.isEmpty)
+        #expect(try content(.worker, Self.keeper) == content(.worker, nil))
+    }
+
+    @Test func itServesItsOwnClusterAlone() throws {
+        let words: String = try content(.controlPlane, Self.keeper).text(at: Self.unit).replacing(" \\\n    ", with: " ")
+        let wanted =
+            "ExecStart=\(Self.script) file:///srv/slipway.deb DIGEST /opt/slipway/keeper/program serve run demo --yes --inside "
+            + "--state=s3://all/ours --kms-key=KEY --port=9478 --sockets=/run/slipway/keeper --output=json\n"
+        #expect(words.contains(wanted), "\(words)")
+    }
+
+    @Test func onlyThePackageOfTheDigestIsRun() async throws {
+        let folder = try TemporaryFolder()
+        defer { folder.remove() }
+        let kept = try content(.controlPlane, Self.keeper)
+        try folder.write(kept.text(at: Self.script), to: "keeper", mode: 0o755)
+        try folder.write(kept.text(at: "\(Self.script)-fetch"), to: "keeper-fetch", mode: 0o755)
+        let result = try await Shell.run(Self.starts, arguments: [folder.path])
+        let expected: [String] = ["one serve", "one again", "refused with 65", "one still", "two serve", "1 kept"]
+        #expect(result.output.split(separator: "\n").map { String($0) } == expected, "\(result.errors)")
+    }
+
+    /// Packs two releases, and starts the keeper as its unit would.
+    private static let starts = #"""
+        set -eu
+        umask 022
+        cd "$1"
+        pack() {
+            mkdir -p "$1/DEBIAN" "$1/usr/bin"
+            printf 'Package: slipway\nVersion: 1\nArchitecture: all\nMaintainer: a\nDescription: b\n' >"$1/DEBIAN/control"
+            printf '#!/bin/sh\necho %s "$@"\n' "$1" >"$1/usr/bin/slipway"
+            chmod 755 "$1/usr/bin/slipway"
+            dpkg-deb -Znone --build "$1" "$1.deb" >&2
+            sha256sum "$1.deb" | cut -d ' ' -f 1
+        }
+        start() { "$PWD/keeper" "file://$PWD/$1.deb" "$2" "$PWD/program" "$3"; }
+        one=$(pack one)
+        two=$(pack two)
+        start one "$one" serve
+        mv one.deb moved.deb
+        start one "$one" again
+        start moved "$two" serve || echo "refused with $?"
+        start one "$one" still
+        mkdir -p program/unpacked/half
+        start two "$two" serve
+        echo "$(ls -A program | wc -l) kept"
+        """#
+}

@@ -1,0 +1,71 @@
+import ClusterModel
+import Foundation
+import Planning
+import SimulatedCloud
+import StateStore
+import TestSupport
+import Testing
+
+@testable import Operations
+
+/// `spec.keeper`. The simulated machines get its files, and run no keeper.
+@Suite struct KeeperInSpecTests {
+    private static let unit = "/etc/systemd/system/slipway-keeper.service"
+
+    private func cluster(store: String, kmsKey: String? = nil) -> Cluster {
+        var cluster = Fixtures.cluster()
+        cluster.spec.keeper = KeeperSpec(package: "/slipway.deb", sha256: "digest", store: store, kmsKey: kmsKey)
+        return cluster
+    }
+
+    @Test func anotherStoreIsRefusedBeforeAnythingIsStored() async throws {
+        let wanted = cluster(store: "s3://all")
+        try await Bench.with { (bench: Bench) async throws -> Void in
+            _ = try await expectError(.invalidSpec) { _ = try await bench.create(wanted) }
+            #expect(try await bench.store.readState("demo") == nil)
+        }
+        try await Bench.withCluster { (bench: Bench) async throws -> Void in
+            let error = try await expectError(.invalidSpec) { _ = try await bench.update(wanted) }
+            #expect(error.cause.contains("keeper.store is s3://all"))
+            #expect(try await bench.state().desired.spec.keeper == nil)
+        }
+    }
+
+    @Test(.enabled(if: S3Server.python != nil, "$SLIPWAY_TEST_S3_PYTHON names a Python with the server"))
+    func theControlPlaneGetsItAndValidateMissesIt() async throws {
+        let server = try S3Server.shared
+        try await Bench.with { (bench: Bench) async throws -> Void in
+            var environment = server.environment
+            // The lock must not end by itself, however busy the host is.
+            environment["SLIPWAY_S3_LEASE"] = "3600"
+            let key = SecretsKey(keyFile: KeyFile(path: "\(bench.folder)/key"))
+            let store = try S3StateStore(bucket: server.bucket, prefix: UUID().uuidString.lowercased(), key: key, environment: environment)
+            var changed = bench.context
+            changed.store = store
+            let context = changed
+            let withKey = cluster(store: store.location, kmsKey: "key")
+            _ = try await expectError(.invalidSpec) { try context.checkKeeper(of: withKey) }
+
+            _ = try await CreateCluster(context)(cluster(store: store.location + "/"), yes: true) { _ in }
+            let having: [String] = bench.world.with { $0.machines.filter { $0.value.files[Self.unit] != nil }.map(\.key) }
+            #expect(having == [Bench.controlPlaneNode])
+            let failed: [String] = try await ValidateCluster(context)("demo").conditions.filter { !$0.passed }.map(\.name)
+            #expect(failed == ["keeper"])
+
+            let state = try #require(try await store.readState("demo"))
+            let keeper = LockInfo.current(operation: "serve", version: "0")
+            for isBlind in [true, false] {
+                var status = KeeperStatus(uid: state.uid, keeper: keeper, time: context.run.now(), phase: .held, detail: "no key")
+                status.isBlind = isBlind
+                try await KeeperFiles("demo", in: store).save(status)
+                let isHealthy: Bool = try await ValidateCluster(context)("demo").isHealthy
+                #expect(isHealthy != isBlind)
+            }
+            try await KeeperFiles("demo", in: store).removeAll()
+
+            _ = try await UpdateCluster(context)("demo", spec: Fixtures.cluster(), yes: true) { _ in }
+            let report = try await ValidateCluster(context)("demo")
+            #expect(report.isHealthy)
+        }
+    }
+}
