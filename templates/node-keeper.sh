@@ -9,7 +9,8 @@ folder=$3
 shift 3
 
 if [ ! -d "$folder/$digest" ]; then
-    "$0-fetch" "$url" "$digest" "$folder/package.deb"
+    # Where unpacking fails, systemd starts this every ten seconds.
+    echo "$digest  $folder/package.deb" | sha256sum --check --status 2>/dev/null || "$0-fetch" "$url" "$digest" "$folder/package.deb"
     rm -rf "$folder/unpacked"
     dpkg-deb --extract "$folder/package.deb" "$folder/unpacked"
     sync -f "$folder"

@@ -39,6 +39,8 @@ import Testing
             "ExecStart=\(Self.script) file:///srv/slipway.deb DIGEST /opt/slipway/keeper/program serve run demo --yes --inside "
             + "--state=s3://all/ours --kms-key=KEY --port=9478 --sockets=/run/slipway/keeper --output=json\n"
         #expect(words.contains(wanted), "\(words)")
+        // Without a region it ends with 64, until the operator of a host has written its environment.
+        #expect(words.contains("\nRestartPreventExitStatus=65\n"))
     }
 
     @Test func onlyThePackageOfTheDigestIsRun() async throws {
@@ -48,7 +50,7 @@ import Testing
         try folder.write(kept.text(at: Self.script), to: "keeper", mode: 0o755)
         try folder.write(kept.text(at: "\(Self.script)-fetch"), to: "keeper-fetch", mode: 0o755)
         let result = try await Shell.run(Self.starts, arguments: [folder.path])
-        let expected: [String] = ["one serve", "one again", "refused with 65", "one still", "two serve", "1 kept"]
+        let expected: [String] = ["one serve", "one again", "refused with 65", "one still", "not fetched again", "two serve", "1 kept"]
         #expect(result.output.split(separator: "\n").map { String($0) } == expected, "\(result.errors)")
     }
 
@@ -73,6 +75,10 @@ import Testing
         start one "$one" again
         start moved "$two" serve || echo "refused with $?"
         start one "$one" still
+        echo text >bad.deb
+        bad=$(sha256sum bad.deb | cut -d ' ' -f 1)
+        start bad "$bad" serve || rm bad.deb
+        start bad "$bad" serve || [ $? = 69 ] || echo "not fetched again"
         mkdir -p program/unpacked/half
         start two "$two" serve
         echo "$(ls -A program | wc -l) kept"

@@ -45,7 +45,7 @@ extension ValidationReport {
         if status.isSilent(at: now) {
             problem = (
                 "its keeper \(status.who) has been silent since \(status.time.formatted(.iso8601))",
-                "start it again: slipway serve \(cluster) --yes; a keeper that ends by Ctrl-C or SIGTERM signs off"
+                isExpected ? remedy : "start it again: slipway serve \(cluster) --yes; a keeper that ends by Ctrl-C or SIGTERM signs off"
             )
         } else if isExpected, status.phase == .held, status.isBlind == true {
             problem = ("its keeper cannot see the cluster: \(status.detail)", remedy)
