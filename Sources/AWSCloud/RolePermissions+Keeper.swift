@@ -15,11 +15,14 @@ extension RolePermissions {
         case .key:
             return [allow(["kms:Decrypt"], on: value, where: equal(["kms:EncryptionContext:slipway:cluster": cluster.name]))]
         case .sharedVPC:
-            let inside: JSONValue = ["ArnLike": ["ec2:Vpc": .string("\(arn):ec2:*:*:vpc/\(value)")]]
-            return [
-                allow(["ec2:RunInstances"], on: ec2(["security-group", "subnet"], arn), where: inside),
-                allow(routing, on: ec2(["route-table"], arn), where: inside),
-            ]
+            let ids: [String] = value.split(separator: "+").map { String($0) }
+            let subnets: [String] = ids.filter { $0.hasPrefix("subnet-") }.map { "\(arn):ec2:*:*:subnet/\($0)" }
+            let groups: [String] = ids.filter { $0.hasPrefix("sg-") }.map { "\(arn):ec2:*:*:security-group/\($0)" }
+            let launching: JSONValue = allow(["ec2:RunInstances"], on: subnets + groups)
+            guard !subnets.isEmpty, let vpc = ids.first else { return [launching] }
+            // The spec does not say which tables those subnets have.
+            let inside: JSONValue = ["ArnLike": ["ec2:Vpc": .string("\(arn):ec2:*:*:vpc/\(vpc)")]]
+            return [launching, allow(routing, on: ec2(["route-table"], arn), where: inside)]
         case .record:
             return [allow(["route53:ListHostedZonesByName", "route53:ListResourceRecordSets"])]
         }
@@ -31,21 +34,20 @@ extension RolePermissions {
     private static func observing(_ cluster: ClusterIdentity, arn: String) -> [JSONValue] {
         let described: [String] = [
             "Addresses", "AvailabilityZones", "Images", "InstanceTypeOfferings", "InstanceTypes", "Instances", "InternetGateways",
-            "ManagedPrefixLists", "NatGateways", "NetworkInterfaces", "RouteTables", "SecurityGroups", "Subnets", "Tags", "Volumes",
-            "VpcAttribute", "Vpcs",
+            "ManagedPrefixLists", "NatGateways", "RouteTables", "SecurityGroups", "Subnets", "Tags", "Vpcs",
         ]
         let others: [String] = [
             "ec2:GetEbsDefaultKmsKeyId", "elasticloadbalancing:Describe*", "kms:DescribeKey", "servicequotas:GetAWSDefaultServiceQuota",
             "servicequotas:GetServiceQuota",
         ]
         let own: [String] = [
-            "instance-profile/*slipway-\(cluster.uid)-*", "role/*slipway-\(cluster.uid)-*", "oidc-provider/*/\(cluster.uid)",
+            "instance-profile/*slipway-\(cluster.uid)-*", "oidc-provider/*/\(cluster.uid)",
         ]
         return [
             allow(described.map { "ec2:Describe\($0)" } + others),
             allow(["ssm:GetParameter"], on: "\(arn):ssm:*:*:parameter/aws/service/*"),
             allow(
-                ["iam:GetInstanceProfile", "iam:GetOpenIDConnectProvider", "iam:ListAttachedRolePolicies"],
+                ["iam:GetInstanceProfile", "iam:GetOpenIDConnectProvider"],
                 on: own.map { "\(arn):iam::*:\($0)" }),
         ]
     }
@@ -78,11 +80,14 @@ extension RolePermissions {
     private static func keeping(_ cluster: ClusterIdentity, in store: S3Folder, arn: String) -> [JSONValue] {
         let bucket = "\(arn):s3:::\(store.bucket)"
         let root: String = store.prefix.isEmpty ? bucket : "\(bucket)/\(store.prefix)"
+        let throughS3: JSONValue = ["StringLike": ["kms:ViaService": "s3.*.amazonaws.com"]]
         let written: [String] = ["\(root)/\(cluster.name)/*", "\(root)/.keepers/\(cluster.name)/*"]
         return [
             allow(["s3:DeleteObject", "s3:GetObject", "s3:PutObject"], on: written),
             allow(["s3:GetObject"], on: "\(root)/.images/\(cluster.name)/*"),
             allow(["s3:ListBucket"], on: bucket),
+            // For a bucket that a key of the account's own encrypts.
+            allow(["kms:Decrypt", "kms:GenerateDataKey"], where: throughS3),
         ]
     }
 

@@ -64,6 +64,24 @@ struct KeeperRightsTests {
         #expect(try await account.listing() == before)
     }
 
+    @Test func `In a shared VPC it has what the spec names, and all policies fit into the role`() throws {
+        func documents(_ spec: ClusterSpec) throws -> String {
+            let items: [String] = try AWSNetworkDesign(spec).permitted
+            let all: [String] = items + AWSNetworkDesign.askingAddons + [AWSNetworkDesign.ecr, "backups:all/ours", "keeper-record"]
+            return try Set(all).map { try RolePermissions.document(for: $0, cluster: Sample.identity, region: "us-east-1") }.joined()
+        }
+        var spec = Self.spec
+        spec.cloud.aws?.vpcID = "vpc-1"
+        spec.cloud.aws?.nodeSecurityGroups = ["sg-1"]
+        let withGroup: String = try documents(spec)
+        #expect(withGroup.contains("security-group/sg-1") && !withGroup.contains("ec2:Vpc"))
+        spec.cloud.aws?.subnets = ["us-east-1a": "subnet-1"]
+        let withSubnet: String = try documents(spec)
+        #expect(withSubnet.contains("subnet/subnet-1") && withSubnet.contains("route-table/*"))
+        // IAM's limit for all inline policies of a role. Long names take about 1,100 more.
+        #expect(withSubnet.count < 10_240 - 1_100)
+    }
+
     /// The double judges neither S3 nor KMS.
     @Test func `Of store and key it has only its own cluster's part`() throws {
         let documents: [String] = try AWSNetworkDesign(Self.spec).permitted.map {
@@ -71,6 +89,7 @@ struct KeeperRightsTests {
         }
         let text: String = documents.joined()
         let objects: [String] = text.split(separator: "\"").filter { $0.hasPrefix("arn:aws:s3:::all/") }.map { String($0.dropFirst(17)) }
+        #expect(text.contains(#""kms:ViaService":"s3.*.amazonaws.com""#))
         #expect(objects == ["ours/demo/*", "ours/.keepers/demo/*", "ours/.images/demo/*"])
         #expect(text.contains(#""kms:EncryptionContext:slipway:cluster":"demo""#))
     }

@@ -18,6 +18,19 @@ import Testing
         return cluster
     }
 
+    @Test(arguments: [true, false]) func onlyAKeeperThatWentWithTheFieldMayStaySilent(_ isOfSpec: Bool) async throws {
+        try await Bench.withCluster { (bench: Bench) async throws -> Void in
+            let uid: String = try await bench.state().uid
+            let then: Date = bench.context.run.now().addingTimeInterval(-3600)
+            let keeper = LockInfo.current(operation: "serve", version: "0")
+            var status = KeeperStatus(uid: uid, keeper: keeper, time: then, phase: .watching, detail: "")
+            status.isOfSpec = isOfSpec
+            try await KeeperFiles("demo", in: bench.store).save(status)
+            let isHealthy: Bool = try await ValidateCluster(bench.context)("demo").isHealthy
+            #expect(isHealthy == isOfSpec)
+        }
+    }
+
     @Test func anotherStoreIsRefusedBeforeAnythingIsStored() async throws {
         let wanted = cluster(store: "s3://all")
         try await Bench.with { (bench: Bench) async throws -> Void in

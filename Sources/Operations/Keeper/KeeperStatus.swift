@@ -20,6 +20,8 @@ public struct KeeperStatus: Codable, Sendable, Equatable {
     public var detail: String
     /// Whether its last look failed, or said nothing of nodes.
     var isBlind: Bool?
+    /// Whether `spec.keeper` has started it.
+    var isOfSpec: Bool?
 
     /// Seconds after which a keeper says the same again.
     static let heartbeat: TimeInterval = 60

@@ -80,6 +80,9 @@ final class KeptCluster: Sendable {
             return false
         }
         memory.withLock { $0.status.uid = state.uid }
+        if state.desired.spec.keeper != nil, (try? context.infrastructure(state.place))?.isInside == true {
+            memory.withLock { $0.status.isOfSpec = true }
+        }
         if keeper.acts, let other = try await claim(state, context) {
             try await standBack(.standingBy, "\(other.who) keeps it")
         } else if let end = try await files.pause(uid: state.uid, at: now) {

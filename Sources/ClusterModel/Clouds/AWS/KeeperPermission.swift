@@ -4,7 +4,7 @@ public enum KeeperPermission: String, Sendable, CaseIterable {
     case cluster = "keeper"
     /// The KMS key that follows.
     case key = "keeper-key"
-    /// Subnets, groups and route tables that are not the cluster's own, in the VPC that follows.
+    /// The VPC that follows, and after each `+` a subnet or group in it that workers use and that is not the cluster's own.
     case sharedVPC = "keeper-vpc"
     /// A look at the API's record.
     case record = "keeper-record"
@@ -13,8 +13,10 @@ public enum KeeperPermission: String, Sendable, CaseIterable {
         guard let keeper = spec.keeper, let folder = keeper.folder, let aws = spec.cloud.aws else { return [] }
         var items: [String] = ["\(cluster.rawValue):\(folder.path)"]
         if let arn = keeper.kmsKey { items.append("\(key.rawValue):\(arn)") }
-        if let id = aws.vpcID, aws.subnets != nil || !aws.securityGroups(of: .worker).isEmpty {
-            items.append("\(sharedVPC.rawValue):\(id)")
+        let subnets: [String: String] = aws.subnets ?? [:]
+        let borrowed: [String] = subnets.values.sorted() + aws.securityGroups(of: .worker).sorted()
+        if let id = aws.vpcID, !borrowed.isEmpty {
+            items.append("\(sharedVPC.rawValue):\(id)+\(borrowed.joined(separator: "+"))")
         }
         if aws.dnsName != nil { items.append(record.rawValue) }
         return items
