@@ -111,6 +111,8 @@ extension SimulatedWorld {
         public var made: [String] = []
         /// Hosts that fail the checks before a claim.
         public var unfitHosts: [IPv4Address]?
+        /// Hosts that are copies of one disk. Each passes the checks alone.
+        public var clonedHosts: [IPv4Address]?
         /// What copies of etcd's data hold, by name.
         var copies: [String: SimulatedWorld.ObjectsOfEtcd]?
         /// What the cloud looked like before each of the last changes, for readers that are behind.

@@ -7,7 +7,10 @@ extension SimulatedWorld: Cloud {
     }
 
     public func preflight(_ machines: [MachineDesign], of spec: Cluster) async throws {
-        let unfit: [IPv4Address] = with { $0.unfitHosts } ?? []
+        let cloned: [IPv4Address] = with { $0.clonedHosts } ?? []
+        let copies: [IPv4Address] = machines.compactMap { $0.host?.address }.filter { cloned.contains($0) }
+        var unfit: [IPv4Address] = with { $0.unfitHosts } ?? []
+        unfit += copies.dropFirst()
         guard let host = machines.compactMap(\.host).first(where: { unfit.contains($0.address) }) else { return }
         throw SlipwayError(.refused, at: Address(.cluster, spec.name), doing: "checking its hosts", cause: "\(host.address) is not fit")
     }

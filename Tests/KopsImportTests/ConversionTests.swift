@@ -212,6 +212,9 @@ import Testing
         let empty = try Sample(cluster: enabled, nodes: "minSize: 0", more: [other]).imported()
         let minima: [Int] = empty.spec.pools.compactMap(\.minimum)
         #expect(minima.sorted() == [0, 1])
+        let tainted = try Sample(cluster: enabled, nodes: "minSize: 0, taints: ['gpu=yes:NoSchedule']", more: [other]).imported()
+        let kept: [String] = tainted.spec.pools.filter { $0.count > 0 }.map(\.name)
+        #expect(kept == ["other"])
     }
 
     @Test func whatScalesGetsItsMinimum() throws {

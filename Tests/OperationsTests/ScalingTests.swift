@@ -308,6 +308,16 @@ import Testing
         }
     }
 
+    @Test func ofTwoSparesThatFailTogetherOneIsClaimed() async throws {
+        try await withKeeper(onHosts: true) { bench, keeper in
+            let copies: [IPv4Address] = [Self.host(13).address, Self.host(14).address]
+            bench.world.with { $0.clonedHosts = copies }
+            try keeper.scaler.wish("nodes") { try $0.grow(by: 2) }
+            try await bench.turn(keeper)
+            #expect(try await taken(bench) == [11, 12, 13], "\(keeper.status.detail)")
+        }
+    }
+
     @Test func aSilentHostStaysThoughItIsNamedAndThePoolGrows() async throws {
         try await withKeeper(onHosts: true) { bench, keeper in
             bench.world.machine(Bench.worker) { machine in

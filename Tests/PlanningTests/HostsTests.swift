@@ -95,6 +95,22 @@ import Testing
         #expect(ancestors(of: admit, in: rest).contains(network.id))
     }
 
+    @Test func aDrainThatFailsDoesNotGrowAPoolThatScales() throws {
+        var nodes = pool("nodes", [host(11), host(12), host(13)], count: 1)
+        nodes.minimum = 1
+        nodes.maximum = 2
+        var world = World(cluster([nodes]))
+        try world.converge()
+        let old = try machine(on: 11, world).name
+        nodes.hosts = [host(12), host(13)]
+        world.desired = cluster([nodes])
+        let first = try world.plan()
+        for done in first.steps where !done.address.name.hasPrefix(old) { world.perform(done) }
+        #expect(taken(world, by: "nodes") == [11, 12])
+        try world.converge()
+        #expect(taken(world, by: "nodes") == [12])
+    }
+
     @Test func onlyANewNetworkIsDescribed() throws {
         var world = World(cluster([pool("nodes", [host(11)])]))
         #expect(try world.plan().networkSummary == "a tunnel between the hosts, on UDP port 8472")

@@ -37,12 +37,23 @@ extension Conversion {
         }
         ledger.record(most, .carried("pools[].max"))
         if group.spec["autoscale"].flag == true { ledger.record(group.spec["autoscale"], .carried("pools[].max")) }
-        if groups(.node).allSatisfy({ $0.spec["minSize"].number == 0 }), cluster.spec.pools.allSatisfy({ $0.count == 0 }) {
+        if keepsAddons(group) {
             ledger.record(least, .changed("min is 1: some pool must keep a machine for the add-ons"))
             return (count: 1, maximum: maximum)
         }
         if given != nil { ledger.record(least, .carried("pools[].min")) }
         return (count: count, maximum: maximum)
+    }
+
+    /// Where all groups may be empty, the first one without taints keeps a machine, or else the first one.
+    private func keepsAddons(_ group: KopsObject) -> Bool {
+        let all: [KopsObject] = groups(.node)
+        guard all.allSatisfy({ $0.spec["minSize"].number == 0 }), cluster.spec.pools.allSatisfy({ $0.count == 0 }) else { return false }
+        func isOpen(_ other: KopsObject) -> Bool {
+            let most: Int = other.spec["maxSize"].number ?? 0
+            return most > 0 && isAutoscaled(other) && other.spec["taints"].children.isEmpty
+        }
+        return isOpen(group) || !all.contains { isOpen($0) }
     }
 
     /// Whether kops gives the group to its cluster-autoscaler. Without that, a group stays at its size whatever its `maxSize`.

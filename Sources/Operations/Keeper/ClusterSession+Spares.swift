@@ -25,12 +25,16 @@ extension ClusterSession {
         }
     }
 
-    /// The checks take seconds, so hosts are asked one by one only if some fail.
+    /// The checks take seconds, so hosts are added one by one only if some fail. Two copies of one disk fail only together.
     private func unfitHosts(of claims: [MachineDesign], in desired: Cluster) async throws -> [IPv4Address] {
         if claims.count > 1, try await objection(to: claims, in: desired) == nil { return [] }
+        var fit: [MachineDesign] = []
         var unfit: [IPv4Address] = []
         for claim in claims {
-            guard let address = claim.host?.address, let cause = try await objection(to: [claim], in: desired) else { continue }
+            guard let address = claim.host?.address, let cause = try await objection(to: fit + [claim], in: desired) else {
+                fit.append(claim)
+                continue
+            }
             context.say("passing over the spare host \(address): \(cause)")
             unfit.append(address)
         }

@@ -121,9 +121,15 @@ struct PoolRoster: Equatable {
             // Nothing can come before a host has left: its place is empty in between.
             least = max(0, least - (lacking - names.room))
         }
-        for _ in 0..<min(names.room, scope == .repair ? min(lost.count, lacking) : lacking) {
+        // Or a host whose line is gone: each new try of its drain would claim one more spare.
+        let listed = PoolHosts(pool, of: input.desired.spec)
+        let going: [MachineDesign] = spec.scales ? leaving.map(\.entry.design) : []
+        var unlisted: [String] = going.filter { listed?.lists($0) == false && !followed.contains($0.name) }.map(\.name)
+        for index in 0..<min(names.room, scope == .repair ? min(lost.count, lacking) : lacking) {
             var design = try names.next(ranges: &ranges)
             design.replaces = replaceable[spec.scales ? "" : design.zone]?.popLast()?.entry.name
+            // The first ones fill places that are empty already.
+            if design.replaces == nil, lacking - index <= unlisted.count { design.replaces = unlisted.popLast() }
             design.version = input.state.heldVersion
             added.append(design)
         }
