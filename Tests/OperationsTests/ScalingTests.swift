@@ -214,6 +214,20 @@ import Testing
         }
     }
 
+    @Test func aRoundFailsNoWishThatCameDuringItsLook() async throws {
+        try await withKeeper { _, keeper in
+            var status: KeeperStatus = keeper.status
+            status.phase = .needsPerson
+            try keeper.scaler.wish("nodes") { try $0.grow(by: 1) }
+            keeper.scaler.note(status)
+            let early: [String] = try failed(keeper)
+            keeper.scaler.beginRound()
+            keeper.scaler.note(status)
+            let late: [String] = try failed(keeper)
+            #expect(early.isEmpty && late.count == 1)
+        }
+    }
+
     @Test func noMoreIsDrainedWhileARemovalIsStuck() async throws {
         try await withKeeper { _, keeper in
             let oldest = try ids(keeper)[0]

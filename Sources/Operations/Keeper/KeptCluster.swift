@@ -54,6 +54,7 @@ final class KeptCluster: Sendable {
     /// - Returns: false when the cluster is no more.
     @discardableResult
     func round() async -> Bool {
+        scaler.beginRound()
         let interrupt = Interrupt()
         let ways = keeper.open(interrupt)
         let exists = await withTaskGroup(of: Void.self, returning: Bool.self) { group in

@@ -15,6 +15,8 @@ public final class PoolScaler: Sendable {
         var pools: [String: ScaledPool] = [:]
         var hardware: [String: Hardware] = [:]
         var bell = Interrupt()
+        /// Pools with a wish that came after the keeper's round began. Its verdict says nothing against that wish.
+        var unseen: Set<String> = []
 
         mutating func note(_ state: ClusterState, leaving: Set<String>) {
             let before: [String: ScaledPool] = state.uid == self.state?.uid ? pools : [:]
@@ -67,6 +69,7 @@ public final class PoolScaler: Sendable {
             try change(&pool)
             // The keeper says again if it cannot.
             pool.obstacle = nil
+            memory.unseen.insert(name)
             memory.pools[name] = pool
         }
         ring()
@@ -97,6 +100,8 @@ public final class PoolScaler: Sendable {
         return bell
     }
 
+    func beginRound() { memory.withLock { $0.unseen = [] } }
+
     func ring() { memory.withLock { $0.bell }.request() }
 
     func note(_ state: ClusterState, leaving: Set<String>) { memory.withLock { $0.note(state, leaving: leaving) } }
@@ -115,7 +120,7 @@ public final class PoolScaler: Sendable {
             memory.status = status
             // Its wishes would be stale by the time that it leads again.
             if status.phase == .standingBy { memory.pools = [:] }
-            for name in Array(memory.pools.keys) { memory.pools[name]?.obstacle = obstacle }
+            for name in Set(memory.pools.keys).subtracting(memory.unseen) { memory.pools[name]?.obstacle = obstacle }
         }
     }
 
