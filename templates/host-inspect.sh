@@ -77,15 +77,16 @@ nft list ruleset 2>/dev/null | dropping_tables
 
 # firewalld has one set of settings for now, and one for after its next reload. A link without a zone is in the default one.
 firewalld_trusts_pods() {
-    for how in '' --permanent; do
-        for link in cni0 slipway0; do
-            # shellcheck disable=SC2086 # no word, or one
-            [ "$(firewall-cmd $how --get-zone-of-interface=$link 2>/dev/null || firewall-cmd --get-default-zone)" = trusted ] || return 1
-        done
+    for link in cni0 slipway0; do
+        [ "$(firewall-cmd "$@" --get-zone-of-interface=$link 2>/dev/null || firewall-cmd --get-default-zone)" = trusted ] || return 1
     done
 }
 if systemctl is-active --quiet firewalld.service 2>/dev/null; then
-    firewalld_trusts_pods || echo 'firewall firewalld'
+    if firewalld_trusts_pods; then
+        firewalld_trusts_pods --permanent || echo firewalld-forgets
+    else
+        echo 'firewall firewalld'
+    fi
     # Before version 2 it empties the tables of iptables although its own rules are not there. Direct rules are there.
     if firewall-cmd --version | grep -q '^[01]\.' || grep -qs '^FirewallBackend=iptables' /etc/firewalld/firewalld.conf ||
         grep -qsE '<(rule|chain|passthrough) ' /etc/firewalld/direct.xml; then

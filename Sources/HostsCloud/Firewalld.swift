@@ -2,6 +2,8 @@ import ClusterModel
 
 /// What Slipway asks of firewalld, and what it tells a host's owner to type. Slipway itself changes none of its settings.
 enum Firewalld {
+    static let trustingPods: String = command(zone: "trusted", ["--change-interface=cni0", "--change-interface=slipway0"])
+
     /// Changes the running rules and the stored ones. A reload would drop what the owner has not stored, and all rules of iptables.
     static func command(zone: String, _ options: [String]) -> String {
         "for how in '' --permanent; do firewall-cmd $how --zone=\(zone) \(options.joined(separator: " ")); done"

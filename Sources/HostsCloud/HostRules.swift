@@ -151,12 +151,19 @@ struct HostRules {
         return unreadable + [flush]
     }
 
+    /// Only warnings: such a host serves for now, and one that is replaced in place has been wiped when it is asked.
     private var firewalld: [Finding] {
         var all: [Finding] = []
+        if facts.lines.first("firewalld-forgets") != nil, inventory.network.connectsPods {
+            all.append(
+                Finding(
+                    .warning, "firewall", "firewalld will drop the packets of pods after its next reload or boot",
+                    remedy: Firewalld.trustingPods))
+        }
         if facts.lines.first("firewalld-stopped") != nil {
             all.append(
                 Finding(
-                    .error, "firewall", "firewalld is stopped, so its rules cannot be checked, and it starts at the next boot",
+                    .warning, "firewall", "firewalld is stopped, so its rules cannot be checked, and it starts at the next boot",
                     remedy: "start it and check again, or: systemctl disable firewalld"))
         }
         if facts.lines.first("firewalld-flushes") != nil {
@@ -179,9 +186,7 @@ struct HostRules {
         return bridges
             + facts.lines.rows("firewall").map { row in
                 guard row.first == "nftables" else {
-                    return Finding(
-                        .error, "firewall", "firewalld would drop the packets of pods",
-                        remedy: Firewalld.command(zone: "trusted", ["--change-interface=cni0", "--change-interface=slipway0"]))
+                    return Finding(.error, "firewall", "firewalld would drop the packets of pods", remedy: Firewalld.trustingPods)
                 }
                 return Finding(
                     .error, "firewall", "the table \(row.dropFirst().joined(separator: " ")) of nftables would drop the packets of pods",

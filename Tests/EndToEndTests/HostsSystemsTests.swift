@@ -69,8 +69,8 @@ struct HostsSystemsTests {
             systemd-sysusers
             systemctl try-reload-or-restart dbus.service
             systemctl unmask systemd-networkd.service
-            systemctl start systemd-networkd.service systemd-resolved.service
             ln -sfT ../run/systemd/resolve/stub-resolv.conf /etc/resolv.conf
+            systemctl start systemd-networkd.service systemd-resolved.service
             /lib/systemd/systemd-networkd-wait-online --interface=eth0 --timeout=90
             until grep -q "^nameserver $router" /run/systemd/resolve/resolv.conf; do sleep 0.2; done
             grep -q '^nameserver 127.0.0.53' /etc/resolv.conf

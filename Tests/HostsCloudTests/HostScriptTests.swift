@@ -47,7 +47,7 @@ import Testing
         let check = function("firewalld_trusts_pods", of: HostTemplates.inspectScript).replacing("firewall-cmd", with: "ask")
         for (now, stored, other, trusts) in Self.zones {
             let ask = "ask() { case $1 in --perm*) z=\(stored) ;; --get-def*) z=\(other) ;; *) z=\(now) ;; esac; [ $z ] && echo $z; }"
-            let output = try await shell("\(ask)\n\(check)firewalld_trusts_pods; echo $?")
+            let output = try await shell("\(ask)\n\(check)firewalld_trusts_pods && firewalld_trusts_pods --permanent; echo $?")
             let expected: String = trusts ? "0\n" : "1\n"
             #expect(output == expected, "\(ask)")
         }
