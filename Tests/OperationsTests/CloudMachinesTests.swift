@@ -1,5 +1,6 @@
 import Bootstrap
 import ClusterModel
+import Engine
 import Foundation
 import PKI
 import Planning
@@ -229,7 +230,7 @@ import Testing
                 guard failing.contains(where: { change.contains($0) }) else { return nil }
                 return SlipwayError(.failed, doing: "testing", cause: "it broke off")
             }
-            try await expectError(.failed) { try await bench.update(Self.restarting()) }
+            await #expect(throws: RunFailure.self) { try await bench.update(Self.restarting()) }
             let left: [String] = failing.contains("joinEndpoint") ? Array(Self.controlPlane.dropFirst()) : Self.controlPlane
             #expect(try await endpoint(bench) == left)
             bench.world.fail(nil)

@@ -37,8 +37,9 @@ import Testing
         }
     }
 
-    @Test func aPauseMayLastDays() throws {
-        #expect(try ServePause.parse(["demo", "--for", "2d"]).time == Seconds(48 * 3600))
+    @Test func aPauseMayLastDays() async throws {
+        let pause = try await ServePause.asyncParse(["demo", "--for", "2d"])
+        #expect(pause.time == Seconds(48 * 3600))
         #expect(Seconds(argument: "1d12h") == Seconds(36 * 3600))
         for wrong in ["d", "1h2d", "1d1d", "1.5d", "1d2", "99999999999999999d"] { #expect(Seconds(argument: wrong) == nil, "\(wrong)") }
     }
