@@ -56,7 +56,7 @@ struct HostsSystemsTests {
         try await cluster.slipway("validate", "hosts", "-f", cluster.specFile).expect(0)
     }
 
-    /// networkd has the card, as netplan would arrange it; `/etc/resolv.conf` names the stub of resolved; and awk is gawk.
+    /// networkd has the card, with the address that the fixture gave it; `/etc/resolv.conf` names the stub of resolved; and awk is gawk.
     private func addPartsOfUbuntu(to host: HostsWorld.Host, in world: HostsWorld) async throws {
         try await world.unpack(["systemd-resolved", "gawk", "libmpfr6", "libsigsegv2", "libreadline8"], on: host)
         try await world.on(
@@ -64,7 +64,7 @@ struct HostsSystemsTests {
             """
             ln -sfT /usr/bin/gawk /etc/alternatives/awk
             router=$(ip -4 route show default | awk '{ print $3 }')
-            printf '%s\\n' '[Match]' Name=eth0 '[Network]' Address=\(host.address)/24 "Gateway=$router" "DNS=$router" \
+            printf '%s\\n' '[Match]' Name=eth0 '[Network]' KeepConfiguration=static "DNS=$router" \
                 LLMNR=no LinkLocalAddressing=no IPv6AcceptRA=no >/etc/systemd/network/10-netplan-eth0.network
             systemd-sysusers
             systemctl try-reload-or-restart dbus.service
