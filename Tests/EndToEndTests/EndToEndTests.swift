@@ -777,14 +777,15 @@ struct EndToEndTests {
             try await tutorial.deploy()
             let first = try await tutorial.request("--data text=First")
             try check(first == #"{"notes": ["First"]}"#, "it answers: \(first)")
+            // The watcher may start before or after the pods that it tells of.
+            try await tutorial.expectWatched { $0.contains(/(ADDED|MODIFIED) web-\S+ Running 10\./) && $0.contains("ADDED db-0") }
             _ = try await tutorial.kubectl("delete", "pod/db-0")
             _ = try await tutorial.kubectl("rollout", "status", "statefulset/db", "--timeout=500s")
             let later = try await tutorial.request()
             try check(later == first, "with another pod of the database it answers: \(later)")
             let secure = try await tutorial.requestThroughIngress()
             try check(secure == first, "through its ingress it answers: \(secure)")
-            let seen = try await tutorial.kubectl("logs", "deployment/watch")
-            try check(seen.contains(/ADDED web-\S+ Running 10\./) && seen.contains("DELETED db-0"), "the watcher has seen:\n\(seen)")
+            try await tutorial.expectWatched { $0.contains("DELETED db-0") }
         }
     }
 

@@ -137,11 +137,14 @@ struct HighAvailabilityTests {
         try await onHA { cluster in
             let holder = try await cluster.holder()
             let leader = try unwrap(try await cluster.host().leaders()[holder], "\(holder) has no process 1")
+            let machine = try unwrap(cluster.machines.first { $0.name == holder }, "\(holder) is no machine")
             let probe = try await APIProbe.during(Self.name, on: cluster.bench) {
                 kill(leader, SIGKILL)
                 _ = try await until("another control plane node than \(holder) holds the address") { () -> Bool? in
                     try await cluster.holders(except: holder).count == 1 ? true : nil
                 }
+                // Its processes end one by one, and that of the address may be the first.
+                try await EndToEndTests.expectStopped(machine, of: cluster.store)
                 try await cluster.store.expectProblem(Self.name, at: "machine/\(holder)")
             }
             try check(probe.longestGap < Self.longestGap, "the API was away for \(probe.longestGap) s")

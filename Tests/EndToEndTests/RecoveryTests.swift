@@ -102,7 +102,7 @@ struct RecoveryTests {
             let controlPlaneNode = try unwrap(host.leaders().first { $0.key.contains("control-plane") }, "no control plane node runs")
             kill(controlPlaneNode.value, SIGKILL)
             _ = try await until("\(controlPlaneNode.key) has ended") {
-                host.leaders()[controlPlaneNode.key] == nil ? true : nil
+                host.members().contains { $0.machine == controlPlaneNode.key } ? nil : true
             }
             try await lost.recover().expect(77).expectErrors(
                 contain: "it was initialised once, and is never initialised again", "with --yes the network is brought up")

@@ -72,7 +72,7 @@ extension MachineTests {
                 let cloud = world.cloud
                 _ = try await world.network(cluster)
                 _ = try await world.create(cluster, "a")
-                _ = try await world.create(cluster, "b")
+                let b = try await world.create(cluster, "b")
 
                 // Killed after the mark.
                 var file = try #require(try cloud.records.machine(cluster.uid, named: "a"))
@@ -85,14 +85,19 @@ extension MachineTests {
                 try await cloud.deleteMachine(cluster, name: "a")
                 #expect(try await world.status(cluster, "a") == nil)
 
-                // Killed after the folder was put aside: the network's end sweeps it.
-                try disk.createFolder("\(cloud.records.machines(cluster.uid))/.gone-c/root/upper")
-                // Records removed by hand while a machine runs.
-                try await Tool.remove(cloud.records.root)
+                // Records taken away by hand while a machine runs. They are moved: rm(1) fails on a folder that the machine writes to.
+                try await world.ssh(cluster, b, "true")
+                try disk.rename(cloud.records.root, "\(world.folder)/taken-away")
                 #expect(try await cloud.observe(cluster) == CloudObservation())
                 #expect(try world.processes(cluster, "b").leader != nil)
                 try await cloud.deleteNetwork(cluster)
                 #expect(try world.processes(cluster, "b").leader == nil)
+
+                // Killed after the folder was put aside: the network's end sweeps it.
+                _ = try await world.network(cluster)
+                try disk.createFolder("\(cloud.records.machines(cluster.uid))/.gone-c/root/upper")
+                try await cloud.deleteNetwork(cluster)
+                #expect(!disk.exists(cloud.records.cluster(cluster.uid)))
             }
             try await expectHostUnchanged(since: before)
         }

@@ -71,6 +71,17 @@ struct Tutorial: Sendable {
         }
     }
 
+    /// Waits until the watcher's log is like this.
+    func expectWatched(_ isWanted: (String) -> Bool) async throws {
+        var seen = ""
+        let found: Bool? = try? await until("the watcher tells of it") { () async throws -> Bool? in
+            // There is no log until its container runs.
+            seen = (try? await kubectl("logs", "deployment/watch")) ?? ""
+            return isWanted(seen) ? true : nil
+        }
+        try check(found == true, "the watcher has seen:\n\(seen)")
+    }
+
     func kubectl(_ arguments: String...) async throws -> String {
         let all = ["--context", Standing.name, "--namespace", "notes"] + arguments
         return try await standing.bench.run("kubectl", all, environment: standing.store.environment).expect(0).output
