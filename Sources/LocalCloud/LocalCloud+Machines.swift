@@ -93,11 +93,11 @@ extension LocalCloud {
                 }
                 var isMarked = (try? mark()) != nil
                 try await processes.kill()
-                // On a full disk the machine's own files make room for it.
+                // On a full disk the machine's own files make room for the mark, and for the network's record.
                 let folder = records.machine(cluster.uid, name)
-                for file in try disk.list(folder) where !isMarked && file != "machine.json" {
+                for file in try disk.list(folder) where file != "machine.json" {
                     try await Tool.remove("\(folder)/\(file)")
-                    isMarked = (try? mark()) != nil
+                    if !isMarked { isMarked = (try? mark()) != nil }
                 }
                 if !isMarked { try mark() }
                 let gone = "\(records.machines(cluster.uid))/.gone-\(name)"

@@ -98,7 +98,8 @@ extension MachineTests {
     }
 
     /// The disks of machines have no limit, and a delete is what makes room.
-    @Test func aMachineOnAFullDiskIsDeleted() async throws {
+    /// - Parameter isMarked: the disk had just room for the mark of a delete.
+    @Test(arguments: [false, true]) func aMachineOnAFullDiskIsDeleted(_ isMarked: Bool) async throws {
         let before = try await HostSnapshot.settled()
         try await World.with { world in
             let root = world.cloud.records.root
@@ -109,6 +110,9 @@ extension MachineTests {
             _ = try await world.network(cluster)
             _ = try await world.create(cluster, "a")
             try await world.cloud.setRoute(cluster, podCIDR: try cidr("10.244.7.0/24"), machine: "a")
+            var file = try #require(try world.cloud.records.machine(cluster.uid, named: "a"))
+            file.isTerminated = isMarked
+            try world.cloud.records.write(file, of: cluster.uid)
             // The machine runs, and may give something back.
             let isFull = try await RunContext.live.poll(every: .milliseconds(50), for: .seconds(300)) {
                 _ = try await Tool.attempt("dd", ["if=/dev/zero", "of=\(root)/full", "bs=4k", "oflag=append", "conv=notrunc"])
