@@ -339,10 +339,13 @@ struct EndToEndTests {
             try await standing.update(wanted.replacing("name: shop", with: "name: store"))
             try check(try await standing.kubectl(uids) == before, "they are others after their list has another name")
             try await standing.update(spec)
-            _ = try await until("their pods are gone") {
-                try await standing.kubectl("get", "--namespace", "shop", "all", "-o", "name").isEmpty ? true : nil
+            // The kubelet of 1.20.2 takes up to a minute to report the end of a pod.
+            let deletions = "jsonpath={range .items[*]}{.kind} {.metadata.deletionTimestamp}{\"\\n\"}{end}"
+            _ = try await until("nothing is left but pods that end") { () async throws -> Bool? in
+                let left = try await standing.kubectl("get", "--namespace", "shop", "all", "-o", deletions).split(separator: "\n")
+                return left.allSatisfy { $0.hasPrefix("Pod 2") } ? true : nil
             }
-            _ = try await standing.kubectl("delete", "namespace/shop", "crd/carts.shop.example")
+            _ = try await standing.kubectl("delete", "namespace/shop", "crd/carts.shop.example", "--wait=false")
         }
     }
 
@@ -475,40 +478,6 @@ struct EndToEndTests {
         }
     }
 
-    @Test("people log in at the issuer that the spec names, and may do what the roles of their groups say")
-    func peopleLogInWithTheirAccounts() async throws {
-        try await onBench { bench in
-            let standing = try await bench.standing()
-            let spec = try await standing.store.slipway("get", "spec", Standing.name).expect(0).output
-            try await LoginServer.serving(standing) { issuer in
-                let authority = issuer.certificate.replacing("\n", with: "\\n")
-                try await standing.store.slipway(
-                    "set", "cluster", Standing.name, "access.groups=[{name: web team, role: view}]",
-                    "access.oidc={issuer: \"\(issuer.url)\", clientID: \(LoginServer.client), certificateAuthority: \"\(authority)\"}"
-                ).expect(0)
-                try await standing.store.slipway("update", "cluster", Standing.name, "--yes").expect(0)
-                let kubeconfig = "\(bench.folder)/team.yaml"
-                let path = "\(issuer.programs):\(Setup.environment["PATH"] ?? "")"
-                try await bench.run(
-                    bench.binary, ["export", "kubeconfig", Standing.name, "--oidc"],
-                    environment: standing.store.environment.merging(["KUBECONFIG": kubeconfig]) { $1 }
-                ).expect(0)
-                func mayBen(_ verb: String, _ what: String) async throws -> Bool {
-                    let question = ["--kubeconfig", kubeconfig, "auth", "can-i", verb, what]
-                    return try await bench.run("kubectl", question, environment: ["PATH": path]).output.hasPrefix("yes")
-                }
-                _ = try await until("the API knows the issuer") { try await mayBen("list", "pods") ? true : nil }
-                // His token has the group system:masters, too.
-                for (verb, what) in [("delete", "pods"), ("get", "secrets")] {
-                    try check(try await !mayBen(verb, what), "he may \(verb) \(what)")
-                }
-                let asked = try String(contentsOfFile: "\(issuer.programs)/asked", encoding: .utf8)
-                try check(asked.contains("get-token --oidc-issuer-url=\(issuer.url)"), "the plugin was asked: \(asked)")
-            }
-            try await standing.update(spec)
-        }
-    }
-
     @Test("kubectl logs and exec work with verified serving certificates")
     func logsAndExecWorkWithVerifiedCertificates() async throws {
         try await onBench { bench in
@@ -562,18 +531,18 @@ struct EndToEndTests {
             for output in ["table", "json"] {
                 try await bench.run(bench.binary, arguments + ["-o", output], environment: standing.store.environment).expect(0)
             }
-            var places = 0
-            var found: [String] = []
+            var texts: [(place: String, bytes: Data)] = []
             for folder in [standing.store.path, bench.outputs] {
                 for path in try FileManager.default.subpathsOfDirectory(atPath: folder).map({ "\(folder)/\($0)" }) {
                     guard let data = try? Data(contentsOf: URL(filePath: path)), !Self.isAskedFor(data) else { continue }
-                    places += 1
-                    found += search.found(in: data).map { "\($0) is in \(path)" }
+                    texts.append((path, data))
                 }
             }
+            let places = texts.count
             let commands = await bench.arguments.seen
             try check(commands.count > 50, "only \(commands.count) processes were seen while the cluster was created")
-            for line in commands { found += search.found(in: Data(line.utf8)).map { "\($0) was an argument of \(line.prefix(80))" } }
+            for line in commands { texts.append(("the arguments of \(line.prefix(80))", Data(line.utf8))) }
+            let found = search.found(in: texts)
             try check(found.isEmpty, found.joined(separator: "\n"))
             bench.say("searched \(places) files and \(commands.count) command lines for \(search.count) secrets")
             for path in ["\(standing.store.folder(of: Standing.name))/secrets.enc", bench.keyFile, bench.kubeconfig] {
@@ -766,6 +735,39 @@ struct EndToEndTests {
             try await store.slipway("update", "cluster", Standing.name, "--yes").expect(0)
             try await store.expectHealthy(Standing.name, wait: "8m")
             _ = try await standing.kubectl("get", "configmap", name)
+        }
+    }
+
+    /// The issuer stays in the spec, and no longer answers: to take it out would restart the API server once more.
+    @Test("people log in at the issuer that the spec names, and may do what the roles of their groups say")
+    func peopleLogInWithTheirAccounts() async throws {
+        try await onBench { bench in
+            let standing = try await bench.standing()
+            try await LoginServer.serving(standing) { issuer in
+                let authority = issuer.certificate.replacing("\n", with: "\\n")
+                try await standing.store.slipway(
+                    "set", "cluster", Standing.name, "access.groups=[{name: web team, role: view}]",
+                    "access.oidc={issuer: \"\(issuer.url)\", clientID: \(LoginServer.client), certificateAuthority: \"\(authority)\"}"
+                ).expect(0)
+                try await standing.store.slipway("update", "cluster", Standing.name, "--yes").expect(0)
+                let kubeconfig = "\(bench.folder)/team.yaml"
+                let path = "\(issuer.programs):\(Setup.environment["PATH"] ?? "")"
+                try await bench.run(
+                    bench.binary, ["export", "kubeconfig", Standing.name, "--oidc"],
+                    environment: standing.store.environment.merging(["KUBECONFIG": kubeconfig]) { $1 }
+                ).expect(0)
+                func mayBen(_ verb: String, _ what: String) async throws -> Bool {
+                    let question = ["--kubeconfig", kubeconfig, "auth", "can-i", verb, what]
+                    return try await bench.run("kubectl", question, environment: ["PATH": path]).output.hasPrefix("yes")
+                }
+                _ = try await until("the API knows the issuer") { try await mayBen("list", "pods") ? true : nil }
+                // His token has the group system:masters, too.
+                for (verb, what) in [("delete", "pods"), ("get", "secrets")] {
+                    try check(try await !mayBen(verb, what), "he may \(verb) \(what)")
+                }
+                let asked = try String(contentsOfFile: "\(issuer.programs)/asked", encoding: .utf8)
+                try check(asked.contains("get-token --oidc-issuer-url=\(issuer.url)"), "the plugin was asked: \(asked)")
+            }
         }
     }
 

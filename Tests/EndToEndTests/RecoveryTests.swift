@@ -83,7 +83,7 @@ struct RecoveryTests {
             try await store.kubectl(
                 lost.name, "run", "later", "--image=slipway.dev/pause:1", "--image-pull-policy=Never", "--restart=Never")
             try await store.kubectl(lost.name, "wait", "pod/later", "--for=condition=Ready", "--timeout=5m")
-            try await store.kubectl(lost.name, "delete", "pod", "later", "--now")
+            try await store.kubectl(lost.name, "delete", "pod", "later", "--wait=false")
         }
     }
 

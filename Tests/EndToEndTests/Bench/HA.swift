@@ -82,11 +82,12 @@ struct HA: Sendable {
     func holders(except dead: String? = nil) async throws -> [String] {
         struct Cluster: Decodable {
             struct Network: Decodable { var apiAddress: String }
+            var uid: String
             var network: Network
         }
-        let address = try await store.slipway("get", "cluster", Self.name, "-o", "json").expect(0).json(Cluster.self).network.apiAddress
+        let cluster = try await store.slipway("get", "cluster", Self.name, "-o", "json").expect(0).json(Cluster.self)
+        let (address, host) = (cluster.network.apiAddress, HostMachines(uid: cluster.uid))
         var found: [String] = []
-        let host = try await host()
         for (name, leader) in host.leaders().sorted(by: { $0.key < $1.key }) where name.contains("control-plane") && name != dead {
             // Asked from outside of the machine: it may be cut off.
             let links = try await bench.run("nsenter", ["--net", "--target", "\(leader)", "ip", "-4", "-o", "address", "show"])

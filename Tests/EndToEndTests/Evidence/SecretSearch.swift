@@ -49,10 +49,18 @@ struct SecretSearch: Sendable {
         for form in SecretForms.ofLines(text) { needles.append((name, form)) }
     }
 
-    /// Which secrets are in a text; anything that looks like a private key, too.
-    func found(in data: Data) -> [String] {
-        needles.filter { data.range(of: $0.bytes) != nil }.map(\.name)
-            + Self.marks.filter { data.range(of: Data($0.utf8)) != nil }.map { "something that looks like a private key (\($0))" }
+    /// Which secrets are in which of these texts; anything that looks like a private key, too.
+    func found(in texts: [(place: String, bytes: Data)]) -> [String] {
+        var wanted = needles
+        for mark in Self.marks { wanted.append(("something that looks like a private key (\(mark))", Data(mark.utf8))) }
+        // To begin a search costs more than to go through a short text.
+        var all = Data()
+        for text in texts { all.append(text.bytes) }
+        var findings: [String] = []
+        for needle in wanted where all.range(of: needle.bytes) != nil {
+            for text in texts where text.bytes.range(of: needle.bytes) != nil { findings.append("\(needle.name) is in \(text.place)") }
+        }
+        return findings
     }
 
     /// The words of a PEM file, and the same in base64, wherever in a group of three they begin.

@@ -15,10 +15,13 @@ struct Tutorial: Sendable {
         let files = FileManager.default
         try files.createDirectory(atPath: folder, withIntermediateDirectories: true)
         try files.copyItem(atPath: Manual.root.appendingPathComponent("examples").path, toPath: "\(folder)/examples")
-        let archive = "\(folder)/images.tar"
+        // Straight onto the worker's disk: SSH would take long for these 230 MB.
+        let worker = try standing.worker
+        let host = try await HostMachines(Standing.name, of: standing.store)
+        let archive = "\(host.folder(in: bench))/machines/\(worker.name)/containerd/images.tar"
         try await packImages(into: archive)
-        try await standing.on(
-            standing.worker, "ctr -n k8s.io images import - >/dev/null", input: Array(try Data(contentsOf: URL(filePath: archive))))
+        try await standing.on(worker, "ctr -n k8s.io images import /var/lib/containerd/images.tar >/dev/null")
+        try files.removeItem(atPath: archive)
 
         let spec = try await standing.store.slipway("get", "spec", Standing.name).expect(0).output
         let controller = Manual.root.appendingPathComponent("scripts/stand-ins/ingress.yaml").path
