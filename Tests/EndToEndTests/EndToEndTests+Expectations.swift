@@ -17,6 +17,13 @@ extension EndToEndTests {
             .filter { $0 == cluster || $0.hasPrefix("slipway-\(cluster)-") || $0.hasPrefix("\(cluster)-") }
     }
 
+    /// Exports the cluster's kubeconfig, and gives the name of its context: another cluster may have taken that of the cluster.
+    static func exportedContext(of cluster: String, in store: Store) async throws -> String {
+        let exported = try await store.slipway("export", "kubeconfig", cluster).expect(0)
+        let name = try unwrap(exported.errors.firstMatch(of: /context (\S+) in/)?.output.1, "no context is named:\(exported.lastWords)")
+        return String(name)
+    }
+
     /// The same from every store, all begun before any has ended, and all well.
     static func atOneMoment(_ stores: [Store], _ work: @escaping @Sendable (Store) async throws -> ProgramResult) async throws {
         try await withThrowingTaskGroup(of: (began: ContinuousClock.Instant, ended: ContinuousClock.Instant).self) { group in

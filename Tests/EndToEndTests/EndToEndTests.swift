@@ -598,81 +598,6 @@ struct EndToEndTests {
         }
     }
 
-    @Test("without a network of Slipway's, nodes are ready once another one is installed")
-    func anotherNetworkConnectsPods() async throws {
-        try await onBench { bench in
-            let (store, cluster) = (bench.store("state-mesh"), "mesh")
-            let file = "\(bench.folder)/mesh.yaml"
-            let spec = """
-                apiVersion: slipway.dev/v1alpha1
-                kind: Cluster
-                metadata: {name: \(cluster)}
-                spec:
-                  cloud: {provider: local}
-                  controlPlane: {count: 1}
-                  pools: [{name: nodes, count: 1}]
-                  network: {provider: none}
-                  assets: {source: "\(bench.mirror)"}
-                """
-            try Data(spec.utf8).write(to: URL(filePath: file))
-            try await store.slipway("create", "cluster", cluster, "-f", file, "--yes").expect(0)
-            _ = try await until("validate says that there is no network") {
-                try await store.validate(cluster).problems.contains { $0.cause.contains("cni") } ? true : nil
-            }
-            let archive = "\(bench.folder)/installer.tar"
-            try await PodImage.make("installer:1", of: bench.busybox, into: archive, bench)
-            let machines = try await store.machines(cluster)
-            for machine in machines {
-                let image = Array(try Data(contentsOf: URL(filePath: archive)))
-                _ = try await store.on(machine.name, of: cluster, "ctr -n k8s.io images import - >/dev/null", input: image)
-            }
-            try await store.kubectl(cluster, "apply", "-f", "-", input: Self.network(of: machines))
-            try await store.expectHealthy(cluster, wait: "8m")
-            let pod = ["run", "once", "--image", "docker.io/library/installer:1", "--image-pull-policy", "Never", "--restart", "Never"]
-            let ask = "until /bin/busybox nc -w 5 10.96.0.1 443 -e /bin/busybox true; do /bin/busybox sleep 1; done"
-            let command = ["--command", "--", "/bin/busybox", "sh", "-c", ask]
-            try await store.run("kubectl", ["--context", cluster] + pod + command).expect(0)
-            _ = try await until("a pod reaches the API") {
-                try await store.kubectl(cluster, "get", "pod", "once", "-o", "jsonpath={.status.phase}") == "Succeeded" ? true : nil
-            }
-            try await store.slipway("delete", "cluster", cluster, "--yes").expect(0)
-        }
-    }
-
-    /// Installs what connects pods as flannel and its like do, from a pod on each node: the usual programs do the work.
-    private static func network(of machines: [Store.Machine]) -> String {
-        let ranges = machines.map { "\($0.name)) range=\($0.podCIDR);;" }.joined(separator: " ")
-        return """
-            apiVersion: apps/v1
-            kind: DaemonSet
-            metadata: {name: network, namespace: kube-system}
-            spec:
-              selector: {matchLabels: {app: network}}
-              template:
-                metadata: {labels: {app: network}}
-                spec:
-                  hostNetwork: true
-                  tolerations: [{operator: Exists, effect: NoSchedule}]
-                  containers:
-                    - name: installer
-                      image: docker.io/library/installer:1
-                      imagePullPolicy: Never
-                      command: [/bin/busybox, sh, -c]
-                      args:
-                        - |
-                          case $NODE in \(ranges) esac
-                          ipam="{\\"type\\": \\"host-local\\", \\"subnet\\": \\"$range\\", \\"routes\\": [{\\"dst\\": \\"0.0.0.0/0\\"}]}"
-                          plugin="{\\"type\\": \\"bridge\\", \\"bridge\\": \\"mesh0\\", \\"isGateway\\": true, \\"ipam\\": $ipam}"
-                          echo "{\\"cniVersion\\": \\"0.4.0\\", \\"name\\": \\"mesh\\", \\"plugins\\": [$plugin]}" >/target/10-mesh.conflist
-                          exec /bin/busybox sleep 100000
-                      env: [{name: NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}]
-                      volumeMounts: [{name: target, mountPath: /target}]
-                  terminationGracePeriodSeconds: 1
-                  volumes: [{name: target, hostPath: {path: /etc/cni/net.d}}]
-
-            """
-    }
-
     // MARK: Damage
 
     @Test("after a reboot of the host, update --yes brings the cluster back with its data")
@@ -876,12 +801,13 @@ struct EndToEndTests {
         }
     }
 
+    /// The next test gives this cluster a network for its pods, and finds it healthy without another run.
     @Test("Ctrl-C at a terminal exits 75, leaves machines running and the lock free; the same command again converges")
     func ctrlCLeavesMachinesRunning() async throws {
         try await onBench { bench in
             let store = bench.store("state-b")
             let cluster = "twin"
-            let create = Store.createArguments(cluster, mirror: bench.mirror)
+            let create = try Self.createWithoutNetwork(cluster, bench)
             let terminal = try await Terminal.run(store, typingControlCAt: "starting kubelet", create)
             try check(terminal.typed, "create never came to kubelet:\n\(terminal.transcript.suffix(2000))")
             try check(terminal.status == 75, "create ended with \(terminal.status):\n\(terminal.transcript.suffix(2000))")
@@ -906,12 +832,93 @@ struct EndToEndTests {
             try await bench.run("flock", ["--nonblock", "\(store.folder(of: cluster))/lock", "true"]).expect(0)
 
             let leaders = host.leaders()
-            try await store.create(cluster).expect(0)
-            try await store.expectHealthy(cluster, wait: "8m")
+            try await store.run(bench.binary, create).expect(0)
             let after = try await store.machines(cluster)
             try check(after.map(\.identity) == machines.map(\.identity), "the machines are others: \(after)")
             try check(host.leaders() == leaders, "the machines were restarted")
         }
+    }
+
+    @Test("without a network of Slipway's, nodes are ready once another one is installed")
+    func anotherNetworkConnectsPods() async throws {
+        try await onBench { bench in
+            let (store, cluster) = (bench.store("state-b"), "twin")
+            if !FileManager.default.fileExists(atPath: "\(store.folder(of: cluster))/state.json") {
+                try await store.run(bench.binary, try Self.createWithoutNetwork(cluster, bench)).expect(0)
+            }
+            let context = try await Self.exportedContext(of: cluster, in: store)
+            _ = try await until("validate says that there is no network") {
+                try await store.validate(cluster).problems.contains { $0.cause.contains("cni") } ? true : nil
+            }
+            let archive = "\(bench.folder)/installer.tar"
+            try await PodImage.make("installer:1", of: bench.busybox, into: archive, bench)
+            let machines = try await store.machines(cluster)
+            for machine in machines {
+                let image = Array(try Data(contentsOf: URL(filePath: archive)))
+                _ = try await store.on(machine.name, of: cluster, "ctr -n k8s.io images import - >/dev/null", input: image)
+            }
+            try await store.kubectl(context, "apply", "-f", "-", input: Self.network(of: machines))
+            try await store.expectHealthy(cluster, wait: "8m")
+            let pod = ["run", "once", "--image", "docker.io/library/installer:1", "--image-pull-policy", "Never", "--restart", "Never"]
+            let ask = "until /bin/busybox nc -w 5 10.96.0.1 443 -e /bin/busybox true; do /bin/busybox sleep 1; done"
+            let command = ["--command", "--", "/bin/busybox", "sh", "-c", ask]
+            try await store.run("kubectl", ["--context", context] + pod + command).expect(0)
+            _ = try await until("a pod reaches the API") {
+                try await store.kubectl(context, "get", "pod", "once", "-o", "jsonpath={.status.phase}") == "Succeeded" ? true : nil
+            }
+        }
+    }
+
+    /// The arguments of `create` for one control plane node and one worker, whose pods nothing connects.
+    private static func createWithoutNetwork(_ cluster: String, _ bench: Bench) throws -> [String] {
+        let file = "\(bench.folder)/mesh.yaml"
+        let spec = """
+            apiVersion: slipway.dev/v1alpha1
+            kind: Cluster
+            metadata: {name: \(cluster)}
+            spec:
+              cloud: {provider: local}
+              controlPlane: {count: 1}
+              pools: [{name: nodes, count: 1}]
+              network: {provider: none}
+              assets: {source: "\(bench.mirror)"}
+            """
+        try Data(spec.utf8).write(to: URL(filePath: file))
+        return ["create", "cluster", cluster, "-f", file, "--yes"]
+    }
+
+    /// Installs what connects pods as flannel and its like do, from a pod on each node: the usual programs do the work.
+    private static func network(of machines: [Store.Machine]) -> String {
+        let ranges = machines.map { "\($0.name)) range=\($0.podCIDR);;" }.joined(separator: " ")
+        return """
+            apiVersion: apps/v1
+            kind: DaemonSet
+            metadata: {name: network, namespace: kube-system}
+            spec:
+              selector: {matchLabels: {app: network}}
+              template:
+                metadata: {labels: {app: network}}
+                spec:
+                  hostNetwork: true
+                  tolerations: [{operator: Exists, effect: NoSchedule}]
+                  containers:
+                    - name: installer
+                      image: docker.io/library/installer:1
+                      imagePullPolicy: Never
+                      command: [/bin/busybox, sh, -c]
+                      args:
+                        - |
+                          case $NODE in \(ranges) esac
+                          ipam="{\\"type\\": \\"host-local\\", \\"subnet\\": \\"$range\\", \\"routes\\": [{\\"dst\\": \\"0.0.0.0/0\\"}]}"
+                          plugin="{\\"type\\": \\"bridge\\", \\"bridge\\": \\"mesh0\\", \\"isGateway\\": true, \\"ipam\\": $ipam}"
+                          echo "{\\"cniVersion\\": \\"0.4.0\\", \\"name\\": \\"mesh\\", \\"plugins\\": [$plugin]}" >/target/10-mesh.conflist
+                          exec /bin/busybox sleep 100000
+                      env: [{name: NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}]
+                      volumeMounts: [{name: target, mountPath: /target}]
+                  terminationGracePeriodSeconds: 1
+                  volumes: [{name: target, hostPath: {path: /etc/cni/net.d}}]
+
+            """
     }
 
     // MARK: Two stores, and deleting what is damaged
@@ -941,10 +948,8 @@ struct EndToEndTests {
             try check(other.leaders() == leaders, "machines of the other cluster were touched")
             try await second.expectHealthy(cluster)
             // Its context has another name: the first one's was taken when it came.
-            let exported = try await second.slipway("export", "kubeconfig", cluster).expect(0)
-            let context = try unwrap(
-                exported.errors.firstMatch(of: /context (\S+) in/)?.output.1, "no context is named:\(exported.lastWords)")
-            let nodes = try await second.kubectl(String(context), "get", "nodes", "-o", "jsonpath={.items[*].spec.providerID}")
+            let context = try await Self.exportedContext(of: cluster, in: second)
+            let nodes = try await second.kubectl(context, "get", "nodes", "-o", "jsonpath={.items[*].spec.providerID}")
             try check(nodes.contains(other.uid) && !nodes.contains(one.uid), "its kubeconfig leads to: \(nodes)")
         }
     }
