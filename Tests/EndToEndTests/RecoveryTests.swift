@@ -23,7 +23,7 @@ struct RecoveryTests {
         }
     }
 
-    @Test("a lost state is rebuilt from tags and control plane nodes; the cluster is scaled and validated")
+    @Test("a lost state is rebuilt from tags and control plane nodes, and the cluster is as it was")
     func aLostStateIsRebuilt() async throws {
         try await onBench { bench in
             let lost = try await Lost(bench, name: "found")
@@ -37,7 +37,9 @@ struct RecoveryTests {
             try recovered.expectErrors(contain: "rebuilt the state of cluster found: 2 machines by their tags", "no changes")
             let after = try await lost.looks()
             try check(after == before, "it is not what it was:\n\(after)\nwas\n\(before)")
-            try await lost.scale(to: 2)
+            try await lost.store.expectHealthy(lost.name, wait: "8m")
+            // A cluster that has lost all of its store grows each day.
+            if Length.isLong { try await lost.grow() }
         }
     }
 
@@ -114,7 +116,7 @@ struct RecoveryTests {
             try recovered.expectErrors(contain: "the spec and the secrets from its control plane", "created the key")
             let after = try await lost.looks()
             try check(after == before, "it is not what it was:\n\(after)\nwas\n\(before)")
-            try await lost.scale(to: 3)
+            try await lost.grow()
             try await lost.store.slipway("delete", "cluster", lost.name, "--yes").expect(0)
             try await EndToEndTests.expectNothing(host, bench)
         }
@@ -225,8 +227,10 @@ private struct Lost: Sendable {
         return result
     }
 
-    /// More workers, each of a name that none had before, and healthy.
-    func scale(to count: Int) async throws {
+    /// One more worker, of a name that none had before, and healthy.
+    func grow() async throws {
+        let known = try await store.machines(name).filter { $0.role == "worker" }
+        let count = known.count + 1
         try await store.slipway("set", "cluster", name, "spec.pools[nodes].count=\(count)").expect(0)
         try await store.slipway("update", "cluster", name, "--yes").expect(0)
         try await store.expectHealthy(name, wait: "8m")

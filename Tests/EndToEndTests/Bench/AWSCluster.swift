@@ -222,13 +222,12 @@ struct AWSCluster: Sendable {
             """
     }
 
-    /// A worker and a control plane node that somebody terminates are noticed, and others take their places.
+    /// A worker that somebody terminates is noticed, and another takes its place. In the long run a control plane node, too:
+    /// `RollingControlPlaneTests` replaces a lost one each day.
     func expectReplaced() async throws {
         let all = try await store.machines(Self.name).filter { $0.status == "running" }
-        let lost = [
-            try unwrap(all.first { $0.name.contains("-nodes-") }, "no worker"),
-            try unwrap(all.first { $0.role == "control-plane" }, "no control plane node"),
-        ]
+        var lost = [try unwrap(all.first { $0.name.contains("-nodes-") }, "no worker")]
+        if Length.isLong { lost.append(try all.control) }
         let ids = lost.compactMap { $0.providerID?.split(separator: "/").last.map { "\"\($0)\"" } }.joined(separator: ", ")
         try await python("ec2.terminate_instances(InstanceIds=[\(ids)])")
         for machine in lost { try await store.expectProblem(Self.name, at: "machine/\(machine.name)") }
