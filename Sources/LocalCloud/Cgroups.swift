@@ -106,6 +106,14 @@ struct Cgroups: Sendable, Equatable {
         }
     }
 
+    /// Thaws the cgroup and those below it. The freezer of version 1 holds back even SIGKILL; that of version 2 lets it through.
+    func thaw(_ name: String) throws {
+        for (hierarchy, folder) in zip(hierarchies, folders(name)) where hierarchy.controllers.contains("freezer") {
+            // One that was frozen by itself stays so when its parent thaws. Any of them may be gone by now.
+            for cgroup in try Self.tree(folder) { try? disk.set("\(cgroup)/freezer.state", to: "THAWED") }
+        }
+    }
+
     /// Removes the cgroup and those below it, deepest first. False while something still lives in them.
     func remove(_ name: String) throws -> Bool {
         var isGone = true

@@ -41,6 +41,8 @@ struct MachineProcesses: Sendable {
             let members = try cgroups.members(cgroup)
             if clock.now >= gentle {
                 for pid in members { Glibc.kill(pid, SIGKILL) }
+                // Only after the signal: pods of a frozen machine may run elsewhere by now, and must not wake up here.
+                try cgroups.thaw(cgroup)
             }
             guard clock.now < deadline else {
                 let left = members.sorted().compactMap { ProcessFacts.read("\($0)") }.map { "\($0.pid) (\($0.command))" }

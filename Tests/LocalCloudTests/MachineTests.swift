@@ -243,6 +243,34 @@ import Testing
         try await expectHostUnchanged(since: before)
     }
 
+    @Test func frozenMachineIsStillSeenAndEnded() async throws {
+        try await World.with { world in
+            let cluster = world.cluster()
+            _ = try await world.network(cluster)
+            _ = try await world.create(cluster, "a")
+            let processes = try world.processes(cluster, "a")
+            let leader = try #require(try processes.leader)
+            let folders: [String] = processes.cgroups.folders(processes.cgroup)
+            var frozen: [String] = []
+            defer {
+                for state in frozen { try? disk.set(state, to: "THAWED") }
+            }
+            if let freezer = folders.first(where: { disk.exists("\($0)/freezer.state") }) {
+                // As a container that was paused before its machine was.
+                try disk.createFolder("\(freezer)/pod", mode: 0o755)
+                try disk.set("\(freezer)/pod/cgroup.procs", to: "\(leader.pid)")
+                frozen = ["\(freezer)/pod/freezer.state", "\(freezer)/freezer.state"]
+                for state in frozen { try disk.set(state, to: "FROZEN") }
+            } else {
+                for folder in folders where disk.exists("\(folder)/cgroup.freeze") { try disk.set("\(folder)/cgroup.freeze", to: "1") }
+            }
+            #expect(try await world.status(cluster, "a") == .running)
+            try await world.cloud.deleteMachine(cluster, name: "a")
+            let left: [String] = folders.filter { disk.exists($0) }
+            #expect(left.isEmpty)
+        }
+    }
+
     @Test func machineHoldsNothingOfItsStarter() async throws {
         try await World.with { world in
             let cluster = world.cluster()
