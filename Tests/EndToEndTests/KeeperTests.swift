@@ -61,15 +61,8 @@ struct KeeperTests {
             let first = try await rough.workers()
             try await store.slipway("set", "cluster", Rough.name, "pools.nodes.max=2", "pools.nodes.zones=[local-a]").expect(0)
             try await store.slipway("update", "cluster", Rough.name, "--yes").expect(0)
-            // A socket's path has at most 107 bytes.
-            let sockets = "/tmp/slipway-\(UUID().uuidString)"
-            defer { try? FileManager.default.removeItem(atPath: sockets) }
-            let script = Manual.root.appendingPathComponent("Tests/Autoscaler/autoscaler.py").path
-            func autoscaler(_ verb: String) async throws -> String {
-                let arguments = ["-B", script, "\(sockets)/\(Rough.name).sock", verb, Rough.name]
-                return try await bench.run("python3", arguments, environment: store.environment).expect(0).output
-            }
-            let served = try await store.slipway("serve", "--yes", "--sockets", sockets) { keeper in
+            func autoscaler(_ verb: String) async throws -> String { try await bench.autoscaler(of: Rough.name, verb, Rough.name) }
+            let served = try await store.slipway("serve", "--yes", "--sockets", bench.sockets) { keeper in
                 try await said("answering cluster-autoscaler", by: keeper)
                 _ = try await autoscaler("template")
                 let idle = try await autoscaler("loop")
@@ -115,13 +108,6 @@ struct KeeperTests {
 
         """
     }.joined(separator: "---\n")
-
-    private func said(_ words: String, by keeper: RunningProgram) async throws {
-        _ = try await until(within: .seconds(240), "the keeper says '\(words)':\n\(keeper.errors.suffix(3000))") { () throws -> Bool? in
-            try check(keeper.isRunning, "the keeper has ended:\n\(keeper.errors.suffix(3000))")
-            return keeper.errors.contains(words) ? true : nil
-        }
-    }
 
     private func get(_ path: String, at port: ReservedPort, _ bench: Bench) async throws -> String {
         try await bench.run("curl", ["--silent", "--show-error", "--fail", "http://127.0.0.1:\(port.number)\(path)"]).expect(0).output

@@ -13,9 +13,12 @@ struct HostsCluster: Sendable {
     var specFile: String { "\(bench.folder)/\(name).yaml" }
 
     /// Writes `specFile`, with the host keys that the hosts have now.
-    /// - Parameter unpinned: a host whose key is left out.
+    /// - Parameters:
+    ///   - maximum: with it the pool scales, from `count` on.
+    ///   - unpinned: a host whose key is left out.
     func writeSpec(
-        controlPlane: [Host] = Host.controlPlane, workers: [Host], count: Int = 2, controlPlaneCount: Int = 3, unpinned: Host? = nil
+        controlPlane: [Host] = Host.controlPlane, workers: [Host], count: Int = 2, maximum: Int? = nil, controlPlaneCount: Int = 3,
+        unpinned: Host? = nil
     ) throws {
         func list(_ hosts: [Host]) throws -> String {
             try hosts.map { host -> String in
@@ -26,6 +29,7 @@ struct HostsCluster: Sendable {
         let version = try String(contentsOfFile: "\(bench.mirror)/stable.txt", encoding: .utf8).filter { $0.isNumber || $0 == "." }
         let jumpKey = try world.jumpFingerprint
         let (first, nodes) = (try list(controlPlane), try list(workers))
+        let size: String = maximum.map { "min: \(count), max: \($0)" } ?? "count: \(count)"
         let spec = """
             apiVersion: slipway.dev/v1alpha1
             kind: Cluster
@@ -41,7 +45,7 @@ struct HostsCluster: Sendable {
                     via: [{address: \(HostsWorld.jumpAddress), user: \(HostsWorld.jumpUser), hostKey: "\(jumpKey)"}]
               controlPlane: {count: \(controlPlaneCount), hosts: [\(first)]}
               pools:
-                - {name: nodes, count: \(count), hosts: [\(nodes)]}
+                - {name: nodes, \(size), hosts: [\(nodes)]}
               addons: []
               assets: {source: "\(bench.mirror)"}
 

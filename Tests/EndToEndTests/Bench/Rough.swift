@@ -4,6 +4,8 @@ import Glibc
 /// One control plane node and a pool in two zones.
 struct Rough: Sendable {
     static let name = "rough"
+    /// For `kubectl get pods -o`: node and phase of each, a line for each.
+    static let placesOfPods = #"jsonpath={range .items[*]}{.spec.nodeName} {.status.phase}{"\n"}{end}"#
 
     let store: Store
     var bench: Bench { store.bench }
@@ -32,23 +34,26 @@ struct Rough: Sendable {
     }
 
     /// Pods that take a place and end at once when they are told to.
-    func deploySteady(replicas: Int) async throws {
-        let manifest = """
-            apiVersion: apps/v1
-            kind: Deployment
-            metadata: {name: steady}
+    static func steady(replicas: Int) -> String {
+        """
+        apiVersion: apps/v1
+        kind: Deployment
+        metadata: {name: steady}
+        spec:
+          replicas: \(replicas)
+          selector: {matchLabels: {app: steady}}
+          template:
+            metadata: {labels: {app: steady}}
             spec:
-              replicas: \(replicas)
-              selector: {matchLabels: {app: steady}}
-              template:
-                metadata: {labels: {app: steady}}
-                spec:
-                  terminationGracePeriodSeconds: 1
-                  containers:
-                    - {name: wait, image: "slipway.dev/pause:1", imagePullPolicy: Never}
+              terminationGracePeriodSeconds: 1
+              containers:
+                - {name: wait, image: "slipway.dev/pause:1", imagePullPolicy: Never}
 
-            """
-        try await kubectl("apply", "-f", "-", input: manifest)
+        """
+    }
+
+    func deploySteady(replicas: Int) async throws {
+        try await kubectl("apply", "-f", "-", input: Self.steady(replicas: replicas))
         try await kubectl("rollout", "status", "deployment/steady", "--timeout=500s")
     }
 

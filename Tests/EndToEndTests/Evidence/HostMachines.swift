@@ -62,6 +62,40 @@ struct HostMachines: Sendable {
         Dictionary(members().filter { $0.ownPID == 1 && $0.command == "systemd" }.map { ($0.machine, $0.pid) }) { first, _ in first }
     }
 
+    // MARK: A machine that hangs
+
+    /// Freezes the machine's cgroup for the body, or where there is no freezer stops its processes. The kernel goes on accepting its
+    /// connections. What is left of it afterwards runs again.
+    func withFrozen(_ machine: String, _ body: () async throws -> Void) async throws {
+        let own: [String] = cgroups().filter { $0.hasSuffix("-\(machine)") || $0.hasSuffix("-\(machine).service") }
+        func file(_ name: String) -> String? { own.map { "\($0)/\(name)" }.first { FileManager.default.fileExists(atPath: $0) } }
+        func send(_ signal: Int32) {
+            for member in members() where member.machine == machine { kill(member.pid, signal) }
+        }
+        if let state = file("freezer.state") {
+            defer { try? Self.write("THAWED", to: state) }
+            _ = try await until("\(machine) is frozen") { () throws -> Bool? in
+                try Self.write("FROZEN", to: state)
+                return Self.text(state).hasPrefix("FROZEN") ? true : nil
+            }
+            try await body()
+        } else if let freeze = file("cgroup.freeze") {
+            defer { try? Self.write("0", to: freeze) }
+            try Self.write("1", to: freeze)
+            try await body()
+        } else {
+            defer { send(SIGCONT) }
+            send(SIGSTOP)
+            try await body()
+        }
+    }
+
+    private static func write(_ text: String, to path: String) throws {
+        let file = try unwrap(FileHandle(forWritingAtPath: path), "\(path) cannot be written")
+        defer { try? file.close() }
+        try file.write(contentsOf: Data(text.utf8))
+    }
+
     // MARK: A reboot of the host
 
     /// What a reboot of the host does to the machines: their processes, namespaces, links, mounts, cgroups and what is of

@@ -1,0 +1,94 @@
+import ClusterModel
+import Foundation
+import Glibc
+import Testing
+
+/// The keeper's ten minutes in true time: `make test-long`. It mostly waits, so it has a suite of its own that can run beside others.
+@Suite("FrozenWorkerTests", .serialized, .bench("frozen-worker"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+struct FrozenWorkerTests {
+    /// In seconds, as the manual promises.
+    private static let leastWait = 600.0
+
+    @Test("a frozen worker is left alone for ten minutes and then replaced, and nothing of it stays")
+    func aFrozenWorkerIsReplaced() async throws {
+        try await onBench { bench in
+            let store = bench.store("state")
+            let rough = Rough(store: store)
+            // A single fault never holds the keeper, not even that of the only worker.
+            try await rough.create(workers: 1)
+            try await rough.deploySteady(replicas: 1)
+            let frozen = try unwrap(try await rough.workers().first, "there is no worker")
+            try await expectPod(on: frozen, rough)
+            let host = try await HostMachines(Rough.name, of: store)
+
+            try await bench.withKeeper(store: store.path) { keeper in
+                try await said("watching", by: keeper)
+                try await host.withFrozen(frozen) { try await expectReplaced(frozen, by: keeper, rough, host) }
+            }
+            try await rough.expectSettled()
+            try await store.slipway("delete", "cluster", Rough.name, "--yes").expect(0)
+            try await EndToEndTests.expectNothing(host, bench)
+        }
+    }
+
+    private func expectReplaced(_ frozen: String, by keeper: RunningProgram, _ rough: Rough, _ host: HostMachines) async throws {
+        let bench = rough.bench
+        let start = Date()
+        let leaders = host.leaders()
+        let (hung, repairing, done) = ("waiting: \(frozen) is hung", "repairing: replace \(frozen)", "watching: done: replace \(frozen)")
+        func time(of words: String) throws -> Date {
+            try unwrap(keeper.events.first { $0.message.hasPrefix(words) }, "the keeper's log has no '\(words)'").time
+        }
+
+        try await said(hung, by: keeper)
+        let notReady = try await notReadySince(frozen, rough)
+        let seen = try time(of: hung)
+        bench.say("from the freeze to a node that is not ready: \(text(notReady.timeIntervalSince(start)))")
+        bench.say("from the freeze to a keeper that sees a hung machine: \(text(seen.timeIntervalSince(start)))")
+
+        // On a busy host a look may fail, and the ten minutes then begin again.
+        _ = try await until(within: .seconds(1800), every: .seconds(5), "the keeper says '\(repairing)'") { () throws -> Bool? in
+            try check(keeper.isRunning, "the keeper has ended")
+            // Before the log is read: the keeper says what it does before it does it.
+            let now = host.leaders()
+            if keeper.errors.contains(repairing) { return true }
+            try check(now == leaders, "the machines were \(leaders), and before any repair they are \(now)")
+            return nil
+        }
+        let first = try unwrap(keeper.events.first { $0.kind != .message || $0.message.hasPrefix(repairing) }, "no repair is in the log")
+        for (since, what) in [(notReady, "the node was not ready"), (seen, "it saw a hung machine")] {
+            let waited: Double = first.time.timeIntervalSince(since)
+            try check(waited >= Self.leastWait, "the keeper began \(text(waited)) after \(what)")
+        }
+        bench.say("from there to the repair: \(text(first.time.timeIntervalSince(seen)))")
+
+        try await said(done, by: keeper)
+        bench.say("the repair: \(text(try time(of: done).timeIntervalSince(first.time)))")
+        let workers = try await rough.workers()
+        try check(workers.count == 1 && workers != [frozen], "the workers are \(workers)")
+        try await expectPod(on: workers[0], rough)
+        bench.say("from the freeze to a pod that runs elsewhere: \(text(Date().timeIntervalSince(start)))")
+
+        let processes: [String] = host.members().filter { $0.machine == frozen }.map { "process \($0.pid) (\($0.command))" }
+        let left: [String] = processes + host.traces().filter { $0.contains(frozen) }
+        try check(left.isEmpty, "of \(frozen) are left:\n\(left.joined(separator: "\n"))")
+        let disk = "\(host.folder(in: bench))/machines/\(frozen)"
+        try check(!FileManager.default.fileExists(atPath: disk), "\(disk) is left")
+    }
+
+    /// By the node's own condition.
+    private func notReadySince(_ node: String, _ rough: Rough) async throws -> Date {
+        let path = #"jsonpath={range .status.conditions[?(@.type=="Ready")]}{.status} {.lastTransitionTime}{end}"#
+        let words = try await rough.kubectl("get", "node", node, "-o", path).split(separator: " ")
+        try check(words.count == 2 && words[0] == "Unknown", "the condition Ready of \(node) is \(words)")
+        return try Date(String(words[1]), strategy: .iso8601)
+    }
+
+    private func expectPod(on node: String, _ rough: Rough) async throws {
+        var pods = ""
+        _ = try await until(within: .seconds(240), "the only pod runs on \(node): \(pods)") { () async throws -> Bool? in
+            pods = try await rough.kubectl("get", "pods", "-o", Rough.placesOfPods)
+            return pods == "\(node) Running" ? true : nil
+        }
+    }
+}

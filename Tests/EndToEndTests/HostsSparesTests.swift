@@ -1,0 +1,110 @@
+import ClusterModel
+import Foundation
+import Testing
+
+/// A pool of hosts that scales, with the keeper at the operator's desk: `make test-long`.
+@Suite("HostsSparesTests", .serialized, .bench("hosts-spares"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+struct HostsSparesTests {
+    @Test("a pool grows onto its spare, gives back the host that is named as it was found, and grows onto that one again")
+    func aPoolOfHostsScales() async throws {
+        try await onBench { bench in
+            try await HostsWorld.with(bench, hosts: [.cp1, .w1, .w3]) { world in
+                let cluster = HostsCluster(world: world)
+                let found = try await HostsAsFound(world)
+                try cluster.writeSpec(controlPlane: [.cp1], workers: [.w1, .w3], count: 1, maximum: 2, controlPlaneCount: 1)
+                try await cluster.slipway("create", "cluster", cluster.name, "-f", cluster.specFile, "--yes").expect(0)
+                try await cluster.kubectl("apply", "-f", "-", input: Rough.steady(replicas: 1))
+                try await cluster.kubectl("rollout", "status", "deployment/steady", "--timeout=500s")
+
+                // No other command runs beside the keeper: its logins at the jump host would be counted as that command's.
+                try await bench.withKeeper(store: cluster.store, in: world) { keeper in
+                    try await HostsScaling(cluster: cluster, keeper: keeper).run(found)
+                }
+                try await cluster.expectHealthy(controlPlane: [.cp1], workers: [.w1, .w3])
+                try await cluster.expectNothingToDo()
+                try await cluster.slipway("delete", "cluster", cluster.name, "--yes").expect(0)
+                try await found.expectUnchanged(world.hosts)
+            }
+        }
+    }
+}
+
+/// `w1` is the pool's first host, and `w3` its spare.
+private struct HostsScaling {
+    typealias Host = HostsWorld.Host
+
+    let cluster: HostsCluster
+    let keeper: RunningProgram
+
+    private var bench: Bench { cluster.bench }
+
+    func run(_ found: HostsAsFound) async throws {
+        try await said("answering cluster-autoscaler", by: keeper)
+        try await expectPool(on: [.w1])
+        try await expectPod(on: .w1)
+        try await found.expectUnchanged([.w3])
+
+        try await grow(onto: .w3, times: 1)
+        // By itself Slipway would take the other one, which is younger and has no pod.
+        try await remove(.w1)
+        try await expectPool(on: [.w3])
+        try await expectPod(on: .w3)
+        try await found.expectUnchanged([.w1])
+
+        try await grow(onto: .w1, times: 2)
+    }
+
+    private func grow(onto spare: Host, times: Int) async throws {
+        try await ask("NodeGroupIncreaseSize", #"{"id": "nodes", "delta": 1}"#)
+        let wished = ContinuousClock.now
+        try await said("done: grow pool nodes to 2", times: times, by: keeper)
+        bench.say("from a wish to a ready node on \(spare.rawValue): \(text(seconds(since: wished)))")
+        try await expectPool(on: [.w1, .w3])
+    }
+
+    /// The autoscaler would have moved the pod. Here it is left to the keeper, to show that it drains.
+    private func remove(_ host: Host) async throws {
+        let node = try await self.node(on: host)
+        try await cluster.kubectl("taint", "node", node.name, "ToBeDeletedByClusterAutoscaler=1:NoSchedule")
+        try await ask("NodeGroupDeleteNodes", #"{"id": "nodes", "nodes": [{"providerID": "\#(node.id)", "name": "\#(node.name)"}]}"#)
+        let named = ContinuousClock.now
+        try await said("done: remove \(node.name)", by: keeper)
+        bench.say("from a node that is named to a host that is given back: \(text(seconds(since: named)))")
+        let drains: [RunEvent] = keeper.events.filter { $0.kind == .stepDone && $0.action == .drainNode }
+        let drained: [String] = drains.compactMap { $0.address?.name }
+        try check(drained == [node.name], "the keeper has drained \(drained)")
+    }
+
+    private func ask(_ method: String, _ request: String, expecting wanted: String = "{}") async throws {
+        let answer = try await bench.autoscaler(of: cluster.name, "call", method, request)
+        try check(answer == wanted, "the keeper answers \(method) with \(answer) instead of \(wanted)")
+    }
+
+    private func node(on host: Host) async throws -> (name: String, id: String) {
+        let path =
+            #"jsonpath={range .items[*]}{.status.addresses[?(@.type=="InternalIP")].address} "#
+            + #"{.metadata.name} {.spec.providerID}{"\n"}{end}"#
+        let lines = try await cluster.kubectl("get", "nodes", "-o", path)
+        let words: [Substring] = lines.split(separator: "\n").first { $0.hasPrefix("\(host.address) ") }?.split(separator: " ") ?? []
+        try check(words.count == 3, "no node is on \(host.rawValue):\n\(lines)")
+        return (String(words[1]), String(words[2]))
+    }
+
+    /// Kubernetes and the autoscaler hear the same of the pool.
+    private func expectPool(on hosts: [Host]) async throws {
+        let wanted = Set((hosts + [Host.cp1]).map(\.address))
+        let ready = try await cluster.readyNodes()
+        try check(ready == wanted, "the nodes that are ready are on \(ready.sorted()), and should be on \(wanted.sorted())")
+        try await ask("Refresh", "{}")
+        try await ask("NodeGroupTargetSize", #"{"id": "nodes"}"#, expecting: #"{"targetSize": \#(hosts.count)}"#)
+    }
+
+    private func expectPod(on host: Host) async throws {
+        let name = try await node(on: host).name
+        var pods = ""
+        _ = try await until(within: .seconds(240), "the only pod runs on \(name): \(pods)") { () async throws -> Bool? in
+            pods = try await cluster.kubectl("get", "pods", "-o", Rough.placesOfPods)
+            return pods == "\(name) Running" ? true : nil
+        }
+    }
+}
