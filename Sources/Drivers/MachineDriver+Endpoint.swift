@@ -51,9 +51,7 @@ extension MachineDriver {
             try? await endpoint.joinEndpoint(state.identity, machine: machine)
             throw error
         }
-        context.progress("joining the API's endpoint")
-        try await endpoint.joinEndpoint(state.identity, machine: machine)
-        try await serviceStart.waitUntilRouted(to: machine, by: endpoint, state: state, context: context)
+        try await serviceStart.join(endpoint, machine: machine, state: state, context: context)
     }
 
     /// An endpoint only sees the open port, and an API server refuses everybody until it has read the roles. One that does not get ready

@@ -21,14 +21,18 @@ struct ServiceStart {
             return .changed
         }
         // Before there is a healthy API server: the endpoint finds out by itself when that is so, and takes its time to.
-        context.progress("joining the API's endpoint")
-        try await endpoint.joinEndpoint(state.identity, machine: machine)
-        try await startUnits(services.filter { $0 != .apiAddress }, on: machine, state: state, context: context)
-        try await waitUntilRouted(to: machine, by: endpoint, state: state, context: context)
+        try await join(endpoint, machine: machine, starting: services.filter { $0 != .apiAddress }, state: state, context: context)
         return .changed
     }
 
-    func waitUntilRouted(to machine: String, by endpoint: any Cloud, state: ClusterState, context: StepContext) async throws {
+    /// Returns when the endpoint routes to the machine.
+    /// - Parameter services: start while the endpoint begins its checks.
+    func join(
+        _ endpoint: any Cloud, machine: String, starting services: [NodeService] = [], state: ClusterState, context: StepContext
+    ) async throws {
+        context.progress("joining the API's endpoint")
+        try await endpoint.joinEndpoint(state.identity, machine: machine)
+        try await startUnits(services, on: machine, state: state, context: context)
         let lines = ProgressOnChange(context.progress)
         let isRouted = try await context.run.poll(every: .seconds(3), for: Self.endpointPatience, ridingOut: { lines.say($0.cause) }) {
             if try await endpoint.endpointRoutes(state.identity, to: machine) { return true }
