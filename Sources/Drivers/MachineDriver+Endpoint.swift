@@ -46,12 +46,16 @@ extension MachineDriver {
             try await ControlPlaneTurn(login: login, machine: machine, state: state).begin(context)
             try await restart()
             try await waitForReadiness(of: machine, state: state, context: context)
+            try await serviceStart.join(endpoint, machine: machine, state: state, context: context)
         } catch {
             // The others may need it. If it is broken, the endpoint finds that out by itself.
-            try? await endpoint.joinEndpoint(state.identity, machine: machine)
-            throw error
+            let joined: Void? = try? await endpoint.joinEndpoint(state.identity, machine: machine)
+            guard joined == nil, var failure = error as? SlipwayError, failure.retry == .transient else { throw error }
+            // Another try of the step may see no reason to leave, and so none to join. The next machine would then leave, too.
+            failure.retry = .permanent
+            failure.hint = "the machine may still be outside of the API's endpoint: run the same command again"
+            throw failure
         }
-        try await serviceStart.join(endpoint, machine: machine, state: state, context: context)
     }
 
     /// An endpoint only sees the open port, and an API server refuses everybody until it has read the roles. One that does not get ready

@@ -240,6 +240,18 @@ import Testing
         }
     }
 
+    @Test func noOtherAPIServerLeavesWhileOneCouldNotComeBack() async throws {
+        try await withCluster { bench in
+            bench.world.fail { change, _ in
+                guard change.contains("try-restart") || change.hasPrefix("joinEndpoint") else { return nil }
+                return SlipwayError(.failed, doing: "testing", cause: "the line is down", retry: .transient)
+            }
+            try await expectError(.failed) { try await bench.update(Self.restarting()) }
+            let left: [String] = Array(Self.controlPlane.dropFirst())
+            #expect(try await endpoint(bench) == left)
+        }
+    }
+
     // MARK: A lost state
 
     @Test func aLostStateIsRebuiltAndTheHostKeyIsAskedFor() async throws {
