@@ -1,5 +1,5 @@
 #!/bin/sh
-# Prints what this machine is, as one JSON document on one line. Needs nothing but a shell, find, sed, sha256sum and
+# Prints what this machine is, as one JSON document on one line. Needs nothing but a shell, find, grep, sed, sha256sum and
 # systemctl, changes nothing, and works on a machine that has nothing installed yet. Arguments: the units to ask for. Environment:
 # ETCDCTL, the command that reaches this machine's own etcd member.
 set -u
@@ -30,8 +30,11 @@ if [ -e /etc/slipway/etcd-formation.env ]; then forming=true; fi
 damaged=
 if [ -e /etc/slipway/content.json ]; then
     if [ -e /etc/slipway/content.sha256 ]; then
-        damaged=$(sha256sum --check --quiet /etc/slipway/content.sha256 2>/dev/null | sed -n 's/: FAILED\( open or read\)\{0,1\}$//p' |
-            while read -r path; do printf '"%s",' "$(json "$path")"; done)
+        damaged=$({
+            sha256sum --check --quiet /etc/slipway/content.sha256 2>/dev/null | sed -n 's/: FAILED\( open or read\)\{0,1\}$//p'
+            # A delivery that broke off has put these right, but what runs may still have the wrong ones.
+            [ ! -e /etc/slipway/changed ] || sed 's/^[0-9a-f]*  //' /etc/slipway/content.sha256 | grep -xFf /etc/slipway/changed
+        } | while read -r path; do printf '"%s",' "$(json "$path")"; done)
     else
         damaged='"/etc/slipway/content.sha256",'
     fi

@@ -137,7 +137,16 @@ import Testing
         try folder.write("changed", to: "a", mode: 0o600)
         try FileManager.default.removeItem(atPath: "\(folder.path)/b")
         facts = try await observe()
-        #expect(facts.damagedFiles == ["\(folder.path)/a", "\(folder.path)/b"])
+        let both: [String] = ["\(folder.path)/a", "\(folder.path)/b"]
+        #expect(facts.damagedFiles == both)
+
+        // A repair that broke off before its effects. Nobody finishes the delivery of a single file, such as etcd's formation.
+        _ = try await deliver(delivered + [file("single", "")])
+        try folder.write("again", to: "a", mode: 0o600)
+        #expect(try await observe().damagedFiles == both)
+        _ = try await deliver(delivered)
+        _ = try await Shell.run(moved(manifest.finishScript))
+        #expect(try await observe().damagedFiles == [])
     }
 
     /// Kubelet renews it while it runs, so its age says whether it did.

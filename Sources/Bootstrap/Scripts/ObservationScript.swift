@@ -28,7 +28,7 @@ public enum ObservationScript {
             if let service = NodeService.allCases.first(where: { $0.unit == unit }) { services[service] = state }
         }
         var facts = HostFacts(
-            specDigest: printed.specDigest.isEmpty ? nil : printed.specDigest, damagedFiles: printed.damagedFiles.sorted(),
+            specDigest: printed.specDigest.isEmpty ? nil : printed.specDigest, damagedFiles: Set(printed.damagedFiles).sorted(),
             binaries: KubernetesVersion(printed.binaries),
             companions: printed.companions.flatMap { $0.isEmpty ? nil : $0 }, services: services, hasEtcdData: printed.hasEtcdData,
             isFormingEtcd: printed.isFormingEtcd ?? false, bootID: printed.bootID,

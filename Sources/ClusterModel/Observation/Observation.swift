@@ -23,7 +23,7 @@ public enum HostObservation: Codable, Sendable, Equatable {
 public struct HostFacts: Codable, Sendable, Equatable {
     /// Digest of the desired content that the machine was last given whole.
     public var specDigest: String?
-    /// Delivered files that differ from what was delivered, sorted.
+    /// Delivered files that differ from what was delivered, or whose repair has not taken effect yet, sorted.
     public var damagedFiles: [String]
     /// Version of the Kubernetes binaries that were installed whole.
     public var binaries: KubernetesVersion?
