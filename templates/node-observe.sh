@@ -8,7 +8,7 @@ export LC_ALL
 # Most texts need no escape, and each program that is started for one takes processors from the machine's own work.
 json() {
     case $1 in
-    *[!A-Za-z0-9./\ -]*) printf '%s' "$1" | tr -d '\000-\037' | sed -e 's/\\/\\\\/g' -e 's/"/\\"/g' ;;
+    *[!A-Za-z0-9.:/\ -]*) printf '%s' "$1" | tr -d '\000-\037' | sed -e 's/\\/\\\\/g' -e 's/"/\\"/g' ;;
     *) printf '%s' "$1" ;;
     esac
 }
@@ -38,6 +38,12 @@ if [ -e /etc/slipway/content.json ]; then
     else
         damaged='"/etc/slipway/content.sha256",'
     fi
+fi
+
+issuers=
+if [ -e /etc/systemd/system/kube-apiserver.service ]; then
+    issuers=$(sed -n 's/^ *"\{0,1\}--service-account-issuer=\([^" ]*\).*/\1/p' /etc/systemd/system/kube-apiserver.service |
+        while read -r url; do printf '"%s",' "$(json "$url")"; done)
 fi
 
 # Of a kit that is not as it was stored nothing is said: it is written again.
@@ -96,5 +102,5 @@ done <<END
 $states
 
 END
-printf '{"specDigest":"%s","damagedFiles":[%s],"binaries":"%s","companions":[%s],"services":{%s},"hasEtcdData":%s,"isFormingEtcd":%s,"bootID":"%s","certificatesUntil":%s,"secrets":"%s","release":"%s","recoveryKit":"%s","backupAge":%s,"unsentBackupAge":%s,"diskUsed":%s,"etcd":%s}\n' \
-    "$spec" "${damaged%,}" "$version" "${companions%,}" "${services%,}" "$data" "$forming" "$(json "$boot")" "${until:-null}" "$secrets" "$release" "$kit" "$backup" "$unsent" "$disk" "$etcd"
+printf '{"specDigest":"%s","damagedFiles":[%s],"binaries":"%s","companions":[%s],"services":{%s},"hasEtcdData":%s,"isFormingEtcd":%s,"bootID":"%s","certificatesUntil":%s,"secrets":"%s","release":"%s","recoveryKit":"%s","backupAge":%s,"unsentBackupAge":%s,"diskUsed":%s,"issuers":[%s],"etcd":%s}\n' \
+    "$spec" "${damaged%,}" "$version" "${companions%,}" "${services%,}" "$data" "$forming" "$(json "$boot")" "${until:-null}" "$secrets" "$release" "$kit" "$backup" "$unsent" "$disk" "${issuers%,}" "$etcd"

@@ -19,6 +19,7 @@ extension MachineDriver {
         // Nobody may have been able to look at it when this was planned.
         try StepsBack.check(secrets.mark, on: machine, facts, cluster: state.name)
         try StepsBack.checkRelease(of: facts, on: machine)
+        try StepsBack.checkIssuers(of: machine, facts, state: state)
         // A first delivery restarts nothing.
         if facts.specDigest != nil { try await ControlPlaneTurn(login: login, machine: machine, state: state).begin(context) }
 

@@ -58,6 +58,7 @@ extension HostObservation {
         // `StepsBack` has looked at these.
         facts.secrets = nil
         facts.release = nil
+        facts.issuers = nil
         facts.backupAge = nil
         facts.unsentBackupAge = nil
         facts.diskUsed = nil

@@ -11,6 +11,12 @@ extension SimulatedWorld.Machine {
     /// The lines of the note that says which programs are there.
     private var installed: [String] { text(NodePaths.binariesVersion).words(between: "\n") }
 
+    /// Those in the unit of its API server.
+    private var issuers: [String] {
+        let unit: String = text("\(NodePaths.units)/\(NodeService.apiserver.unit)")
+        return unit.pieces(between: "--service-account-issuer=").dropFirst().map { $0.text(beforeAnyOf: " \"\n") }
+    }
+
     /// What the observation script prints.
     func facts(_ cluster: SimulatedEtcd, hasQuorum: Bool, _ moment: Moment) -> String {
         struct Facts: Encodable {
@@ -26,6 +32,7 @@ extension SimulatedWorld.Machine {
             var secrets: String?
             var release: String?
             var recoveryKit: String?
+            var issuers: [String]
             var etcd: Etcd?
         }
         struct Etcd: Encodable {
@@ -50,7 +57,7 @@ extension SimulatedWorld.Machine {
             hasEtcdData: hasEtcdData, isFormingEtcd: files[EtcdFormation.path] != nil,
             bootID: "boot-\(boots)",
             certificatesUntil: hasOldKubeletClient == true ? Int(moment.now.timeIntervalSince1970) : certificatesUntil, secrets: secrets,
-            release: release, recoveryKit: recoveryDigest,
+            release: release, recoveryKit: recoveryDigest, issuers: issuers,
             etcd: etcd)
         guard let json = try? JSONEncoder().encode(facts) else { preconditionFailure("facts are encodable") }
         return String(decoding: json, as: UTF8.self) + "\n"

@@ -149,6 +149,16 @@ import Testing
         #expect(try await observe().damagedFiles == [])
     }
 
+    @Test func theIssuersOfTheAPIServerAreObserved() async throws {
+        defer { folder.remove() }
+        let issuers: [String] = ["https://id.example.com/a_b/0011aabb", TokenIssuer.inCluster]
+        let flags: [String] = issuers.map { UnitQuoting.argument("--service-account-issuer=\($0)") }
+        try folder.write("ExecStart=server \\\n    " + flags.joined(separator: " \\\n    ") + "\n", to: "units/kube-apiserver.service")
+        let script = moved(ObservationScript.text).replacing("/etc/systemd/system", with: "\(folder.path)/units")
+        let facts = try ObservationScript.facts(from: try await Shell.run(script).output)
+        #expect(facts.issuers == issuers)
+    }
+
     /// Kubelet renews it while it runs, so its age says whether it did.
     @Test(arguments: [(days: 364, isDue: false), (days: 366, isDue: true)])
     func aKubeletThatWasOffForAYearNeedsAnotherCertificate(_ age: (days: Int, isDue: Bool)) async throws {

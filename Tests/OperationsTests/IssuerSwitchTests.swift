@@ -65,6 +65,22 @@ import Testing
         }
     }
 
+    @Test func anOlderCopyOfTheStoreDropsNoIssuer() async throws {
+        try await Self.made.copy { bench in
+            let copy = try FolderCopy(of: bench.store.root)
+            try await bench.update(Self.cluster("https://one.example.com"))
+            try await bench.update(Self.cluster("https://two.example.com"))
+            let before: [[String]] = Self.issuers(in: bench.world)
+            try bench.putBack(copy)
+            let error = try await expectError(.refused) { try await bench.update() }
+            #expect(error.cause.contains("got the issuer https://two.example.com/"))
+            var context = bench.context
+            context.recovery = RecoveryRequest()
+            _ = try await UpdateCluster(context)("demo", yes: true) { _ in }
+            #expect(Self.issuers(in: bench.world) == before)
+        }
+    }
+
     /// - Returns: what the next run finds.
     private func switchOn(_ bench: Bench, through failpoints: Failpoints) async throws -> Bench {
         let world = SimulatedWorld(copying: bench.world, failpoints: failpoints)

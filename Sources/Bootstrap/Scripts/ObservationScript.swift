@@ -36,6 +36,9 @@ public enum ObservationScript {
             recoveryKit: printed.recoveryKit.flatMap { $0.isEmpty ? nil : $0 }, backupAge: printed.backupAge.map { Seconds($0) },
             unsentBackupAge: printed.unsentBackupAge.map { Seconds($0) })
         facts.diskUsed = printed.diskUsed
+        // What somebody has written there by hand is not the cluster's word.
+        let isUnitWhole: Bool = !printed.damagedFiles.contains(NodePaths.unit(NodeService.apiserver.unit))
+        if isUnitWhole, let issuers = printed.issuers, !issuers.isEmpty { facts.issuers = issuers }
         facts.secrets = printed.secrets.flatMap { SecretsMark(text: $0) }
         facts.release = printed.release.flatMap { $0.isEmpty ? nil : $0 }
         return facts
@@ -68,6 +71,7 @@ public enum ObservationScript {
         var backupAge: Int?
         var unsentBackupAge: Int?
         var diskUsed: Int?
+        var issuers: [String]?
         var etcd: PrintedEtcd?
     }
 }

@@ -51,6 +51,8 @@ public struct HostFacts: Codable, Sendable, Equatable {
     public var unsentBackupAge: Seconds?
     /// How much of the disk with its pods and images is used, in percent.
     public var diskUsed: Int?
+    /// The issuers of tokens that its API server was given; the first one signs. Nil where it has none, or its unit is damaged.
+    public var issuers: [String]?
 
     public init(
         specDigest: String?, damagedFiles: [String] = [], binaries: KubernetesVersion? = nil,

@@ -64,6 +64,7 @@ public struct StateRebuild: Sendable {
     public mutating func add(_ seen: Observation) {
         add(seen.cluster.nodes)
         addReleases(seen.hosts, nodes: seen.cluster.nodes)
+        addIssuers(seen.hosts)
         if let members = ControlPlaneMembers.known(seen) { add(members) }
     }
 
@@ -114,6 +115,19 @@ public struct StateRebuild: Sendable {
         // A worker of which nothing is known is not ahead of the control plane.
         let held = state.heldVersion
         for (name, entry) in state.machines where entry.role == .worker && versions[name] == nil { state.machines[name]?.version = held }
+    }
+
+    /// The spec names one issuer. API servers know the earlier ones, too, and how far a switch has come.
+    private mutating func addIssuers(_ hosts: [String: HostObservation]) {
+        let servers: [HostFacts] = hosts.keys.sorted().compactMap { hosts[$0]?.facts }.filter { $0.issuers != nil }
+        guard let first = servers.first?.issuers else { return }
+        let settled: [String] = servers.flatMap { $0.settledIssuers }
+        let shared: [String] = first.filter { url in servers.allSatisfy { $0.issuers?.contains(url) == true } }
+        let all: [String] = settled + shared + [TokenIssuer.inCluster]
+        var note = state.issuerNote
+        note.accepted = []
+        for url in all where !note.accepted.contains(url) { note.accepted.append(url) }
+        if note != state.issuerNote { state.issuers = note }
     }
 
     /// Members of etcd whose machines, and nodes, are gone: they count against the quorum until they leave.

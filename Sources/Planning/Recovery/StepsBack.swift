@@ -22,6 +22,7 @@ public enum StepsBack {
         try checkHosts(state, seen: seen)
         for (name, host) in seen.hosts.sorted(by: { $0.key < $1.key }) {
             try checkUpgrade(of: name, to: host.facts?.binaries, state: state)
+            try checkIssuers(of: name, host.facts, state: state)
         }
         guard let secrets else { return }
         if let latest = seen.cloud.latestSecrets, secrets.isBehind(latest) {
@@ -52,6 +53,17 @@ public enum StepsBack {
         throw SlipwayError(
             .refused, at: Address(.state, state.name), doing: doing,
             cause: "the store has an older copy of the state: \(machine) was upgraded to Kubernetes \(there) after it",
+            hint: recovery(of: state.name))
+    }
+
+    /// A switch of the issuer leaves no new machine either. That copy would have API servers refuse the tokens that pods have.
+    /// - Throws: `.refused` when the machine's API server has settled on an issuer that the state does not know.
+    public static func checkIssuers(of machine: String, _ facts: HostFacts?, state: ClusterState) throws {
+        let known: [String] = state.issuerNote.accepted
+        guard let issuer = facts?.settledIssuers.first(where: { !known.contains($0) }) else { return }
+        throw SlipwayError(
+            .refused, at: Address(.state, state.name), doing: doing,
+            cause: "the store has an older copy of the state: \(machine) got the issuer \(issuer) after it",
             hint: recovery(of: state.name))
     }
 
@@ -103,6 +115,14 @@ public enum StepsBack {
             .refused, at: Address(.machine, machine), doing: "comparing releases of Slipway",
             cause: "the machine has files from Slipway \(release), and this is Slipway \(SlipwayVersion.text), which would downgrade them",
             hint: "install Slipway \(release) or a later release")
+    }
+}
+
+extension HostFacts {
+    /// Those that the state had noted when the machine got them. The last of several may be of a switch that was given up.
+    var settledIssuers: [String] {
+        let all: [String] = issuers ?? []
+        return all.count > 1 ? Array(all.dropLast()) : all
     }
 }
 
