@@ -18,6 +18,8 @@ public struct PlanningInput: Sendable {
     public var fullZones: [String: Set<String>] = [:]
     /// Spare hosts that have just failed their checks.
     public var unfitHosts: Set<IPv4Address> = []
+    /// Hosts that once passed their checks and did not join. They are the last choice, in this order.
+    public var failedHosts: [IPv4Address] = []
     /// Workers that go, whichever would be chosen otherwise. Their pool's count is without them.
     var unneeded: Set<String> = []
     /// The observation by name.
@@ -49,7 +51,11 @@ extension PlanningInput {
     var knowsWorkload: Bool { !ControlPlaneRules.mark(self).isInitialised || observation.cluster.api.status == .ready }
 
     /// The hosts that new machines of a pool get, in this order; nil where the cloud makes machines.
-    func spares(of pool: String) -> [HostSpec]? { PoolHosts(pool, of: desired.spec)?.free(besides: takenHosts.union(unfitHosts)) }
+    func spares(of pool: String) -> [HostSpec]? {
+        guard let free = PoolHosts(pool, of: desired.spec)?.free(besides: takenHosts.union(unfitHosts)) else { return nil }
+        func rank(_ host: HostSpec) -> Int { failedHosts.firstIndex(of: host.address) ?? -1 }
+        return free.sorted { rank($0) < rank($1) }
+    }
 
     /// With the labels that users gave the node whose place it takes, until it was admitted: then those are theirs to take off. A taint says
     /// what is the matter with one machine, as that its disk is bad, and goes with it.

@@ -322,6 +322,25 @@ import Testing
         }
     }
 
+    @Test func aSpareThatDidNotJoinIsTheLastChoice() async throws {
+        try await withKeeper(onHosts: true) { bench, keeper in
+            bench.world.fail { what, isAfter in
+                !isAfter && what == "createMachine demo-nodes-a-3" ? SlipwayError(.failed, doing: what, cause: "disk full") : nil
+            }
+            try keeper.scaler.wish("nodes") { try $0.grow(by: 1) }
+            try await bench.turn(keeper)
+            #expect(try await taken(bench) == [11, 12, 13], "\(keeper.status.detail)")
+            let lost = try failed(keeper)
+            try keeper.scaler.wish("nodes") { try $0.remove(lost) }
+            try await bench.turn(keeper)
+            let next = bench.keeper()
+            try await bench.turn(next, after: 3600)
+            try next.scaler.wish("nodes") { try $0.grow(by: 2) }
+            #expect(try await bench.turn(next) == .watching, "\(next.status.detail)")
+            #expect(try await taken(bench) == [11, 12, 14, 13])
+        }
+    }
+
     @Test func ofTwoSparesThatFailTogetherOneIsClaimed() async throws {
         try await withKeeper(onHosts: true) { bench, keeper in
             let copies: [IPv4Address] = [Self.host(13).address, Self.host(14).address]

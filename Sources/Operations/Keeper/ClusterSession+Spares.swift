@@ -4,7 +4,7 @@ import StateStore
 
 extension ClusterSession {
     /// Observes and plans a keeper's repair. It passes over spare hosts that cannot be claimed: no person is there to fix them.
-    func plan(_ desired: Cluster, for repair: KeeperRepair) async throws -> Plan {
+    func plan(_ desired: Cluster, for repair: KeeperRepair, failedHosts: [IPv4Address]) async throws -> Plan {
         let known: [String: MachineEntry] = try await session.known().machines
         var unfit: Set<IPv4Address> = []
         // That ends: each turn leaves out hosts that the plan before it had.
@@ -13,6 +13,7 @@ extension ClusterSession {
             let made = try await plan(desired) { (facts: PlanningInput) throws -> Plan in
                 var input = facts
                 input.unfitHosts = leftOut
+                input.failedHosts = failedHosts
                 return try Planner.keep(input, repair: repair)
             }
             let claims: [MachineDesign] = made.newMachines.filter { $0.host != nil && known[$0.name] == nil }

@@ -1,3 +1,4 @@
+public import ClusterModel
 public import Foundation
 
 /// One piece of a keeper's work: machines of one pool that have the same fault, or a change of its size.
@@ -54,6 +55,8 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
     var tries: [Tries] = []
     /// At most one replacement and one removal for each pool.
     var unfinished: [KeeperRepair] = []
+    /// Hosts whose last machine never served, the latest last. Nil when there are none.
+    public private(set) var failedHosts: [IPv4Address]?
 
     /// Machines whose removal was begun.
     public var leaving: Set<String> { Set(unfinished.filter { $0.kind == .shrink }.flatMap(\.machines)) }
@@ -76,6 +79,15 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
     public mutating func begin(_ repair: KeeperRepair, at now: Date) {
         let count = index(of: repair).map { tries.remove(at: $0).count } ?? 0
         tries.append(Tries(kind: repair.kind, pool: repair.pool, count: count + 1, time: now))
+    }
+
+    /// Before each pass, as it may give back a host that has not joined, and the state then forgets that.
+    public mutating func noteHosts(of state: ClusterState) {
+        let machines: [MachineEntry] = state.machines.values.sorted { $0.design.name < $1.design.name }
+        let claimed: [IPv4Address] = machines.compactMap { $0.design.host?.address }
+        let unproven: [IPv4Address] = machines.filter { $0.isNew == true }.compactMap { $0.design.host?.address }
+        let hosts: [IPv4Address] = (failedHosts ?? []).filter { !claimed.contains($0) } + unproven
+        failedHosts = hosts.isEmpty ? nil : hosts
     }
 
     /// Its plan is about to be applied.
