@@ -196,6 +196,32 @@ import Testing
         }
     }
 
+    @Test(arguments: [false, true]) func theNextKeeperReportsAFailureBeforeItsOwnTry(grows: Bool) async throws {
+        try await withKeeper { bench, keeper in
+            bench.world.fail { what, isAfter in
+                !isAfter && what == "createMachine demo-nodes-a-3" ? SlipwayError(.failed, doing: what, cause: "no room") : nil
+            }
+            if grows {
+                try keeper.scaler.wish("nodes") { try $0.grow(by: 1) }
+            } else {
+                bench.world.with { $0.machines[Bench.worker] = nil }
+            }
+            try await bench.turn(keeper, times: 2)
+            var farewell: KeeperStatus = keeper.status
+            farewell.phase = .ended
+            try await KeeperFiles("demo", in: bench.store).save(farewell)
+            bench.world.fail(nil)
+            let next = bench.keeper()
+            #expect(try await bench.turn(next, after: 0) == .waiting, "\(next.status.detail)")
+            let lost = try failed(next)
+            try #require(lost.count == 1)
+            try next.scaler.wish("nodes") { try $0.remove(lost) }
+            #expect(try await bench.turn(next, after: 60) == .watching, "\(next.status.detail)")
+            let wanted: [Int] = grows ? [1, 2] : [2, 3]
+            #expect(try await ordinals(bench) == wanted)
+        }
+    }
+
     @Test func aPauseAndASpecThatWasNotAppliedHoldIt() async throws {
         try await withKeeper { bench, keeper in
             try keeper.scaler.checkAttended()
@@ -378,7 +404,7 @@ import Testing
                 let world = SimulatedWorld(copying: bench.world, failpoints: failpoints)
                 let dying = Bench(folder: bench.folder, world: world, store: "state", clock: bench.clock)
                 let first = dying.keeper(store: FailpointStore(bench.store, failpoints: failpoints))
-                first.scaler.note(try await bench.state(), leaving: [])
+                first.scaler.note(try await bench.state(), history: KeeperHistory())
                 let oldest = try ids(first)[0]
                 try first.scaler.wish("nodes") { pool in
                     if grows { try pool.grow(by: 1) } else { try pool.remove([oldest]) }

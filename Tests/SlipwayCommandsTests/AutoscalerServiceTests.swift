@@ -40,7 +40,7 @@ import UnaryRPC
             state.apply(.machineIntended(machine))
         }
         let scaler = PoolScaler()
-        scaler.note(state, leaving: [])
+        scaler.note(state, history: KeeperHistory())
         scaler.note(
             KeeperStatus(uid: "", keeper: LockInfo.current(operation: "serve", version: "0"), time: Date(), phase: .paused, detail: ""))
         let growth = KeeperRepair(kind: .grow, pool: "nodes", machines: [])

@@ -18,13 +18,14 @@ public final class PoolScaler: Sendable {
         /// Pools with a wish that came after the keeper's round began. Its verdict says nothing against that wish.
         var unseen: Set<String> = []
 
-        mutating func note(_ state: ClusterState, leaving: Set<String>) {
+        mutating func note(_ state: ClusterState, history: KeeperHistory) {
             let before: [String: ScaledPool] = state.uid == self.state?.uid ? pools : [:]
             self.state = state
             pools = [:]
             for spec in state.desired.spec.pools where spec.scales {
                 var pool = before[spec.name] ?? ScaledPool(spec)
-                pool.note(spec, of: state, leaving: leaving)
+                pool.note(spec, of: state, leaving: history.leaving)
+                if before[spec.name] == nil { pool.recall(history) }
                 pools[spec.name] = pool
             }
         }
@@ -104,13 +105,13 @@ public final class PoolScaler: Sendable {
 
     func ring() { memory.withLock { $0.bell }.request() }
 
-    func note(_ state: ClusterState, leaving: Set<String>) { memory.withLock { $0.note(state, leaving: leaving) } }
+    func note(_ state: ClusterState, history: KeeperHistory) { memory.withLock { $0.note(state, history: history) } }
 
     /// During a pass, where two tasks bring states: an older one would bring back a machine that is gone.
     func follow(_ state: ClusterState?) {
         memory.withLock { memory in
             guard let state, let known = memory.state, state.serial > known.serial else { return }
-            memory.note(state, leaving: [])
+            memory.note(state, history: KeeperHistory())
         }
     }
 

@@ -49,6 +49,9 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
         var time: Date
         var failure: String?
         var wasRefused = false
+        var lacksCapacity: Bool?
+
+        var cause: String { failure ?? "the keeper ended in the middle of it" }
     }
 
     var acts: [Act] = []
@@ -105,10 +108,11 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
         unfinished.removeAll { $0.excludes(repair) }
     }
 
-    public mutating func fail(_ repair: KeeperRepair, because cause: String, isRefusal: Bool, at now: Date) {
+    public mutating func fail(_ repair: KeeperRepair, because cause: String, isRefusal: Bool, lacksCapacity: Bool = false, at now: Date) {
         guard let index = index(of: repair) else { return }
         tries[index].failure = cause
         tries[index].wasRefused = isRefusal
+        tries[index].lacksCapacity = lacksCapacity ? true : nil
         tries[index].time = now
     }
 

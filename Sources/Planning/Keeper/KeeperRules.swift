@@ -179,7 +179,7 @@ public struct KeeperRules: Sendable {
         let tries = history.tries[index]
         let pause = min(KeeperHistory.window, TimeInterval(60 << min(tries.count - 1, 6)))
         guard abs(now.timeIntervalSince(tries.time)) < pause else { return .repair(repair) }
-        let text = "could not \(repair.title), and tries again later: \(tries.failure ?? "the keeper ended in the middle of it")"
+        let text = "could not \(repair.title), and tries again later: \(tries.cause)"
         return tries.wasRefused || tries.count >= Self.mostTries ? .needsPerson(text) : .waiting(text)
     }
 

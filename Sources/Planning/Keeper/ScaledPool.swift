@@ -116,6 +116,24 @@ public struct ScaledPool: Sendable {
         if repair.kind != .grow { successors.formUnion(failed.intersection(repair.made)) }
     }
 
+    /// What has failed under an earlier keeper, whose next try may be an hour away. A growth that was only killed has not failed.
+    public mutating func recall(_ history: KeeperHistory) {
+        for tries in history.tries where tries.pool == spec.name {
+            let names: Set<String>
+            if tries.kind == .grow, tries.failure != nil {
+                names = coming.intersection(members.filter { $0.design.replaces == nil }.map { $0.design.name })
+            } else if !tries.kind.scales, let repair = history.unfinished.first(where: { $0.pool == tries.pool && $0.kind == tries.kind }) {
+                names = coming.intersection(repair.made)
+                successors.formUnion(names)
+            } else {
+                continue
+            }
+            failed.formUnion(names)
+            failure = Failure(tries.cause, lacksCapacity: tries.lacksCapacity == true)
+        }
+        settle()
+    }
+
     private mutating func settle() {
         if pending == 0 { wished = 0 }
         if pending == 0, failed.isSubset(of: leaving) { failure = nil }
