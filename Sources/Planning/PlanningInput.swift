@@ -22,6 +22,8 @@ public struct PlanningInput: Sendable {
     public var failedHosts: [IPv4Address] = []
     /// Workers that go, whichever would be chosen otherwise. Their pool's count is without them.
     var unneeded: Set<String> = []
+    /// Lost workers whose place no new machine takes. Their pool's count is without them.
+    var unreplaced: Set<String> = []
     /// The observation by name.
     private(set) var seen: ObservationIndex
 

@@ -395,6 +395,19 @@ import Testing
         }
     }
 
+    @Test func aPoolGrowsBesideAHostWithoutItsReceipt() async throws {
+        try await withKeeper(onHosts: true) { bench, keeper in
+            bench.world.with { $0.machines[Bench.worker] = nil }
+            #expect(try await bench.turn(keeper, times: 2) == .needsPerson)
+            try keeper.scaler.wish("nodes") { try $0.grow(by: 1) }
+            try await bench.turn(keeper)
+            #expect(try await taken(bench) == [11, 12, 13], "\(keeper.status.detail)")
+            #expect(try await bench.turn(keeper) == .needsPerson)
+            _ = try await bench.update()
+            #expect(try await taken(bench) == [12, 13, 11])
+        }
+    }
+
     /// At length, at every failpoint. The next keeper hears no wish.
     @Test(arguments: [false, true], [false, true]) func afterAKillTheNextKeeperFinishes(grows: Bool, onHosts: Bool) async throws {
         var point = Length.isLong ? 1 : 14

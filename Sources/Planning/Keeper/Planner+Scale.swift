@@ -14,8 +14,9 @@ extension KeeperLook {
         let going: [String] = own.flatMap(\.machines).filter { !silent.contains($0) }
         let removals: [KeeperRepair] = going.isEmpty ? [] : [KeeperRepair(kind: .shrink, pool: pool, machines: going)]
         let begun: [String] = members.filter { $0.isNew && !leaving.contains($0.name) }.map(\.name)
-        // The first new machine would take the place of one that is gone.
-        guard wished != nil || !begun.isEmpty, !members.contains(where: { $0.condition == .gone && !$0.isNew }) else { return removals }
+        // The first new machine would take the place of one that is gone. On hosts no repair comes to wait for.
+        let awaitsRepair: Bool = makesMachines && members.contains { $0.condition == .gone && !$0.isNew }
+        guard wished != nil || !begun.isEmpty, !awaitsRepair else { return removals }
         return removals + [KeeperRepair(kind: .grow, pool: pool, machines: [], made: begun, size: wished ?? counts[pool])]
     }
 }
@@ -35,6 +36,14 @@ extension Planner {
         input.unneeded = unneeded
         input.drain.timeout = min(longestDrain, input.desired.spec.pools[index].update.drainTimeout)
         var size: Int = max(present, change.size ?? 0) - unneeded.count
+        if change.kind == .grow, input.borrowsHosts {
+            // A host that has lost its receipt is its owner's: the pool grows beside it, and does not claim it again.
+            let lost: [MachineDesign] = input.state.machines.values.filter { $0.isLost(seen: input.seen.machines[$0.design.name]) }
+                .map(\.design).filter { $0.pool == change.pool && !change.made.contains($0.name) }
+            input.unreplaced = Set(lost.map(\.name))
+            input.unfitHosts.formUnion(lost.compactMap { $0.host?.address })
+            size -= lost.count
+        }
         if change.kind == .grow, let most = try mostHosts(for: change, input) { size = min(size, most) }
         input.desired.spec.pools[index].count = size
         var plan = try converge(input, intent: .repair)

@@ -114,7 +114,9 @@ struct PoolRoster: Equatable {
         let lacking = max(0, count - members.count)
         // A pool that scales counts a new machine as one more unless that names a lost one, of whichever zone, that no other names.
         let followed: Set<String> = spec.scales ? Set(entries.compactMap { $0.design.replaces }) : []
-        let vacant: [Member] = lost.reversed().filter { !followed.contains($0.entry.design.name) }
+        let vacant: [Member] = lost.reversed().filter { (member: Member) -> Bool in
+            !followed.contains(member.entry.design.name) && !input.unreplaced.contains(member.entry.design.name)
+        }
         var replaceable: [String: [Member]] = Dictionary(grouping: vacant) { spec.scales ? "" : $0.entry.design.zone }
         if scope.removes, lacking > names.room {
             isFirstPart = true
