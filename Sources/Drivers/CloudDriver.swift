@@ -59,6 +59,7 @@ public struct CloudDriver: Driver {
             return .changed
         case .deleteMachine:
             try await cloud.deleteMachine(cluster, name: step.address.name)
+            try await intendSuccessor(of: step.address.name, spec: state.desired.spec, context: context)
             if state.machines[step.address.name] != nil { try await context.record(.machineGone(name: step.address.name)) }
             return .changed
         case .setRoute(let podCIDR, let machine):
@@ -108,20 +109,9 @@ public struct CloudDriver: Driver {
         let entry = entry(design, make, cluster: cluster, hostKey: hostKey.fingerprint)
         let token = entry.token
         // The intent is durable before the cloud is asked: whatever happens then, the machine is known to be ours.
-        // Lower ordinals of its pool come first, whichever step is the fastest: below the highest none is left over, or a run
-        // that goes on after a kill would give other names.
         try await intents.run {
-            let known = await context.state().machines
-            let ranges = Set(known.values.map(\.podCIDR))
-            for earlier in machines where earlier.pool == design.pool && earlier.ordinal < design.ordinal && known[earlier.name] == nil {
-                // It waits until the machine that has its range is gone.
-                guard !ranges.contains(earlier.podCIDR) else { continue }
-                let hostKey = secrets.hostKey(for: earlier.name)
-                try await context.record(
-                    .machineIntended(
-                        self.entry(earlier, spec.cloud.settings.make, cluster: cluster, hostKey: hostKey.fingerprint)))
-            }
-            if known[design.name] != entry { try await context.record(.machineIntended(entry)) }
+            try await intend(design.pool, below: design.ordinal, context: context)
+            if await context.state().machines[design.name] != entry { try await context.record(.machineIntended(entry)) }
         }
         try await networkTags.run { [cloud] in
             let highWater = await context.state().highWater[design.pool] ?? design.ordinal
@@ -148,6 +138,30 @@ public struct CloudDriver: Driver {
         }
         try await context.record(.machineMade(record))
         return .changed
+    }
+
+    /// Lower ordinals of a pool come first, whichever step is the fastest: below the highest none is left over, or a run that goes on
+    /// after a kill would give other names. Only in a turn of `intents`.
+    private func intend(_ pool: String, below ordinal: Int, context: StepContext) async throws {
+        let secrets = try await secretsCache.secrets()
+        let state = await context.state()
+        let ranges = Set(state.machines.values.map(\.podCIDR))
+        for design in machines where design.pool == pool && design.ordinal < ordinal && state.machines[design.name] == nil {
+            // It waits until the machine that has its range is gone.
+            guard !ranges.contains(design.podCIDR) else { continue }
+            let hostKey = secrets.hostKey(for: design.name)
+            try await context.record(
+                .machineIntended(
+                    entry(design, state.desired.spec.cloud.settings.make, cluster: state.identity, hostKey: hostKey.fingerprint)))
+        }
+    }
+
+    /// A pool that scales has the size that the state shows. So a successor enters the state before its machine leaves it.
+    private func intendSuccessor(of name: String, spec: ClusterSpec, context: StepContext) async throws {
+        guard let successor = machines.first(where: { $0.replaces == name }),
+            spec.pools.contains(where: { $0.name == successor.pool && $0.scales })
+        else { return }
+        try await intents.run { try await intend(successor.pool, below: successor.ordinal + 1, context: context) }
     }
 
     /// What the spec says, but for a machine that an earlier run has made from something else and could not record.

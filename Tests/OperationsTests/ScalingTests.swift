@@ -93,6 +93,26 @@ import Testing
         }
     }
 
+    @Test func aRollThatEndsBetweenOldAndNewKeepsTheSize() async throws {
+        try await Self.created.copy { bench in
+            var spec = Self.spec()
+            spec.spec.pools[0].update = UpdateSpec(maxSurge: .count(0), maxUnavailable: .count(1))
+            let interrupt = Interrupt()
+            var context = bench.context
+            context.interrupt = interrupt
+            bench.world.fail { what, isAfter in
+                if isAfter, what == "deleteMachine demo-nodes-a-1" { interrupt.request() }
+                return nil
+            }
+            let options = RollCluster.Options(selection: .machine(Bench.worker))
+            _ = try? await RollCluster(context)("demo", spec: spec, options: options, yes: true) { _ in }
+            #expect(bench.world.with { $0.machines.count } == 2)
+            _ = try await bench.update()
+            #expect(try await ordinals(bench) == [2, 3])
+            #expect(try await bench.validate() == [:])
+        }
+    }
+
     @Test func aFullZoneCostsNoMachine() async throws {
         try await Self.created.copy { bench in
             var spec = Self.spec()
