@@ -76,9 +76,10 @@ public enum SlipwayMain {
             case .validationFailure:
                 guard console.json == nil else {
                     return report(
-                        SlipwayError(.usage, doing: "reading the command line", cause: Slipway.message(for: error)), console: console)
+                        SlipwayError(.usage, doing: "reading the command line", cause: explained(Slipway.message(for: error))),
+                        console: console)
                 }
-                console.say(Slipway.fullMessage(for: error, columns: console.messages.width))
+                console.say(explained(Slipway.fullMessage(for: error, columns: console.messages.width)))
                 return SlipwayExit.code(of: .usage)
             default:
                 // What the system refuses is no bug.
@@ -91,6 +92,12 @@ public enum SlipwayMain {
                 return report(unforeseen, console: console)
             }
         }
+    }
+
+    /// The parser only names an option whose value is wrong or missing. A `transform:` could say more, but hides the default from the help.
+    private static func explained(_ message: String) -> String {
+        let rule = "a duration is whole numbers with the units d, h, m and s, in this order, for example 90s, 1h30m or 2d"
+        return message.replacingOccurrences(of: " <duration>'", with: " <duration>': \(rule)")
     }
 }
 

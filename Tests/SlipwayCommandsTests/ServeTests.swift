@@ -37,6 +37,19 @@ import Testing
         }
     }
 
+    @Test(arguments: [
+        "serve pause demo --for 2x", "serve pause demo --for -5m", "validate cluster demo --wait 10", "get clusters --timeout 1.5h",
+        "update cluster demo --lock-timeout 5min -o json", "rolling-update cluster demo --drain-timeout 1s1m",
+        "export kubeconfig demo --admin-ttl 1y",
+    ])
+    func aWrongDurationIsToldWhatIsRight(_ line: String) async throws {
+        let arguments: [String] = line.split(separator: " ").map { String($0) }
+        try await Shell.with { shell in
+            let run = await shell.run(arguments)
+            #expect(run.code == 64 && run.messages.contains("the units d, h, m and s"), "\(run.messages)")
+        }
+    }
+
     @Test func aPauseMayLastDays() async throws {
         let pause = try await ServePause.asyncParse(["demo", "--for", "2d"])
         #expect(pause.time == Seconds(48 * 3600))
