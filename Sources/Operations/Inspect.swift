@@ -195,7 +195,7 @@ public struct Inspect: Sendable {
 
     /// - Parameter word: of the keeper of any cluster of this name.
     private func summary(_ state: ClusterState, keeper word: KeeperStatus?) -> ClusterSummary {
-        let status: KeeperStatus? = word?.concerns(state, at: context.run.now()) == true ? word : nil
+        let status: KeeperStatus? = word?.concerning(state, at: context.run.now())
         let keeper = status.map { status in
             KeeperSummary(
                 phase: status.isSilent(at: context.run.now()) ? "silent" : status.phase.rawValue, detail: status.detail, who: status.who,

@@ -18,7 +18,7 @@ public struct ValidateCluster: Sendable {
         async let status = KeeperFiles(name, in: context.store).status(uid: nil)
         let state = try await context.recoveredState(of: name)
         let word: KeeperStatus? = await status
-        let keeper: KeeperStatus? = word?.concerns(state, at: asked) == true ? word : nil
+        let keeper: KeeperStatus? = word?.concerning(state, at: asked)
         let secrets = try await context.store.readSecrets(name)
         let clients = ClusterClients(try context.infrastructure(state.place), secrets: secrets, run: context.run)
         return try await clients.closing {
