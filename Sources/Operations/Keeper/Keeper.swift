@@ -21,6 +21,8 @@ public struct Keeper: Sendable {
     public let board: KeeperBoard
     /// Opens a cluster's scaler to cluster-autoscaler, and returns what closes it again.
     public var listen: (@Sendable (_ cluster: String, PoolScaler) async throws -> @Sendable () async -> Void)?
+    /// Whether it runs in the network of its clusters, as one that `spec.keeper` starts does.
+    public var isInside = false
     let store: any StateStore
     let run: RunContext
     /// Without it nothing is written anywhere, and no lock is taken.

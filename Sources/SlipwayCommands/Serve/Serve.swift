@@ -77,6 +77,7 @@ struct ServeRun: AsyncParsableCommand {
             )
             return Keeper.Ways(context) { await ways.close() }
         }
+        keeper.isInside = isInside
         if let sockets {
             keeper.listen = { cluster, scaler in
                 let server = try await AutoscalerService(scaler: scaler).listen(at: "\(sockets)/\(cluster).sock")
