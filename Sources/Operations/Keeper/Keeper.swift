@@ -65,7 +65,7 @@ public struct Keeper: Sendable {
         let kept = Names()
         await withDiscardingTaskGroup { group in
             repeat {
-                for name in await clusters(among: names) where kept.insert(name) {
+                for name in await clusters(among: names, besides: kept) where kept.insert(name) {
                     group.addTask {
                         await KeptCluster(name, by: self).keep()
                         kept.remove(name)
@@ -75,12 +75,13 @@ public struct Keeper: Sendable {
         }
     }
 
-    private func clusters(among names: [String]) async -> [String] {
+    /// - Parameter kept: the store is not asked for these: their loops notice when they are gone.
+    private func clusters(among names: [String], besides kept: Names) async -> [String] {
         do {
             guard !names.isEmpty else { return try await store.clusters() }
             // A listing reads objects of other clusters, and a keeper may have no right to those.
             var present: [String] = []
-            for name in names {
+            for name in names where !kept.contains(name) {
                 if await has(name) { present.append(name) }
             }
             return present
@@ -119,5 +120,6 @@ private final class Names: Sendable {
 
     /// False when it was there already.
     func insert(_ name: String) -> Bool { names.withLock { $0.insert(name).inserted } }
+    func contains(_ name: String) -> Bool { names.withLock { $0.contains(name) } }
     func remove(_ name: String) { names.withLock { _ = $0.remove(name) } }
 }
