@@ -199,10 +199,12 @@ import Testing
             _ = try await world.network(cluster)
             let machine = try await world.create(cluster, "a")
             let boot = "cat /proc/sys/kernel/random/boot_id /proc/1/stat | cut -d ' ' -f 1,22"
-            let first = try await world.ssh(cluster, machine, "\(boot); systemd-run --on-active=1 systemctl reboot 2>/dev/null")
+            let first = try await world.ssh(cluster, machine, "systemctl is-system-running --wait >/dev/null || :; \(boot)")
+            // The reboot may cut this login off, which is then tried again.
+            try await world.ssh(cluster, machine, "[ -e /root/told ] || { touch /root/told; systemctl reboot || :; }")
             let again = try await RunContext.live.poll(every: .milliseconds(200), for: .seconds(300)) {
                 let now = try? await world.ssh(cluster, machine, boot)
-                return now == nil || first.contains(now ?? "") ? nil : true
+                return now.flatMap { $0.isEmpty || first.contains($0) ? nil : true }
             }
             #expect(again == true)
             #expect(try await world.status(cluster, "a") == .running)

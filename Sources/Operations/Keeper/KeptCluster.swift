@@ -81,7 +81,7 @@ final class KeptCluster: Sendable {
             return false
         }
         memory.withLock { $0.status.uid = state.uid }
-        if state.desired.spec.keeper != nil, (try? context.infrastructure(state.place))?.isInside == true {
+        if state.desired.spec.keeper != nil, keeper.isInside {
             memory.withLock { $0.status.isOfSpec = true }
         }
         if keeper.acts, let other = try await claim(state, context) {
@@ -134,7 +134,7 @@ final class KeptCluster: Sendable {
     ) async throws -> (verdict: KeeperVerdict, history: KeeperHistory, isSettled: Bool) {
         let stored = try await files.history(uid: state.uid)
         await scaler.learnTypes(of: state, by: context)
-        scaler.note(state, leaving: stored.leaving)
+        scaler.note(state, history: stored)
         memory.withLock { $0.status.isBlind = true }
         let look = try await context.look(at: state, wishes: scaler.wishes)
         memory.withLock { $0.status.isBlind = look.blindness != nil }
@@ -186,12 +186,13 @@ final class KeptCluster: Sendable {
             if !decided.isSettled { try await files.save(history, uid: state.uid) }
             return try await report(decided.verdict)
         }
+        history.noteHosts(of: state)
         history.begin(repair, at: now)
         try await files.save(history, uid: state.uid)
         try await report(.repairing, repair.title)
         scaler.begin(repair)
         let planner: PlanRun.PlanMaker = { open, desired, _ in
-            let plan = try await open.plan(desired, for: repair)
+            let plan = try await open.plan(desired, for: repair, failedHosts: history.failedHosts ?? [])
             try await open.refuseLosses(plan, accepting: "slipway reconcile cluster \(self.name) --yes")
             let made = repair.made
             repair.made += plan.newMachines.map(\.name).filter { !made.contains($0) }
@@ -215,7 +216,8 @@ final class KeptCluster: Sendable {
             detail = "interrupted: \(repair.title)"
         } catch {
             let failure = Self.known(error)
-            history.fail(repair, because: Self.text(failure), isRefusal: failure.code == .refused, at: now)
+            history.fail(
+                repair, because: Self.text(failure), isRefusal: failure.code == .refused, lacksCapacity: failure.lacksCapacity, at: now)
             scaler.follow(await session.state)
             scaler.fail(repair, because: failure)
             outcome = .failed
