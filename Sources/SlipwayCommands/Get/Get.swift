@@ -17,10 +17,9 @@ struct Get: AsyncParsableCommand {
 /// What every `get` takes.
 struct GetOptions: ParsableArguments {
     @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table
-    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func print<Value: Encodable & Sendable>(
-        _ kind: String, _ read: (Inspect) async throws -> Value, table: (Value) -> String
+        _ kind: String, from store: StoreOptions, _ read: (Inspect) async throws -> Value, table: (Value) -> String
     ) async throws {
         let console = Console.current
         let value = try await CommandContext.with(store) { try await read(Inspect($0)) }
@@ -33,9 +32,10 @@ struct GetClusters: AsyncParsableCommand {
         commandName: "clusters", abstract: "List the clusters of the state store.",
         usage: "slipway get clusters [-o <output>] [options]")
     @OptionGroup var options: GetOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
-        try await options.print("ClusterList", { Render.List(items: try await $0.clusters()) }) { list in
+        try await options.print("ClusterList", from: store, { Render.List(items: try await $0.clusters()) }) { list in
             guard !list.items.isEmpty else { return "no clusters\n" }
             var table = Table("NAME", "CLOUD", "VERSION", "CONTROL PLANE", "WORKERS", "PHASE", "API")
             for cluster in list.items { table.rows.append(GetCluster.row(cluster)) }
@@ -53,6 +53,7 @@ struct GetCluster: AsyncParsableCommand {
         usage: "slipway get cluster <name> [-o <output>] [options]")
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @OptionGroup var options: GetOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     static func row(_ cluster: Inspect.ClusterSummary) -> [String] {
         guard let provider = cluster.provider else { return [cluster.name, "-", "-", "-", "-", cluster.phase, "-"] }
@@ -63,7 +64,7 @@ struct GetCluster: AsyncParsableCommand {
     }
 
     func run() async throws {
-        try await options.print("Cluster", { try await $0.cluster(name) }) { cluster in
+        try await options.print("Cluster", from: store, { try await $0.cluster(name) }) { cluster in
             var table = Table("NAME", "CLOUD", "VERSION", "CONTROL PLANE", "WORKERS", "PHASE", "API")
             table.rows.append(GetCluster.row(cluster))
             return table.text
@@ -77,9 +78,10 @@ struct GetMachines: AsyncParsableCommand {
         usage: "slipway get machines <name> [-o <output>] [options]")
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @OptionGroup var options: GetOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
-        try await options.print("MachineList", { Render.List(items: try await $0.machines(name)) }) { list in
+        try await options.print("MachineList", from: store, { Render.List(items: try await $0.machines(name)) }) { list in
             guard !list.items.isEmpty else { return "no machines\n" }
             // Where machines are reached as their fellows reach them, one address says it all.
             let isApart = list.items.contains { $0.accessAddress != nil }
@@ -105,9 +107,10 @@ struct GetPools: AsyncParsableCommand {
         usage: "slipway get pools <name> [-o <output>] [options]")
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @OptionGroup var options: GetOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
-        try await options.print("PoolList", { Render.List(items: try await $0.pools(name)) }) { list in
+        try await options.print("PoolList", from: store, { Render.List(items: try await $0.pools(name)) }) { list in
             var table = Table("NAME", "MACHINES", "WANTED", "TYPE", "ZONES")
             for pool in list.items {
                 table.add(
@@ -142,15 +145,16 @@ struct GetRuns: AsyncParsableCommand {
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @Argument(help: "A run: its events are printed.") var run: String?
     @OptionGroup var options: GetOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
         if let run {
             let page = Console.current.output
-            try await options.print("RunEventList", { Render.List(items: try await $0.events(name, run: run)) }) { list in
+            try await options.print("RunEventList", from: store, { Render.List(items: try await $0.events(name, run: run)) }) { list in
                 list.items.compactMap { EventLines.text($0, page: page) }.joined(separator: "\n") + "\n"
             }
         } else {
-            try await options.print("RunList", { Render.List(items: try await $0.runs(name)) }) { list in
+            try await options.print("RunList", from: store, { Render.List(items: try await $0.runs(name)) }) { list in
                 list.items.isEmpty ? "no runs\n" : list.items.joined(separator: "\n") + "\n"
             }
         }

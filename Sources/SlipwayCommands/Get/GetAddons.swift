@@ -8,9 +8,10 @@ struct GetAddons: AsyncParsableCommand {
         discussion: "To install one, name it in the spec's addons and update the cluster.")
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @OptionGroup var options: GetOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
-        try await options.print("AddonList", { Render.List(items: try await $0.addons(name)) }) { list in
+        try await options.print("AddonList", from: store, { Render.List(items: try await $0.addons(name)) }) { list in
             var table = Table("NAME", "STATUS", "IMAGES")
             for addon in list.items { table.add(addon.name, addon.status, addon.images.joined(separator: ",")) }
             return table.text

@@ -9,9 +9,10 @@ struct GetBackups: AsyncParsableCommand {
         discussion: "Each control plane machine takes etcd snapshots automatically; slipway backup cluster puts one in the state store.")
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @OptionGroup var options: GetOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
-        try await options.print("BackupList", { Render.List(items: try await $0.backups(name)) }) { list in
+        try await options.print("BackupList", from: store, { Render.List(items: try await $0.backups(name)) }) { list in
             guard !list.items.isEmpty else { return "no backups\n" }
             var table = Table("ID", "TAKEN", "SIZE", "WHERE")
             for backup in list.items {

@@ -15,9 +15,10 @@ struct GetStateHistory: AsyncParsableCommand {
         discussion: "Oldest first, each with what changed since the one before. slipway state pull NAME --serial N prints one.")
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @OptionGroup var options: GetOptions
+    @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
-        try await options.print("StateHistory", { Render.List(items: try await $0.history(name)) }) { list in
+        try await options.print("StateHistory", from: store, { Render.List(items: try await $0.history(name)) }) { list in
             var table = Table("SERIAL", "WRITTEN", "PHASE", "MACHINES", "CHANGES")
             for state in list.items {
                 let when = state.written.map { $0.formatted(.iso8601) } ?? "now"

@@ -32,11 +32,9 @@ enum LiveNames {
     }
 
     private static func store(_ words: [String]) -> (any StateStore)? {
-        var store = StoreAccess()
-        store.state = option("--state", in: words)
-        store.keyFile = option("--key-file", in: words)
-        store.passphraseFile = option("--passphrase-file", in: words)
-        store.kmsKey = option("--kms-key", in: words)
+        let store = StoreAccess(
+            state: option("--state", in: words), keyFile: option("--key-file", in: words),
+            passphraseFile: option("--passphrase-file", in: words), kmsKey: option("--kms-key", in: words))
         return try? store.store()
     }
 

@@ -8,7 +8,7 @@ import Synchronization
 enum CommandContext {
     /// Gives `work` a context, and closes every connection afterwards, also after a failure.
     static func with<Result: Sendable>(
-        _ options: StoreOptions, run: RunOptions? = nil, lock: LockOptions? = nil, interactive: Bool = false,
+        _ options: StoreOptions, run: RunOptions? = nil, lockTimeout: Seconds = Seconds(0), interactive: Bool = false,
         successor: SecretsKey.Successor? = nil,
         _ work: (OperationContext) async throws -> Result
     ) async throws -> Result {
@@ -36,7 +36,7 @@ enum CommandContext {
         var context = OperationContext(
             run: surroundings.run, store: stage.store,
             infrastructure: { try opened.infrastructure($0) }, interrupt: interrupt, emit: show,
-            lockTimeout: ((run?.lock ?? lock)?.lockTimeout ?? Seconds(0)).duration,
+            lockTimeout: (run?.lockTimeout ?? lockTimeout).duration,
             parallelism: run?.parallelism)
         context.recovery = try options.recovery(mayStart: run?.yes ?? false)
         context.announce = { live?.begin($0) }

@@ -6,30 +6,29 @@ import StateStore
 
 /// Where clusters are remembered, and the key that their secrets are encrypted with.
 struct StoreAccess: ParsableArguments {
-    @Option(
-        name: .long,
-        help: ArgumentHelp(
-            "The state store: a folder, or s3://BUCKET/PREFIX (or $SLIPWAY_STATE). Default: ./state", valueName: "url"))
-    var state: String?
+    @Option(name: .long, help: Help.state) var state: String?
+    @Option(name: .long, help: Help.keyFile) var keyFile: String?
+    @Option(name: .long, help: Help.passphraseFile) var passphraseFile: String?
+    @Option(name: .long, help: Help.kmsKey) var kmsKey: String?
 
-    @Option(
-        name: .long,
-        help: ArgumentHelp(
-            "The key that secrets are encrypted with (or $SLIPWAY_KEY_FILE). Default: ~/.config/slipway/key", valueName: "file"))
-    var keyFile: String?
-
-    @Option(
-        name: .long,
-        help: ArgumentHelp(
-            "A file with the passphrase that encrypts secrets instead, or - to be asked for it (or $SLIPWAY_PASSPHRASE_FILE, or the passphrase in $SLIPWAY_PASSPHRASE).",
-            valueName: "file"))
-    var passphraseFile: String?
-
-    @Option(
-        name: .long,
-        help: ArgumentHelp(
-            "A key of AWS KMS that encrypts secrets instead: its ARN, its id, or alias/NAME (or $SLIPWAY_KMS_KEY).", valueName: "key"))
-    var kmsKey: String?
+    enum Help {
+        static var state: ArgumentHelp {
+            ArgumentHelp("The state store: a folder, or s3://BUCKET/PREFIX (or $SLIPWAY_STATE). Default: ./state", valueName: "url")
+        }
+        static var keyFile: ArgumentHelp {
+            ArgumentHelp(
+                "The key that secrets are encrypted with (or $SLIPWAY_KEY_FILE). Default: ~/.config/slipway/key", valueName: "file")
+        }
+        static var passphraseFile: ArgumentHelp {
+            ArgumentHelp(
+                "A file with the passphrase that encrypts secrets instead, or - to be asked for it (or $SLIPWAY_PASSPHRASE_FILE, or the passphrase in $SLIPWAY_PASSPHRASE).",
+                valueName: "file")
+        }
+        static var kmsKey: ArgumentHelp {
+            ArgumentHelp(
+                "A key of AWS KMS that encrypts secrets instead: its ARN, its id, or alias/NAME (or $SLIPWAY_KMS_KEY).", valueName: "key")
+        }
+    }
 
     /// The store that the options name. `successor`: what seals secrets from now on.
     func store(successor: SecretsKey.Successor? = nil) throws -> any StateStore {
@@ -52,5 +51,15 @@ struct StoreAccess: ParsableArguments {
         }
         if let key = kmsKey ?? surroundings.variable("SLIPWAY_KMS_KEY") { options += ["--kms-key", key] }
         return options
+    }
+}
+
+extension StoreAccess {
+    init(state: String?, keyFile: String?, passphraseFile: String?, kmsKey: String?) {
+        self.init()
+        self.state = state
+        self.keyFile = keyFile
+        self.passphraseFile = passphraseFile
+        self.kmsKey = kmsKey
     }
 }

@@ -5,11 +5,16 @@ import Operations
 import StateStore
 
 /// What every command takes that works on a store and then ends.
+///
+/// No group of options holds another: in a debug build the parser checks a group four times for each level above it, on every start.
 struct StoreOptions: ParsableArguments {
     /// Their heading in help pages.
     static let title = "Common options"
 
-    @OptionGroup var access: StoreAccess
+    @Option(name: .long, help: StoreAccess.Help.state) var state: String?
+    @Option(name: .long, help: StoreAccess.Help.keyFile) var keyFile: String?
+    @Option(name: .long, help: StoreAccess.Help.passphraseFile) var passphraseFile: String?
+    @Option(name: .long, help: StoreAccess.Help.kmsKey) var kmsKey: String?
 
     @Option(
         name: .long,
@@ -36,6 +41,8 @@ struct StoreOptions: ParsableArguments {
         if let timeout, timeout.duration <= .zero { throw ValidationError("--timeout is longer than 0s") }
     }
 
+    var access: StoreAccess { StoreAccess(state: state, keyFile: keyFile, passphraseFile: passphraseFile, kmsKey: kmsKey) }
+
     func store(successor: SecretsKey.Successor? = nil) throws -> any StateStore { try access.store(successor: successor) }
 
     /// - Parameter mayStart: whether machines may be started for it.
@@ -48,12 +55,14 @@ struct StoreOptions: ParsableArguments {
     }
 }
 
-/// How long to wait for others.
-struct LockOptions: ParsableArguments {
-    @Option(
-        name: .long, help: ArgumentHelp("Wait this long for a lock that somebody else holds, for example 30s or 5m.", valueName: "duration")
-    )
-    var lockTimeout: Seconds = Seconds(0)
+extension ArgumentHelp {
+    static var lockTimeout: ArgumentHelp {
+        ArgumentHelp("Wait this long for a lock that somebody else holds, for example 30s or 5m.", valueName: "duration")
+    }
+
+    static var interactive: ArgumentHelp {
+        "Ask before each machine is replaced, changed or removed; any answer but yes stops; run the command again to resume."
+    }
 }
 
 /// How a run is applied and told.
@@ -61,7 +70,7 @@ struct RunOptions: ParsableArguments {
     @Flag(name: .long, help: "Apply the plan. Without --yes, only show it.")
     var yes = false
 
-    @OptionGroup var lock: LockOptions
+    @Option(name: .long, help: .lockTimeout) var lockTimeout = Seconds(0)
 
     @Option(
         name: .long,

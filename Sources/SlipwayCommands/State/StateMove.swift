@@ -16,13 +16,13 @@ struct StateMove: AsyncParsableCommand {
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @Option(help: ArgumentHelp("The destination store, in the same form as --state.", valueName: "url")) var to: String
-    @OptionGroup var lock: LockOptions
+    @Option(name: .long, help: .lockTimeout) var lockTimeout = Seconds(0)
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
         let console = Console.current
         let destination = try store.access.store(at: to)
-        try await CommandContext.with(store, lock: lock) { context in
+        try await CommandContext.with(store, lockTimeout: lockTimeout) { context in
             if destination.location == context.store.location, try await Inspect(context).state(name, serial: nil).movingTo != nil {
                 try await MoveState.takeBack(name, context) { try store.access.store(at: $0) }
                 console.say("took the move back; cluster \(name) is in \(destination.location)")

@@ -26,7 +26,7 @@ struct StateRotateKey: AsyncParsableCommand {
         help: ArgumentHelp(
             "Encrypt with a new data key of this key of AWS KMS; it may be the one that is in use.", valueName: "key"))
     var newKmsKey: String?
-    @OptionGroup var lock: LockOptions
+    @Option(name: .long, help: .lockTimeout) var lockTimeout = Seconds(0)
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     mutating func validate() throws {
@@ -45,7 +45,7 @@ struct StateRotateKey: AsyncParsableCommand {
         } else {
             successor = try newKeyFile.map { .keyFile(try Places.current.key($0)) } ?? .sameKeyFile
         }
-        try await CommandContext.with(store, lock: lock, successor: successor) { context in
+        try await CommandContext.with(store, lockTimeout: lockTimeout, successor: successor) { context in
             for name in names { _ = try await Inspect(context).cluster(name) }
             if case .sameKeyFile = successor {
                 let file = try store.access.key().keyFile

@@ -21,15 +21,16 @@ struct ReconcileClusterCommand: AsyncParsableCommand {
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @Option(name: .long, help: "What becomes of a new machine that never served when the roll fails: keep or remove.")
     var onFailure: OnFailure = .keep
-    @OptionGroup var drain: DrainArguments
+    @OptionGroup var drain: DrainLimits
+    @Flag(name: .long, help: .interactive) var interactive = false
     @OptionGroup var run: RunOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
         let console = Console.current
         let preview = Preview(console: console, options: run)
-        let options = RollCluster.Options(drain: drain.limits.overrides, removesOnFailure: onFailure == .remove)
-        try await CommandContext.with(store, run: run, interactive: drain.interactive) { context in
+        let options = RollCluster.Options(drain: drain.overrides, removesOnFailure: onFailure == .remove)
+        try await CommandContext.with(store, run: run, interactive: interactive) { context in
             let results = try await ReconcileCluster(context)(name, options: options, yes: run.yes) { preview.show($0) }
             for result in results { try preview.finish(result) }
             if results.isEmpty { console.say("no changes: cluster \(name) matches its spec") }

@@ -43,7 +43,8 @@ struct RollingUpdateCluster: AsyncParsableCommand {
     @Flag(name: .long, help: "Every machine, whether it differs or not.") var all = false
     @Option(name: .long, help: "What becomes of a new machine that never served when the roll fails: keep or remove.")
     var onFailure: OnFailure = .keep
-    @OptionGroup var drain: DrainArguments
+    @OptionGroup var drain: DrainLimits
+    @Flag(name: .long, help: .interactive) var interactive = false
     @OptionGroup var run: RunOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
@@ -63,8 +64,8 @@ struct RollingUpdateCluster: AsyncParsableCommand {
         let console = Console.current
         let spec = try await SpecFile.readIfGiven(file, name: name, console: console)
         let preview = Preview(console: console, options: run)
-        let options = RollCluster.Options(selection: selection, drain: drain.limits.overrides, removesOnFailure: onFailure == .remove)
-        try await CommandContext.with(store, run: run, interactive: drain.interactive) { context in
+        let options = RollCluster.Options(selection: selection, drain: drain.overrides, removesOnFailure: onFailure == .remove)
+        try await CommandContext.with(store, run: run, interactive: interactive) { context in
             let result = try await RollCluster(context)(
                 name, spec: spec, opensToWorld: openToWorld, options: options, yes: run.yes
             ) { preview.show($0) }

@@ -29,7 +29,8 @@ struct RotateClusterCommand: AsyncParsableCommand {
     @Flag(help: "The key that encrypts Secrets in etcd.") var encryptionKey = false
     @Flag(help: "The SSH key that Slipway logs in to the machines with.") var loginKey = false
     @Flag(help: "All of them.") var all = false
-    @OptionGroup var drain: DrainArguments
+    @OptionGroup var drain: DrainLimits
+    @Flag(name: .long, help: .interactive) var interactive = false
     @OptionGroup var run: RunOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
@@ -44,8 +45,8 @@ struct RotateClusterCommand: AsyncParsableCommand {
     func run() async throws {
         let console = Console.current
         let preview = Preview(console: console, options: run)
-        try await CommandContext.with(store, run: run, interactive: drain.interactive) { context in
-            let results = try await RotateCluster(context)(name, kinds, drain: drain.limits.overrides, yes: run.yes) { preview.show($0) }
+        try await CommandContext.with(store, run: run, interactive: interactive) { context in
+            let results = try await RotateCluster(context)(name, kinds, drain: drain.overrides, yes: run.yes) { preview.show($0) }
             for result in results { try preview.finish(result) }
             guard run.yes else { return }
             try await KubeconfigFile.current.exportCreated(name, ttl: AdminCertificate.defaultLifetime, context: context, console: console)

@@ -27,7 +27,8 @@ struct UpdateClusterCommand: AsyncParsableCommand {
     @Option(name: .shortAndLong, help: ArgumentHelp("Another spec; stored with --yes.", valueName: "file"), completion: .file()) var file:
         String?
     @Flag(help: "Let the file open the API or SSH to everyone.") var openToWorld = false
-    @OptionGroup var drain: DrainArguments
+    @OptionGroup var drain: DrainLimits
+    @Flag(name: .long, help: .interactive) var interactive = false
     @OptionGroup var run: RunOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
@@ -35,10 +36,10 @@ struct UpdateClusterCommand: AsyncParsableCommand {
         let console = Console.current
         let spec = try await SpecFile.readIfGiven(file, name: name, console: console)
         let preview = Preview(console: console, options: run)
-        try await CommandContext.with(store, run: run, interactive: drain.interactive) { context in
+        try await CommandContext.with(store, run: run, interactive: interactive) { context in
             await StoredSpec.sayChanges(by: spec, context: context, console: console)
             let result = try await UpdateCluster(context)(
-                name, spec: spec, opensToWorld: openToWorld, yes: run.yes, drain: drain.limits.overrides
+                name, spec: spec, opensToWorld: openToWorld, yes: run.yes, drain: drain.overrides
             ) { preview.show($0) }
             try preview.finish(result)
         }

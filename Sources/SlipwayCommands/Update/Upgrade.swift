@@ -26,7 +26,8 @@ struct UpgradeClusterCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The release, for example \(SupportedVersions.example).", valueName: "version")) var to: KubernetesVersion?
     @Option(help: ArgumentHelp("Where its binaries come from, if not from the spec's source.", valueName: "source")) var assets: String?
     @Flag(help: "Continue even if clients use APIs that the release has removed.") var breakClients = false
-    @OptionGroup var drain: DrainArguments
+    @OptionGroup var drain: DrainLimits
+    @Flag(name: .long, help: .interactive) var interactive = false
     @OptionGroup var run: RunOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
@@ -34,9 +35,9 @@ struct UpgradeClusterCommand: AsyncParsableCommand {
         let console = Console.current
         let preview = Preview(console: console, options: run)
         let options = UpgradeCluster.Options(
-            version: to, assets: try assets.map { try AssetSources.canonical($0) }, drain: drain.limits.overrides,
+            version: to, assets: try assets.map { try AssetSources.canonical($0) }, drain: drain.overrides,
             breaksClients: breakClients)
-        try await CommandContext.with(store, run: run, interactive: drain.interactive) { context in
+        try await CommandContext.with(store, run: run, interactive: interactive) { context in
             let results = try await UpgradeCluster(context)(name, options: options, yes: run.yes) { preview.show($0) }
             for result in results { try preview.finish(result) }
             guard results.isEmpty else { return }

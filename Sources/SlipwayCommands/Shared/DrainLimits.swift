@@ -29,13 +29,3 @@ struct DrainLimits: ParsableArguments {
             deletesVolumes: deleteVolumes ? true : nil, deletesCustomObjects: deleteCustomObjects ? true : nil)
     }
 }
-
-/// The same for plans that are applied at once.
-struct DrainArguments: ParsableArguments {
-    @OptionGroup var limits: DrainLimits
-
-    @Flag(
-        name: .long,
-        help: "Ask before each machine is replaced, changed or removed; any answer but yes stops; run the command again to resume.")
-    var interactive = false
-}
