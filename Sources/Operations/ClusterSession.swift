@@ -168,6 +168,13 @@ struct ClusterSession: Sendable {
         try await cloud.tagNetwork(state.identity, tags: [Tag.deletionProtection: "\(wanted)"])
     }
 
+    /// Takes the cluster out of the store. A keeper that went with its machine could not remove its own files. They go first: after a
+    /// kill, the same command finds the cluster only by its state.
+    func forget() async throws {
+        try await KeeperFiles(session.cluster, in: context.store).removeAll()
+        try await session.remove()
+    }
+
     /// Applies a plan, with every event in the run's log.
     /// - Parameter journal: nil for the state store's own.
     func run(_ plan: Plan, operation: String, journal: (any RunJournal)? = nil) async throws -> RunReport {
@@ -189,7 +196,7 @@ struct ClusterSession: Sendable {
         let log = try await session.runLog(runID)
         let drivers = clients.drivers(
             for: plan, store: context.store.location, storeID: try await context.store.id(), runID: runID, backup: context.backup,
-            digests: digests, problems: { try await problems($0) }, forget: { try await session.remove() })
+            digests: digests, problems: { try await problems($0) }, forget: { try await forget() })
         let questions = context.approve.map { approve in
             { @Sendable [questions = plan.questions] (step: Step) async -> Bool in
                 guard let question = questions[step.id] else { return true }

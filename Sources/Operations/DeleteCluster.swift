@@ -48,7 +48,7 @@ public struct DeleteCluster: Sendable {
                 if let state, let sent, !deletingBackups { try await keep(sent, of: state) }
                 let report = try await open.run(plan, operation: "delete", journal: journal)
                 // Secrets and backups of a state that was lost serve nobody any more, and a new cluster of the name would not be theirs.
-                if state == nil { try await session.remove() }
+                if state == nil { try await open.forget() }
                 // A cluster that is made again from a backup needs its images.
                 if try await !keepsBackups(of: identity, removing: deletingBackups) {
                     try await ImageShelf(name, in: context.store).removeAll()

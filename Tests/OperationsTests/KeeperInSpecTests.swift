@@ -31,6 +31,21 @@ import Testing
         }
     }
 
+    @Test func aDeleteRemovesWhatItsKeeperLeft() async throws {
+        try await Bench.withCluster { (bench: Bench) async throws -> Void in
+            let uid: String = try await bench.state().uid
+            let keeper = LockInfo.current(operation: "serve", version: "0")
+            let status = KeeperStatus(uid: uid, keeper: keeper, time: bench.context.run.now(), phase: .watching, detail: "")
+            for name in ["demo", "demo2"] { try await KeeperFiles(name, in: bench.store).save(status) }
+            try await KeeperFiles("demo", in: bench.store).request("token")
+            try await bench.delete()
+            let own: [String] = try await bench.store.keepers.list("demo")
+            let others: [String] = try await bench.store.keepers.list("demo2")
+            #expect(own == [])
+            #expect(others == ["demo2/status.json"])
+        }
+    }
+
     @Test func anotherStoreIsRefusedBeforeAnythingIsStored() async throws {
         let wanted = cluster(store: "s3://all")
         try await Bench.with { (bench: Bench) async throws -> Void in

@@ -66,7 +66,11 @@ struct KeeperFiles: Sendable {
     func request() async throws -> [UInt8] { try await files.read(path(.request)) ?? [] }
     func request(_ token: String) async throws { try await files.write(path(.request), Array("\(token)\n".utf8)) }
 
-    func removeAll() async throws { try await files.remove(File.allCases.map { path($0) }) }
+    /// Writes nothing for a cluster that never had a keeper.
+    func removeAll() async throws {
+        let there: [String] = try await files.list(cluster)
+        try await files.remove(File.allCases.map { path($0) }.filter { there.contains($0) })
+    }
 
     private func path(_ file: File) -> String { "\(cluster)/\(file.rawValue)" }
 
