@@ -1,10 +1,11 @@
 """What AWS refuses, and moto lets pass: in a program that is right with moto alone, these are the bugs. `enforce` puts all of it
-before moto, for every request of every service but S3:
+before moto, for every request of every service. In S3 it only judges roles:
 
 | file | |
 |---|---|
 | `call.py` | a request, read by botocore's model of its service |
 | `policy.py` | what docs/aws-reference.md permits an operator; whoever signs with the key `OPERATOR` may do nothing else, and a role only what its policies permit |
+| `buckets.py` | what a role may do in S3 |
 | `evaluation.py` | what policies say of one action on one resource |
 | `simulation.py` | IAM's simulator, and who the operator is to STS |
 | `models.py` | required members, lengths, ranges, choices and patterns, as botocore's models have them |
@@ -22,7 +23,7 @@ before moto, for every request of every service but S3:
 from moto.core.responses import BaseResponse
 
 from . import accounts, company, images, launches, models, networks, policy, quotas, simulation, switches, table  # noqa: F401 (some only add hooks)
-from . import web_identity
+from . import buckets, web_identity
 from .call import Call, Refusal
 
 OPERATOR = policy.OPERATOR
@@ -31,6 +32,7 @@ OPERATOR = policy.OPERATOR
 def enforce():
     """Patches moto's classes. Once, before the first request."""
     told = BaseResponse.call_action
+    buckets.enforce()
     images.publish()
     launches.remember()
     quotas.answer()

@@ -31,9 +31,9 @@ class Call:
         self.response = response
         name = response.boto3_service_name
         self.service = {"elb": "elasticloadbalancing", "elbv2": "elasticloadbalancing", "service-quotas": "servicequotas"}.get(name, name)
-        self.operation = response._get_action()
+        self.operation = None if name == "s3" else response._get_action()
         self.shape, self.params = None, {}
-        if name == "s3" or not self.operation:
+        if not self.operation:
             return
         model = get_service_model(name)
         try:

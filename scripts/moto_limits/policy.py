@@ -9,6 +9,7 @@ import pathlib
 import re
 
 from moto.elb.models import elb_backends
+from moto.kms.models import kms_backends
 from moto.sts.models import sts_backends
 
 from .call import Refusal
@@ -17,8 +18,8 @@ from .evaluation import Principal, listed, of_role
 # Who signs with this key has that policy. Who is neither this nor a role that IAM has, as tests that look behind, may do anything.
 OPERATOR = "AKIASLIPWAYOPERATOR0"
 DOCUMENT = pathlib.Path(__file__).resolve().parents[2] / "docs/aws-reference.md"
-# Of the state's store and its key, and what needs no permission: other documents tell of these.
-ELSEWHERE = {"s3", "kms", "sts"}
+# What was refused, each once, as its caller heard it.
+denials = []
 # Roles that AWS makes for itself, with the rights of whoever asks first.
 BALANCERS, SPOT = "elasticloadbalancing.amazonaws.com", "spot.amazonaws.com"
 made = set()
@@ -28,24 +29,35 @@ KINDS = {"i": "instance", "sg": "security-group", "rtb": "route-table", "igw": "
 
 
 def check(call):
-    who = None if call.service in ELSEWHERE else caller(call)
+    # STS goes by trust policies. What the operator needs for the state's store and its key is not in that document.
+    who = None if call.service == "sts" else session(call) if call.service == "kms" else caller(call)
     if who is None:
         return
     for action, resource, context in needs(call):
-        verdict = who.judge(action, resource, context | of_request(call))
-        if verdict.reason:
-            raise denial(call, who, action, resource, verdict.reason)
+        require(call, who, action, resource, context)
     service = linked_service(call)
     if service:
         made.add((call.account, service))
 
 
+def require(call, who, action, resource, context=None):
+    verdict = who.judge(action, resource, (context or {}) | of_request(call))
+    if verdict.reason:
+        refusal = denial(call, who, action, resource, verdict.reason)
+        if refusal.message not in denials:
+            denials.append(refusal.message)
+        raise refusal
+
+
 def caller(call):
-    if call.response.access_key == OPERATOR:
-        return operator(call)
-    session = sts_backends[call.account]["aws"].get_assumed_role_from_access_key(call.response.access_key)
-    role = next((role for role in call.iam.roles.values() if session and role.arn == session.role_arn), None)
-    return role and of_role(call.iam, role, session.arn)
+    return operator(call) if call.response.access_key == OPERATOR else session(call)
+
+
+def session(call):
+    """None unless a session of a role that IAM has signed the request."""
+    lent = sts_backends[call.account]["aws"].get_assumed_role_from_access_key(call.response.access_key)
+    role = lent and next((role for role in call.iam.roles.values() if role.arn == lent.role_arn), None)
+    return role and of_role(call.iam, role, lent.arn)
 
 
 def operator(call):
@@ -67,7 +79,8 @@ def of_request(call):
     """What conditions may ask about, whatever the resource."""
     given = call.params.get("Tags", []) + [tag for one in call.params.get("TagSpecifications", []) for tag in one.get("Tags", [])]
     region = "us-east-1" if call.service in ("iam", "route53") else call.response.region
-    return {"aws:RequestedRegion": region} | {f"aws:RequestTag/{tag.get('Key')}": tag.get("Value", "") for tag in given}
+    encryption = {f"kms:EncryptionContext:{key}": value for key, value in call.params.get("EncryptionContext", {}).items()}
+    return {"aws:RequestedRegion": region} | {f"aws:RequestTag/{tag.get('Key')}": tag.get("Value", "") for tag in given} | encryption
 
 
 def needs(call):
@@ -84,9 +97,13 @@ def needs(call):
         resource = call.params.get("OpenIDConnectProviderArn") or f"arn:aws:iam::{call.account}:oidc-provider/{name}"
     if call.service == "route53" and "HostedZoneId" in call.params:
         resource = f"arn:aws:route53:::hostedzone/{call.params['HostedZoneId'].split('/')[-1]}"
+    if call.service == "kms":
+        resource = key_arn(call)
+    if call.name == "ssm:GetParameter":
+        resource = regional(call, f"parameter/{call.params.get('Name', '').lstrip('/')}")
     new = created(call)
     for arn, tags in named(call) + [(arn, {}) for arn in new] or [(resource, {})]:
-        yield prefix + call.operation, arn, {f"aws:ResourceTag/{key}": value for key, value in tags.items()}
+        yield prefix + call.operation, arn, {f"aws:ResourceTag/{key}": value for key, value in tags.items()} | network_of(call, arn)
     if call.params.get("Tags") and call.operation.startswith("Create"):
         tagging = {"elasticloadbalancing": "AddTags", "iam": "Tag" + call.operation.removeprefix("Create")}.get(call.service)
         if tagging:
@@ -107,6 +124,24 @@ def path(call, kind, name):
     return next((one.path for one in there if one.name == name), None) or call.params.get("Path") or "/"
 
 
+def key_arn(call):
+    """Policies name a key by its ARN, whatever the request calls it. A key's own policy is taken to leave the decision to IAM."""
+    name = call.params.get("KeyId", "*")
+    kms = kms_backends[call.account][call.response.region]
+    alias = kms.get_alias_name(name)
+    return next((key.arn for key in kms.keys.values() if name == key.id or alias in key.aliases), name)
+
+
+def network_of(call, arn):
+    """`ec2:Vpc`, which only these kinds of things have."""
+    kind, _, name = arn.rpartition(":")[2].partition("/")
+    if call.service != "ec2" or kind not in ("subnet", "security-group", "route-table", "network-interface"):
+        return {}
+    places = [call.ec2.route_tables, call.ec2.enis, *call.ec2.subnets.values(), *call.ec2.groups.values()]
+    vpc = next((place[name].vpc_id for place in places if name in place), None)
+    return {"ec2:Vpc": regional(call, f"vpc/{vpc}")} if vpc else {}
+
+
 def regional(call, path):
     return f"arn:aws:{call.service}:{call.response.region}:{call.account}:{path}"
 
@@ -115,7 +150,13 @@ def named(call):
     """ARN and tags of each thing that the request names: AWS looks at one after the other. Describing is about nothing in particular."""
     if call.operation.startswith("Describe"):
         return []
-    names = [name for value in call.params.values() for name in listed(value) if isinstance(name, str)]
+    values = list(call.params.values())
+    if call.name == "RunInstances":
+        values += [value for card in call.params.get("NetworkInterfaces", []) for value in card.values()]
+    elif call.name in ("CreateRoute", "ReplaceRoute"):
+        # Not what the route leads to.
+        values = [call.params.get("RouteTableId")]
+    names = [name for value in values for name in listed(value) if isinstance(name, str)]
     if call.service == "ec2":
         ids = filter(None, (re.fullmatch(r"([a-z]+)-[0-9a-f]{8,}", name) for name in names))
         return [(regional(call, f"{KINDS.get(id[1], id[1])}/{id[0]}"), call.ec2.tags.get(id[0], {})) for id in ids]
@@ -156,5 +197,6 @@ def denial(call, who, action, resource, reason):
     if action == "iam:CreateServiceLinkedRole" and call.service == "ec2":
         return Refusal("AuthFailure.ServiceLinkedRoleCreationNotPermitted", "The provided credentials do not have permission to create "
                        "the service-linked role for EC2 Spot Instances.", 403)
-    code = {"ec2": "UnauthorizedOperation", "ssm": "AccessDeniedException", "servicequotas": "AccessDeniedException"}.get(call.service, "AccessDenied")
+    codes = {"ec2": "UnauthorizedOperation"} | dict.fromkeys(("kms", "servicequotas", "ssm"), "AccessDeniedException")
+    code = codes.get(call.service, "AccessDenied")
     return Refusal(code, message, 403)
