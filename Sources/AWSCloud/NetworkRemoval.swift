@@ -185,17 +185,17 @@ struct NetworkRemoval: Sendable {
             // A role without its profile is what a run has left that was killed in between. Permissions that people gave it
             // are theirs to take away, and AWS says so.
             do {
-                try await deleteRole(name)
+                try await deleteRole(name, patience: role == .controlPlane ? Duration.zero : nil)
             } catch let error as AWSError where error.code == "DeleteConflict" && role == .controlPlane {
-                // A run may have been killed before it noted them.
+                // A run may have been killed before it noted them. Waiting cannot help with those, so only the second try waits.
                 try await cloud.revoke(keepers, from: name)
                 try await deleteRole(name)
             }
         }
     }
 
-    private func deleteRole(_ name: String) async throws {
-        try await cloud.unlessDone("NoSuchEntity") { _ = try await aws.send(IAM.DeleteRoleRequest(roleName: name)) }
+    private func deleteRole(_ name: String, patience: Duration? = nil) async throws {
+        try await cloud.unlessDone("NoSuchEntity") { _ = try await aws.send(IAM.DeleteRoleRequest(roleName: name), patience: patience) }
     }
 
     /// Also those that a run has left that was killed before it noted them.

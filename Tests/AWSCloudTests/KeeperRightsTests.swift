@@ -82,15 +82,77 @@ struct KeeperRightsTests {
         #expect(withSubnet.count < 10_240 - 1_100)
     }
 
-    /// The double judges neither S3 nor KMS.
-    @Test func `Of store and key it has only its own cluster's part`() throws {
-        let documents: [String] = try AWSNetworkDesign(Self.spec).permitted.map {
-            try RolePermissions.document(for: $0, cluster: Sample.identity, region: "us-east-1")
+    @Test func `In others' subnets it changes the routes of that VPC, and of no other`() async throws {
+        let account = try await Account()
+        let foreign = try await SharedSubnetsTests.Foreign(account)
+        var spec = try foreign.spec()
+        spec.keeper = Self.spec.keeper
+        _ = try await account.cloud().ensureNetwork(Sample.network(spec))
+        let inside = try await keeper(account)
+        let range = try #require(IPv4CIDR("10.244.2.0/24"))
+        _ = try await inside.createMachine(Sample.machine(Sample.worker, .worker, zone: "us-east-1b"))
+        try await inside.setRoute(Sample.identity, podCIDR: range, machine: Sample.worker)
+        try await inside.deleteRoute(Sample.identity, podCIDR: range)
+
+        let tables: [EC2.RouteTable] = try await account.owner().send(EC2.DescribeRouteTablesRequest()).routeTables
+        let other: EC2.RouteTable? = tables.first { $0.vpcId != foreign.vpc }
+        let removal = EC2.DeleteRouteRequest(destinationCidrBlock: "\(range)", routeTableId: other?.routeTableId)
+        let refused = await #expect(throws: AWSError.self) { _ = try await inside.aws.send(removal) }
+        #expect(refused?.denial?.permission == "ec2:DeleteRoute")
+    }
+
+    @Test func `Of store and key it has only its own cluster's part`() async throws {
+        let account = try await Account()
+        let key: String = try account.server.createKMSKey()
+        var spec = Self.spec
+        spec.keeper?.store = "s3://\(account.server.bucket)/ours"
+        spec.keeper?.kmsKey = key
+        _ = try await account.cloud().ensureNetwork(Sample.network(spec))
+        let aws: AWSAccount = try await keeper(account).aws
+
+        let bucket = try aws.bucket(account.server.bucket)
+        let own: [String] = ["ours/demo/state.json", "ours/.keepers/demo/status.json"]
+        for path in own { _ = try await bucket.put(path, [1]) }
+        try await bucket.delete(own)
+        let image = try await bucket.get("ours/.images/demo/none")
+        #expect(image == nil)
+        for path in ["ours/demo2/state.json", "ours/.images/demo/new", "ours/.backups/demo/new"] {
+            let refused = await #expect(throws: SlipwayError.self) { _ = try await bucket.put(path, [1]) }
+            #expect(refused?.hint?.contains("needs the permission s3:PutObject") == true)
         }
-        let text: String = documents.joined()
-        let objects: [String] = text.split(separator: "\"").filter { $0.hasPrefix("arn:aws:s3:::all/") }.map { String($0.dropFirst(17)) }
-        #expect(text.contains(#""kms:ViaService":"s3.*.amazonaws.com""#))
-        #expect(objects == ["ours/demo/*", "ours/.keepers/demo/*", "ours/.images/demo/*"])
-        #expect(text.contains(#""kms:EncryptionContext:slipway:cluster":"demo""#))
+        await #expect(throws: SlipwayError.self) { _ = try await bucket.get("ours/demo2/secrets.enc") }
+        await #expect(throws: SlipwayError.self) { try await bucket.delete(["ours/demo2/state.json"]) }
+
+        func opening(of cluster: String) async throws -> KMS.DecryptRequest {
+            let context: [String: String] = ["slipway:cluster": cluster]
+            let made = try await account.owner().send(
+                KMS.GenerateDataKeyRequest(encryptionContext: context, keyId: key, keySpec: "AES_256"))
+            return KMS.DecryptRequest(ciphertextBlob: made.ciphertextBlob, encryptionContext: context, keyId: key)
+        }
+        let (ours, theirs) = (try await opening(of: "demo"), try await opening(of: "demo2"))
+        _ = try await aws.send(ours)
+        let refused = await #expect(throws: AWSError.self) { _ = try await aws.send(theirs) }
+        #expect(refused?.denial?.permission == "kms:Decrypt")
+    }
+
+    @Test func `A delete waits once for a policy of somebody else, and removes one of the keeper that no run noted`() async throws {
+        let account = try await Account()
+        let before = try await account.listing()
+        let owner = try account.owner()
+        _ = try await account.cloud().ensureNetwork(Sample.network())
+        let document: String = try RolePermissions.document(for: "keeper-record", cluster: Sample.identity, region: "us-east-1")
+        for name in ["theirs", RolePermissions.name("keeper-record")] {
+            _ = try await owner.send(IAM.PutRolePolicyRequest(policyDocument: document, policyName: name, roleName: Self.role))
+        }
+        let cloud = try account.cloud()
+        await #expect(throws: SlipwayError.self) { try await cloud.deleteNetwork(Sample.identity) }
+        // A minute's wait has ten tries.
+        let tries: Int = cloud.aws.tries["IAM.DeleteRole"] ?? 0
+        #expect(tries >= 10 && tries < 20)
+
+        _ = try await owner.send(IAM.DeleteRolePolicyRequest(policyName: "theirs", roleName: Self.role))
+        try await account.cloud().deleteNetwork(Sample.identity)
+        let after = try await account.listing()
+        #expect(after == before)
     }
 }
