@@ -6,7 +6,7 @@ from desired import backends
 from moto.ec2.models import ec2_backends
 
 PUBLIC_RANGE = ipaddress.ip_network("198.51.100.0/24")
-# Where the internet has files for machines.
+# Where the internet has files for machines, and AWS' API.
 *_PUBLIC, PUBLISHER = map(str, PUBLIC_RANGE.hosts())
 
 

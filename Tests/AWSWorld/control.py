@@ -6,6 +6,7 @@ import traceback
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import host
+import refusals
 from network import HOST_LINK
 
 
@@ -142,6 +143,7 @@ COMMANDS = {
     ("GET", "/machines"): machines,
     ("GET", "/calls"): lambda world, api, body: api.counts(),
     ("GET", "/log"): lambda world, api, body: list(api.calls),
+    ("GET", "/denials"): lambda world, api, body: list(refusals.moto_limits.policy.denials),
     ("GET", "/targets"): targets,
     ("GET", "/problems"): lambda world, api, body: list(world.problems),
     ("POST", "/settle"): settle,

@@ -68,6 +68,8 @@ class Machine:
     memory: int | None
     cpus: int | None
     reboots: int
+    # The ARN of its instance profile's role.
+    role: str | None
 
     @property
     def link(self):
@@ -248,6 +250,8 @@ def _read_machines(world, backend):
             continue
         pair = backend.key_pairs.get(instance.key_name) if instance.key_name else None
         kind = INSTANCE_TYPES.get(instance.instance_type, {})
+        association = backend.iam_instance_profile_associations.get(instance.id)
+        roles = association.iam_instance_profile.roles if association else []
         memory = kind.get("MemoryInfo", {}).get("SizeInMiB")
         world.machines[instance.id] = Machine(
             id=instance.id, state=instance.state, vpc=world.subnets[subnet].vpc, subnet=subnet, address=interface.private_ip_address,
@@ -257,7 +261,8 @@ def _read_machines(world, backend):
             user_data=base64.b64decode(str(instance.user_data)) if instance.user_data else b"",
             key_name=instance.key_name, public_key=pair.public_key.strip() if pair and pair.material_public else None,
             hostname=instance.private_dns_name.split(".")[0], memory=memory << 20 if memory else None,
-            cpus=kind.get("VCpuInfo", {}).get("DefaultVCpus"), reboots=getattr(instance, "world_reboots", 0))
+            cpus=kind.get("VCpuInfo", {}).get("DefaultVCpus"), reboots=getattr(instance, "world_reboots", 0),
+            role=roles[0].arn if roles else None)
         if instance.state != "terminated":
             world.names[instance.private_dns_name] = interface.private_ip_address
 

@@ -47,8 +47,8 @@ class RealMachine:
 
     # ---- disk
 
-    def lay_disk(self, machine, world):
-        """Its disk as the instance's first boot finds it."""
+    def lay_disk(self, machine, world, endpoints):
+        """Its disk as the instance's first boot finds it. `endpoints`: variables that say where AWS is in this world."""
         os.makedirs(f"{self.folder}/root/upper")
         os.chmod(f"{self.folder}/root/upper", 0o755)
         os.makedirs(f"{self.folder}/root/work")
@@ -70,6 +70,8 @@ class RealMachine:
             "/etc/hosts": f"127.0.0.1 localhost\n{machine.address} {machine.hostname}\n",
             "/etc/resolv.conf": f"nameserver {world.vpcs[machine.vpc].resolver}\noptions timeout:1\n",
             "/etc/machine-id": hashlib.sha256(machine.id.encode()).hexdigest()[:32] + "\n",
+            "/etc/systemd/system/slipway-keeper.service.d/world.conf":
+                "[Service]\n" + "".join(f"Environment={name}={url}\n" for name, url in endpoints.items()),
         }
         for path, content in files.items():
             host.write(f"{self.folder}/root/upper{path}", content)

@@ -48,27 +48,27 @@ class Edge:
         network = ipaddress.ip_network(f"{host_address}/30", strict=False)
         self.address = next(str(a) for a in network.hosts() if str(a) != host_address)
         self.routes = {}
-        self.servers = []
 
     def up(self):
         host.make_namespace(EDGE)
         host.set_in(EDGE, ROUTER_SETTINGS)
         host.run("nft", "-f", "-", text=EDGE_FILTER, namespace=EDGE)
         host.run("ip", "link", "add", HOST_LINK, "type", "veth", "peer", "name", "host", "netns", f"{host.NAMESPACES}/{EDGE}")
-        host.ip_batch(EDGE, ["link set lo up", f"address add {self.address}/30 dev host", "link set host up"])
+        host.ip_batch(EDGE, [
+            "link set lo up", f"address add {PUBLISHER}/32 dev lo", f"address add {self.address}/30 dev host", "link set host up"])
         host.ip_batch(None, [
             f"address add {self.host_address}/30 dev {HOST_LINK}", f"link set {HOST_LINK} up",
             f"route add {PUBLIC_RANGE} via {self.address} dev {HOST_LINK} src {self.host_address}"])
 
     def publish(self, folder):
-        """Serves a folder in the edge, at an address that no machine gets."""
-        if not self.servers:
-            host.ip_batch(EDGE, [f"address add {PUBLISHER}/32 dev lo"])
         handler = functools.partial(QuietFiles, directory=folder)
-        server = host.in_namespace(EDGE, lambda: ThreadingHTTPServer((PUBLISHER, 0), handler))
+        return self.serve(lambda address: ThreadingHTTPServer((address, 0), handler))
+
+    def serve(self, make):
+        """Runs the server that `make` gives for an address of the internet, which no machine gets. Gives its URL."""
+        server = host.in_namespace(EDGE, lambda: make(PUBLISHER))
         server.daemon_threads = True
         threading.Thread(target=server.serve_forever, daemon=True).start()
-        self.servers.append(server)
         return f"http://{PUBLISHER}:{server.server_port}"
 
     def route(self, wanted):

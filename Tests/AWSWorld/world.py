@@ -6,9 +6,13 @@ import threading
 import time
 import traceback
 
+from werkzeug.serving import make_server
+
 import desired
 import host
+import metadata
 from addresses import Addresses
+from api import QuietHandler
 from health import Health
 from machine import REBOOT_STATUS, RealMachine
 from names import HostsFile, Resolver
@@ -28,6 +32,7 @@ class RealWorld:
         self.machines = {}
         self.routers = {}
         self.resolvers = {}
+        self.metadata = {}
         self.networks_made = 0
         # Ids of machines whose link a test has cut.
         self.cut = set()
@@ -77,6 +82,7 @@ class RealWorld:
         self.api = api
         self.quiet = False
         self.edge.up()
+        self.api_url = self.edge.serve(lambda address: make_server(address, 0, api, threaded=True, request_handler=QuietHandler))
         self.thread = threading.Thread(target=self._loop, daemon=True)
         self.thread.start()
 
@@ -200,6 +206,9 @@ class RealWorld:
         if real.id not in router.links:
             host.make_namespace(real.namespace)
             router.connect(machine, self.told, real.namespace)
+            with self.api.turn:
+                documents = metadata.documents(machine)
+            self.metadata[real.id] = metadata.Metadata(real.namespace, documents)
 
     def _disconnect(self, real):
         for router in self.routers.values():
@@ -207,7 +216,7 @@ class RealWorld:
 
     def _start(self, real, machine):
         if not os.path.exists(real.folder):
-            real.lay_disk(machine, self.told)
+            real.lay_disk(machine, self.told, {"AWS_ENDPOINT_URL": self.api_url, "AWS_EC2_METADATA_SERVICE_ENDPOINT": metadata.URL})
         real.start(machine)
 
     def _stop(self, real):
@@ -223,6 +232,8 @@ class RealWorld:
 
     def _terminate(self, real):
         real.kill()
+        if service := self.metadata.pop(real.id, None):
+            service.close()
         host.remove_namespace(real.namespace)
         real.remove_disk()
         self.machines.pop(real.id, None)

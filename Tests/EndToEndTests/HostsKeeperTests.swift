@@ -15,7 +15,7 @@ struct HostsKeeperTests {
     @Test("of three keepers on the control plane one works, another takes over, and they go with the field and with the cluster")
     func keepersTakeTurns() async throws {
         try await onBench { bench in
-            let digest = try await offerPackage(bench)
+            let digest = try await bench.offerPackage()
             try await HostsWorld.with(bench, hosts: Host.controlPlane + [.w3]) { world in
                 try await withServers(world) { variables in try await story(world, variables: variables, digest: digest) }
             }
@@ -132,31 +132,4 @@ struct HostsKeeperTests {
             fileServer.send(SIGTERM)
         }
     }
-
-    /// Lays `files/slipway.deb`: the package of `make test-long`, or else one of the program under test with Swift's libraries.
-    /// - Returns: its digest.
-    private func offerPackage(_ bench: Bench) async throws -> String {
-        let arguments: [String] = ["-euc", Self.pack, "pack", bench.folder, bench.binary, Setup.environment["SLIPWAY_TEST_PACKAGE"] ?? ""]
-        return String(try await bench.run("sh", arguments).expect(0).output.prefix(64))
-    }
-
-    private static let pack = #"""
-        umask 022
-        mkdir -p "$1/files"
-        if [ -n "$3" ]; then
-            cp "$3" "$1/files/slipway.deb"
-        else
-            stage=$1/stage
-            mkdir -p "$stage/DEBIAN" "$stage/usr/bin" "$stage/usr/lib"
-            printf 'Package: slipway\nVersion: 0\nArchitecture: all\nMaintainer: test\nDescription: test\n' >"$stage/DEBIAN/control"
-            strip -o "$stage/usr/lib/slipway" "$2"
-            ldd "$2" | awk '$3 ~ /\/swift\// { print $3 }' | xargs --no-run-if-empty cp --target-directory "$stage/usr/lib"
-            printf '%s\n' '#!/bin/sh' 'export LD_LIBRARY_PATH="${0%/*}/../lib"' 'exec "$LD_LIBRARY_PATH/slipway" "$@"' \
-                >"$stage/usr/bin/slipway"
-            chmod 755 "$stage/usr/bin/slipway"
-            dpkg-deb -Znone --build "$stage" "$1/files/slipway.deb" >&2
-            rm -r "$stage"
-        fi
-        sha256sum "$1/files/slipway.deb"
-        """#
 }

@@ -8,6 +8,8 @@ struct Store: Sendable {
     let name: String
     /// Where its clusters are on AWS: programs find its names and its API.
     var world: AWSWorld?
+    /// They win over all others, for example to name a bucket instead of the folder.
+    var variables: [String: String] = [:]
 
     init(bench: Bench, name: String, world: AWSWorld? = nil) {
         self.bench = bench
@@ -30,7 +32,10 @@ struct Store: Sendable {
     var path: String { "\(bench.folder)/\(name)" }
     var environment: [String: String] {
         // On AWS it may do what the documented policy permits, and nothing else.
-        ["SLIPWAY_STATE": path].merging(world == nil ? [:] : ["AWS_ACCESS_KEY_ID": S3Server.operatorKey]) { $1 }
+        let usual: [String: String] = ["SLIPWAY_STATE": path].merging(world == nil ? [:] : ["AWS_ACCESS_KEY_ID": S3Server.operatorKey]) {
+            $1
+        }
+        return usual.merging(variables) { $1 }
     }
 
     func folder(of cluster: String) -> String { "\(path)/\(cluster)" }

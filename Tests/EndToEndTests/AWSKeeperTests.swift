@@ -1,0 +1,172 @@
+import Foundation
+import TestSupport
+import Testing
+
+/// `spec.keeper` on AWS, with nothing but the control plane's role: `make test-long`.
+@Suite(
+    "AWSKeeperTests", .serialized, .bench("aws-keeper"),
+    .enabled(if: AWSWorld.mayRun, Comment(rawValue: AWSWorld.missing ?? "")))
+struct AWSKeeperTests {
+    private static let name = AWSCluster.name
+    private static let location = "s3://clusters/slipway"
+
+    @Test("the keeper on the control plane replaces a terminated worker by itself, and a delete leaves only logs and the lock")
+    func aWorkerComesBack() async throws {
+        try await onBench { bench in
+            let digest = try await bench.offerPackage()
+            try await AWSWorld.with(bench) { world in
+                do {
+                    try await story(world, digest: digest)
+                } catch {
+                    // The machines go with the world.
+                    await tellWhy(world)
+                    throw error
+                }
+            }
+        }
+    }
+
+    private func story(_ world: AWSWorld, digest: String) async throws {
+        var store = Store(bench: world.bench, name: "state-keeper", world: world)
+        let key: String = try await makeBucketAndKey(AWSCluster(store: store, world: world))
+        store.variables = ["SLIPWAY_STATE": Self.location, "SLIPWAY_KMS_KEY": key, "AWS_REGION": "us-east-1"]
+        let cluster = AWSCluster(store: store, world: world)
+        let before = try await cluster.listing()
+
+        let assets = try await world.publish(world.bench.mirror)
+        let files = try await world.publish("\(world.bench.folder)/files")
+        try await cluster.create(
+            """
+            apiVersion: slipway.dev/v1alpha1
+            kind: Cluster
+            metadata: {name: \(Self.name)}
+            spec:
+              cloud: {provider: aws}
+              access: {api: [10.0.0.0/8], ssh: [10.0.0.0/8]}
+              controlPlane: {zones: [us-east-1a], count: 1}
+              pools:
+                - {name: nodes, zones: [us-east-1a], count: 1}
+              assets: {source: "\(assets)"}
+              keeper: {package: "\(files)/slipway.deb", sha256: "\(digest)", store: "\(Self.location)", kmsKey: "\(key)"}
+
+            """)
+        try await expectWatching(cluster)
+        try await expectWorkerReplaced(cluster)
+        try await expectWatching(cluster)
+        try await expectNoDenial(world)
+
+        try await cluster.delete()
+        let after = try await cluster.listing()
+        try check(after == before, "the account is not as it was:\n\(after)")
+        let objects: String = try await cluster.python(
+            "for one in boto3.resource('s3').Bucket('clusters').objects.all(): print(one.key)")
+        let own = "slipway/\(Self.name)"
+        let left: [String] = objects.split(separator: "\n").map { String($0) }.filter { !$0.hasPrefix("\(own)/runs/") }
+        try check(left == ["\(own)/lock.json"], "besides the logs of runs the bucket has \(left)")
+    }
+
+    /// Another key encrypts the bucket, so the role needs its rights through S3 as well.
+    /// - Returns: the ARN of the key for the secrets.
+    private func makeBucketAndKey(_ cluster: AWSCluster) async throws -> String {
+        try await cluster.python(
+            """
+            s3, kms = boto3.client("s3", region_name="us-east-1"), boto3.client("kms", region_name="us-east-1")
+            of_bucket, of_secrets = (kms.create_key()["KeyMetadata"]["Arn"] for _ in range(2))
+            s3.create_bucket(Bucket="clusters")
+            rule = {"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "aws:kms", "KMSMasterKeyID": of_bucket}}
+            s3.put_bucket_encryption(Bucket="clusters", ServerSideEncryptionConfiguration={"Rules": [rule]})
+            print(of_secrets, end="")
+            """)
+    }
+
+    /// Slipway does not run on the operator's side from the termination until the new node is ready.
+    private func expectWorkerReplaced(_ cluster: AWSCluster) async throws {
+        let (store, world) = (cluster.store, cluster.world)
+        let machines: [Store.Machine] = try await store.machines(Self.name)
+        let lost = try machines.worker
+        let control: String = try instance(of: try machines.control)
+        let id: String = try instance(of: lost)
+        try await cluster.python("boto3.client('ec2', region_name='us-east-1').terminate_instances(InstanceIds=['\(id)'])")
+        let terminated = ContinuousClock.now
+        _ = try await until(every: .seconds(1), "the keeper has replaced \(lost.name)") { () async throws -> Bool? in
+            try await expectNoDenial(world)
+            let said: String = try await journal(of: control, in: world)
+            try check(!said.contains("could not replace"), "the keeper could not replace \(lost.name)")
+            return said.contains("done: replace \(lost.name)") ? true : nil
+        }
+        let took: Double = seconds(since: terminated)
+        let nodes: String = try await store.kubectl(
+            Self.name, "get", "nodes", "-l", "slipway.dev/pool=nodes", "-o",
+            #"jsonpath={range .items[*]}{.metadata.name} {.status.conditions[?(@.type=="Ready")].status} {end}"#)
+        let words: [String] = nodes.split(separator: " ").map { String($0) }
+        try check(words.count == 2 && words[0] != lost.name && words[1] == "True", "the pool's nodes are: \(nodes)")
+        world.bench.say("from a terminated worker to a ready node: \(text(took))")
+    }
+
+    private struct Clusters: Decodable {
+        struct Keeper: Decodable {
+            var phase: String
+            var detail: String
+        }
+        struct Item: Decodable { var keeper: Keeper? }
+        var items: [Item]
+    }
+
+    /// As the operator sees it.
+    private func expectWatching(_ cluster: AWSCluster) async throws {
+        var last = "nothing"
+        _ = try await until(within: .seconds(180), every: .seconds(3), "the keeper is watching; it says \(last)") {
+            () async throws -> Bool? in
+            let listed = try await cluster.store.slipway("get", "clusters", "-o", "json").expect(0).json(Clusters.self)
+            guard let keeper = listed.items.first?.keeper else { return nil }
+            last = "\(keeper.phase): \(keeper.detail)"
+            return keeper.phase == "watching" ? true : nil
+        }
+        let report = try await cluster.store.validate(Self.name, wait: "5m")
+        try check(report.isHealthy, "the cluster is not healthy:\(report.text)")
+        try check(report.conditions.contains { $0.name == "keeper" }, "validate has no condition for the keeper")
+    }
+
+    /// Also one that the keeper does without.
+    private func expectNoDenial(_ world: AWSWorld) async throws {
+        let denied: [String] = try await world.ask("denials", as: [String].self).filter { $0.contains(":assumed-role/") }
+        try check(denied.isEmpty, "the role lacks a right:\n\(denied.joined(separator: "\n"))")
+    }
+
+    private func instance(of machine: Store.Machine) throws -> String {
+        String(try unwrap(machine.providerID?.split(separator: "/").last, "\(machine.name) has no id"))
+    }
+
+    // MARK: Behind the API's back
+
+    private struct Ran: Decodable {
+        var output: String
+        var errors: String
+    }
+
+    private struct Instance: Decodable { var real: String }
+
+    private func journal(of instance: String, in world: AWSWorld) async throws -> String {
+        let script = "journalctl --quiet --no-pager --all --unit slipway-keeper"
+        let ran = try await world.tell("run", #"{"machine": "\#(instance)", "script": "\#(script)"}"#).json(Ran.self)
+        return ran.output + ran.errors
+    }
+
+    private func tellWhy(_ world: AWSWorld) async {
+        let bench = world.bench
+        let instances: [String: Instance] = (try? await world.ask("machines", as: [String: Instance].self)) ?? [:]
+        try? FileManager.default.createDirectory(atPath: bench.artifacts, withIntermediateDirectories: true)
+        for (id, instance) in instances where instance.real == "running" {
+            guard let said = try? await journal(of: id, in: world), !said.isEmpty else { continue }
+            let path = "\(bench.artifacts)/keeper-\(id).journal"
+            try? Data(said.utf8).write(to: URL(filePath: path))
+            bench.say("the keeper's journal on \(id), whole in \(path):")
+            for line in said.split(separator: "\n").suffix(60) { bench.say("| \(line)") }
+        }
+        for verb in ["denials", "problems"] {
+            let lines: [String] = (try? await world.ask(verb, as: [String].self)) ?? ["the world does not answer"]
+            bench.say("the world's \(verb): \(lines.count)")
+            for line in lines { bench.say("| \(line)") }
+        }
+    }
+}
