@@ -41,8 +41,9 @@ if [ -e /etc/slipway/content.json ]; then
 fi
 
 issuers=
-if [ -e /etc/systemd/system/kube-apiserver.service ]; then
-    issuers=$(sed -n 's/^ *"\{0,1\}--service-account-issuer=\([^" ]*\).*/\1/p' /etc/systemd/system/kube-apiserver.service |
+# A host may have its owner's unit of this name.
+if grep -qs ' /etc/systemd/system/kube-apiserver[.]service$' /etc/slipway/content.sha256; then
+    issuers=$(sed -n 's/^ *"\{0,1\}--service-account-issuer=\([^" ]*\).*/\1/p' /etc/systemd/system/kube-apiserver.service 2>/dev/null |
         while read -r url; do printf '"%s",' "$(json "$url")"; done)
 fi
 

@@ -155,6 +155,9 @@ import Testing
         let flags: [String] = issuers.map { UnitQuoting.argument("--service-account-issuer=\($0)") }
         try folder.write("ExecStart=server \\\n    " + flags.joined(separator: " \\\n    ") + "\n", to: "units/kube-apiserver.service")
         let script = moved(ObservationScript.text).replacing("/etc/systemd/system", with: "\(folder.path)/units")
+        let foreign = try ObservationScript.facts(from: try await Shell.run(script).output)
+        #expect(foreign.issuers == nil)
+        try folder.write("0123abcd  \(folder.path)/units/kube-apiserver.service\n", to: "etc/content.sha256")
         let facts = try ObservationScript.facts(from: try await Shell.run(script).output)
         #expect(facts.issuers == issuers)
     }

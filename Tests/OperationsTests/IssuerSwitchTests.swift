@@ -78,6 +78,9 @@ import Testing
             context.recovery = RecoveryRequest()
             _ = try await UpdateCluster(context)("demo", yes: true) { _ in }
             #expect(Self.issuers(in: bench.world) == before)
+            let providers: [String] = try await bench.state().issuerNote.providers
+            let uid = try await bench.uid
+            #expect(providers == ["https://one.example.com/\(uid)", "https://two.example.com/\(uid)"])
         }
     }
 

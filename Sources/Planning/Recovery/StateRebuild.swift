@@ -127,6 +127,9 @@ public struct StateRebuild: Sendable {
         var note = state.issuerNote
         note.accepted = []
         for url in all where !note.accepted.contains(url) { note.accepted.append(url) }
+        // The next plan notes where the spec's own is published.
+        let own: String? = TokenIssuer(state.desired.spec, uid: state.uid)?.url
+        note.providers = note.accepted.filter { $0 != TokenIssuer.inCluster && $0 != own }
         if note != state.issuerNote { state.issuers = note }
     }
 
