@@ -246,7 +246,7 @@ import Testing
                 guard change.contains("try-restart") || change.hasPrefix("joinEndpoint") else { return nil }
                 return SlipwayError(.failed, doing: "testing", cause: "the line is down", retry: .transient)
             }
-            try await expectError(.failed) { try await bench.update(Self.restarting()) }
+            await #expect(throws: RunFailure.self) { try await bench.update(Self.restarting()) }
             let left: [String] = Array(Self.controlPlane.dropFirst())
             #expect(try await endpoint(bench) == left)
         }

@@ -421,10 +421,12 @@ import Testing
             #expect(try await bench.turn(keeper, times: 2) == .needsPerson)
             try keeper.scaler.wish("nodes") { try $0.grow(by: 1) }
             try await bench.turn(keeper)
-            #expect(try await taken(bench) == [11, 12, 13], "\(keeper.status.detail)")
+            let grown = try await taken(bench)
+            #expect(grown == [11, 12, 13], "\(keeper.status.detail)")
             #expect(try await bench.turn(keeper) == .needsPerson)
             _ = try await bench.update()
-            #expect(try await taken(bench) == [12, 13, 11])
+            let updated = try await taken(bench)
+            #expect(updated == [12, 13, 11])
         }
     }
 
