@@ -59,7 +59,10 @@ extension MachineDriver {
                 try await execute(effects, on: machine, state: state, context: context)
             }
         } else {
-            try await execute(effects, on: machine, state: state, context: context)
+            // The plan starts etcd after this step. Until then an API server that runs cannot get healthy.
+            let lacksEtcd: Bool = ["inactive", "failed"].contains(facts.services[.etcd] ?? "")
+            let hasAPIServer: Bool = ["active", "activating"].contains(facts.services[.apiserver] ?? "")
+            try await execute(effects, waits: !(lacksEtcd && hasAPIServer), on: machine, state: state, context: context)
         }
         let manifest = ContentManifest(
             content, delivered: files, keeping: kept, certificatesUntil: expiries.min().map { Int($0.timeIntervalSince1970) },
@@ -71,18 +74,21 @@ extension MachineDriver {
     }
 
     /// Restarts only what runs: on a new machine nothing does yet.
-    private func execute(_ effects: ContentEffects, on machine: String, state: ClusterState, context: StepContext) async throws {
+    private func execute(
+        _ effects: ContentEffects, waits: Bool = true, on machine: String, state: ClusterState, context: StepContext
+    ) async throws {
+        let restart: String = waits ? "systemctl try-restart" : "systemctl --no-block try-restart"
         var lines: [String] = ["set -eu"] + effects.removals
         if effects.reloadsUnits { lines.append("systemctl daemon-reload") }
         for service in effects.reload { lines.append("systemctl try-reload-or-restart \(service.unit)") }
         // All at once, and systemd keeps their order: an API server ends only when those that watch it do.
-        if !effects.restart.isEmpty { lines.append("systemctl try-restart \(effects.restart.map(\.unit).joined(separator: " "))") }
+        if !effects.restart.isEmpty { lines.append("\(restart) \(effects.restart.map(\.unit).joined(separator: " "))") }
         for unit in effects.starts { lines.append("systemctl restart \(unit)") }
         guard lines.count > 1 else { return }
         if !effects.restart.isEmpty { context.progress("applying: " + effects.restart.map(\.rawValue).joined(separator: ", ")) }
         try await login.run(
             lines.joined(separator: "\n"), on: machine, state: state, doing: "applying what changed", timeout: .seconds(300))
-        guard !effects.restart.isEmpty else { return }
+        guard waits, !effects.restart.isEmpty else { return }
         // Whoever waits for this machine's turn to be over relies on it.
         try await serviceStart.waitUntilHealthy(effects.restart, running: true, on: machine, state: state, context: context)
     }
