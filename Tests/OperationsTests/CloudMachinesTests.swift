@@ -247,8 +247,8 @@ import Testing
                 return SlipwayError(.failed, doing: "testing", cause: "the line is down", retry: .transient)
             }
             await #expect(throws: RunFailure.self) { try await bench.update(Self.restarting()) }
-            let left: [String] = Array(Self.controlPlane.dropFirst())
-            #expect(try await endpoint(bench) == left)
+            let inside = try await endpoint(bench)
+            #expect(inside == Array(Self.controlPlane.dropFirst()))
         }
     }
 

@@ -45,6 +45,16 @@ import Testing
         #expect(rebuilt.lost == [] && rebuilt.remarks == [])
     }
 
+    @Test func aCutCreateIsNotRefusedForItsIssuer() throws {
+        var facts = HostFacts(specDigest: "0000", services: [:])
+        facts.issuers = ["https://one.example.com/0011aabb", TokenIssuer.inCluster]
+        var seen = cloud(entries)
+        let formed: ClusterState = try rebuild(seen).state
+        #expect(throws: SlipwayError.self) { try StepsBack.checkIssuers(of: "any", facts, state: formed) }
+        seen.network?.tags = [:]
+        try StepsBack.checkIssuers(of: "any", facts, state: try rebuild(seen).state)
+    }
+
     @Test func aCutCreateKeepsItsMark() throws {
         var seen = cloud([])
         seen.network?.tags = [Tag.etcdMark: "initialising t demo-control-plane-a-1"]

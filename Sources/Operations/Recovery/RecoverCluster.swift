@@ -123,6 +123,13 @@ public struct RecoverCluster: Sendable {
             _ = try await context.infrastructure(strict).cloud.observe(cluster)
         }
         var state = rebuilt.state
+        if let noted = old?.issuers {
+            // No machine knows where issuers were published.
+            var note = state.issuerNote
+            note.providers = noted.providers + note.providers.filter { !noted.providers.contains($0) }
+            note.stores = noted.stores
+            state.issuers = note
+        }
         // Its tags were found there.
         state.account = try await infrastructure.cloud.account()
         context.sayIfCreated(try await session.rebuild(state, secrets: secrets.encoded()))

@@ -59,6 +59,8 @@ public enum StepsBack {
     /// A switch of the issuer leaves no new machine either. That copy would have API servers refuse the tokens that pods have.
     /// - Throws: `.refused` when the machine's API server has settled on an issuer that the state does not know.
     public static func checkIssuers(of machine: String, _ facts: HostFacts?, state: ClusterState) throws {
+        // Until then there are no tokens, and a recovery reads no issuers.
+        guard state.etcd.isInitialised else { return }
         let known: [String] = state.issuerNote.accepted
         guard let issuer = facts?.settledIssuers.first(where: { !known.contains($0) }) else { return }
         throw SlipwayError(
