@@ -36,7 +36,7 @@ extension Planner {
         input.unneeded = unneeded
         input.drain.timeout = min(longestDrain, input.desired.spec.pools[index].update.drainTimeout)
         var size: Int = max(present, change.size ?? 0) - unneeded.count
-        if change.kind == .grow, input.borrowsHosts {
+        if change.kind == .grow, !input.desired.spec.cloud.provider.traits.makesMachines {
             // A host that has lost its receipt is its owner's: the pool grows beside it, and does not claim it again.
             let lost: [MachineDesign] = input.state.machines.values.filter { $0.isLost(seen: input.seen.machines[$0.design.name]) }
                 .map(\.design).filter { $0.pool == change.pool && !change.made.contains($0.name) }
