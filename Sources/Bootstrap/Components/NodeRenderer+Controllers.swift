@@ -15,6 +15,9 @@ extension NodeRenderer {
         command.flag("cluster-name", input.cluster.name)
         command.flag("cluster-signing-cert-file", NodePaths.issuer)
         command.flag("cluster-signing-key-file", NodePaths.authorityKey)
+        // It gets an account and a token for each controller. At the usual 20 requests a second, new nodes wait seconds for that.
+        command.flag("kube-api-burst", 150)
+        command.flag("kube-api-qps", 100)
         command.flag("kubeconfig", kubeconfig)
         command.flag("leader-elect", true)
         if gates.closesInsecurePorts { command.flag("port", 0) }
