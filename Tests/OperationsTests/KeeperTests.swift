@@ -162,6 +162,30 @@ import Testing
         }
     }
 
+    @Test func itReplacesNothingBesideFilesOfANewerProgram() async throws {
+        try await withCluster { bench throws in
+            bench.world.machine(Bench.controlPlaneNode) { $0.release = "9.1.0" }
+            let keeper = bench.keeper()
+            bench.remove(Bench.worker)
+            let phase = try await bench.turn(keeper, times: 3)
+            #expect(phase == .needsPerson && keeper.status.detail.contains("Slipway 9.1.0"), "\(keeper.status.detail)")
+            #expect(bench.world.changes.all.isEmpty)
+        }
+    }
+
+    /// As after an update of the package that writes other files.
+    @Test func itRepairsBesideFilesOfAnOlderProgram() async throws {
+        try await withCluster { bench throws in
+            bench.world.machine(Bench.controlPlaneNode) { $0.specDigest = "0123abcd" }
+            let keeper = bench.keeper()
+            bench.remove(Bench.worker)
+            let phase = try await bench.turn(keeper, times: 2)
+            #expect(phase == .watching, "\(keeper.status.detail)")
+            #expect(bench.world.changes.all("createMachine").count == 1)
+            #expect(bench.world.with { $0.machines[Bench.controlPlaneNode]?.specDigest } == "0123abcd")
+        }
+    }
+
     @Test func aPauseEndsByResumeAndByItself() async throws {
         try await withCluster { bench throws in
             let (keeper, pause) = (bench.keeper(), PauseKeeper(bench.context))
