@@ -253,7 +253,7 @@ struct HighAvailabilityTests {
         }
     }
 
-    @Test("a pool and the control plane move to another instance type and no request fails")
+    @Test("a pool moves to another instance type, the control plane is rolled, and no request fails")
     func noRequestFailsInARoll() async throws {
         try await onHA { cluster in
             _ = try await cluster.kubectl("delete", "deployment", "spread", "heavy", "--ignore-not-found")

@@ -1,5 +1,6 @@
 import ClusterModel
 import Foundation
+import TestSupport
 
 extension HA {
     /// Set to prove that the measurement sees failures: pods are killed where a drain should have moved them.
@@ -8,19 +9,23 @@ extension HA {
     /// How long packets to a new machine's pods lead nowhere.
     private static let routeDelay = 20.0
 
-    /// Three workers and then all control plane nodes are rolled while somebody asks all the time, and a route comes late.
+    /// Three workers and then the control plane are rolled while somebody asks all the time, and a route comes late. Of the control
+    /// plane it is the node with the API's address, and in the long run all three, to another size.
     func expectRollWithoutFailure() async throws {
         try await store.slipway("update", "cluster", Self.name, "-f", try specFile(workers: 3), "--yes").expect(0)
         let traffic = Traffic(store, cluster: Self.name, clients: "heavy")
         try await traffic.deploy()
         try await expectTooLarge()
         let old = try await names(in: "nodes")
-        try await store.slipway("replace", "-f", try specFile(workers: 3, type: "local.medium")).expect(0)
+        let oldControlPlane = try await names(in: "control-plane")
+        let larger = try specFile(workers: 3, type: "local.medium", controlPlaneType: Length.isLong ? "local.medium" : "local.small")
+        try await store.slipway("replace", "-f", larger).expect(0)
         let updated = try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
         try check((updated.output + updated.errors).contains("slipway rolling-update cluster"), "update says nothing of the roll")
         try check(try await names(in: "nodes") == old, "update replaced machines")
 
         var window: ClosedRange<Date>?
+        var replaced = oldControlPlane
         let (all, fewest) = try await traffic.during {
             // The clients' own way is among them by now.
             let known = try await routes()
@@ -32,10 +37,12 @@ extension HA {
                 let kills = "for pid in $(pidof traffic); do kill -9 $pid; done"
                 for machine in old { try await store.on(machine, of: Self.name, kills) }
             }.expect(0)
+            if !Length.isLong { replaced = [try await holder()] }
+            let chosen: [String] = Length.isLong ? ["--pool", "control-plane"] : ["--machine", replaced[0]]
             var controlPlane: ProgramResult?
             let probe = try await APIProbe.during(Self.name, on: bench) {
                 controlPlane = try await store.slipway(
-                    "rolling-update", "cluster", Self.name, "--pool", "control-plane", "--yes", "-o", "json"
+                    "rolling-update", "cluster", Self.name, chosen[0], chosen[1], "--yes", "-o", "json"
                 ).expect(0)
             }
             try check(probe.longestGap < HighAvailabilityTests.longestGap, "the API was away for \(probe.longestGap) s")
@@ -47,9 +54,10 @@ extension HA {
         let new = try await names(in: "nodes")
         try check(new.count == 3 && Set(new).isDisjoint(with: old), "the pool is now \(new)")
         let controlPlane = try await names(in: "control-plane")
-        try check(
-            controlPlane == ["a-4", "b-5", "c-6"].map { "\(Self.name)-control-plane-\($0)" },
-            "the control plane nodes are now \(controlPlane)")
+        let gone = oldControlPlane.filter { !controlPlane.contains($0) }
+        // Each is followed by one in its zone: names differ in their last digit alone.
+        let areInPlace = controlPlane.map { String($0.dropLast()) } == oldControlPlane.map { String($0.dropLast()) }
+        try check(gone == replaced && areInPlace, "the control plane nodes are now \(controlPlane)")
         let places = try await store.kubectl(
             Self.name, "get", "pods", "-l", "app=web", "-o", "jsonpath={range .items[*]}{.metadata.name} {.spec.nodeName}{\"\\n\"}{end}"
         )

@@ -30,8 +30,8 @@ struct HA: Sendable {
     }
 
     /// The spec, with so many workers in its first pool.
-    /// - Parameter type: of these and of the control plane.
-    func specFile(workers: Int, type: String = "local.small") throws -> String {
+    /// - Parameter type: of these.
+    func specFile(workers: Int, type: String = "local.small", controlPlaneType: String = "local.small") throws -> String {
         let path = "\(bench.folder)/ha-\(workers).yaml"
         let zones = HighAvailabilityTests.zones.joined(separator: ", ")
         let text = """
@@ -40,7 +40,7 @@ struct HA: Sendable {
             metadata: {name: \(Self.name)}
             spec:
               cloud: {provider: local}
-              controlPlane: {zones: [\(zones)], instanceType: \(type)}
+              controlPlane: {zones: [\(zones)], instanceType: \(controlPlaneType)}
               pools:
                 - {name: nodes, zones: [\(zones)], count: \(workers), instanceType: \(type), update: {maxSurge: 2}}
                 - name: heavy
