@@ -94,9 +94,11 @@ class RealMachine:
         if os.path.exists(f"{self.folder}/exit"):
             os.remove(f"{self.folder}/exit")
         os.makedirs(os.path.dirname(self.console), exist_ok=True)
-        # Here a reboot is noticed and carried out by the cloud.
-        launch, start, _ = host.template("local-launch.sh").partition('status=0; boot "$@" || status=$?')
-        launch = f'{launch.rpartition(chr(10))[0]}\n{start}\necho "$status" >"$folder/exit"'
+        # Here the cloud notices a reboot and carries it out, so the script ends before its own loop.
+        launch, found, _ = host.template("local-launch.sh").partition("\nmachine=\n")
+        if not found:
+            raise host.Failure("local-launch.sh no longer has the line 'machine=', where this mock takes over")
+        launch += '\nstatus=0; (boot "$@") || status=$?\necho "$status" >"$folder/exit"'
         entrances = [f"{folder}/cgroup.procs" for folder in host.cgroup_folders(self.cgroup)]
         command = ["sh", "-c", host.template("local-start.sh"), "start", self.console, launch, *entrances, "--", self.folder, self.image,
                    f"{host.NAMESPACES}/{self.namespace}", f"{self.folder}/volumes", *self._nspawn(machine)]
