@@ -85,10 +85,6 @@ struct FrozenWorkerTests {
     }
 
     private func expectPod(on node: String, _ rough: Rough) async throws {
-        var pods = ""
-        _ = try await until(within: .seconds(240), "the only pod runs on \(node): \(pods)") { () async throws -> Bool? in
-            pods = try await rough.kubectl("get", "pods", "-o", Rough.placesOfPods)
-            return pods == "\(node) Running" ? true : nil
-        }
+        try await Rough.expectOnlyPod(on: node) { try await rough.kubectl("get", "pods", "-o", Rough.placesOfPods) }
     }
 }

@@ -101,10 +101,6 @@ private struct HostsScaling {
 
     private func expectPod(on host: Host) async throws {
         let name = try await node(on: host).name
-        var pods = ""
-        _ = try await until(within: .seconds(240), "the only pod runs on \(name): \(pods)") { () async throws -> Bool? in
-            pods = try await cluster.kubectl("get", "pods", "-o", Rough.placesOfPods)
-            return pods == "\(name) Running" ? true : nil
-        }
+        try await Rough.expectOnlyPod(on: name) { try await cluster.kubectl("get", "pods", "-o", Rough.placesOfPods) }
     }
 }

@@ -52,6 +52,15 @@ struct Rough: Sendable {
         """
     }
 
+    /// - Parameter places: asks a cluster for `placesOfPods`.
+    static func expectOnlyPod(on node: String, places: () async throws -> String) async throws {
+        var pods = ""
+        _ = try await until(within: .seconds(240), "the only pod runs on \(node): \(pods)") { () async throws -> Bool? in
+            pods = try await places()
+            return pods == "\(node) Running" ? true : nil
+        }
+    }
+
     func deploySteady(replicas: Int) async throws {
         try await kubectl("apply", "-f", "-", input: Self.steady(replicas: replicas))
         try await kubectl("rollout", "status", "deployment/steady", "--timeout=500s")
