@@ -44,7 +44,9 @@ public final class S3Server: Sendable {
     public static func started() async throws -> S3Server { try await BlockingWork.run { try S3Server() } }
 
     /// What a program needs to find it, and nothing else of AWS.
-    public var environment: [String: String] {
+    public var environment: [String: String] { Self.environment(url: url) }
+
+    static func environment(url: String) -> [String: String] {
         [
             "AWS_ENDPOINT_URL_S3": url, "AWS_REGION": "us-east-1", "AWS_ACCESS_KEY_ID": "AKIDEXAMPLE",
             "AWS_SECRET_ACCESS_KEY": "example", "AWS_EC2_METADATA_DISABLED": "true", "AWS_CONFIG_FILE": "/nonexistent",

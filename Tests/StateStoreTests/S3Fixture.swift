@@ -14,10 +14,13 @@ struct S3Fixture: Sendable {
         case memory
         /// A server process of this test run.
         case server
+        case seaweedFS
 
         var testDescription: String { rawValue }
 
-        static var available: [Kind] { S3Server.python == nil ? [.memory] : allCases }
+        static var available: [Kind] {
+            [.memory] + (S3Server.python == nil ? [] : [.server]) + (SeaweedFSServer.program == nil ? [] : [.seaweedFS])
+        }
     }
 
     var store: S3StateStore
@@ -40,6 +43,7 @@ struct S3Fixture: Sendable {
         case .server:
             let server = try S3Server.shared
             objects = LazyBucket(server.bucket, environment: server.environment, context: .live)
+        case .seaweedFS: objects = LazyBucket(SeaweedFSServer.bucket, environment: try await SeaweedFSServer.environment, context: .live)
         }
         var store = S3StateStore(
             bucket: "slipway-test", prefix: UUID().uuidString.lowercased(), key: SecretsKey(keyFile: KeyFile(path: "\(folder)/key")),

@@ -89,10 +89,15 @@ extension S3StateStore {
     /// What is here of a cluster besides its state document, lock and logs.
     func traces(_ keys: ClusterKeys) async throws -> [String] {
         let listing = try await objects.list(keys.root, delimiter: "/")
+        // SeaweedFS lists an emptied folder as a prefix for a while, so a prefix alone proves nothing.
+        func hasObjects(below prefix: String) async throws -> Bool {
+            guard listing.prefixes.contains(prefix) else { return false }
+            return try await !objects.list(prefix, delimiter: nil).entries.isEmpty
+        }
         var traces: [String] = []
-        if listing.prefixes.contains(keys.journal) { traces.append("journal/") }
+        if try await hasObjects(below: keys.journal) { traces.append("journal/") }
         if listing.entries.contains(where: { $0.key == keys.secrets }) { traces.append("secrets.enc") }
-        if listing.prefixes.contains(keys.history) { traces.append("history/") }
+        if try await hasObjects(below: keys.history) { traces.append("history/") }
         return traces
     }
 

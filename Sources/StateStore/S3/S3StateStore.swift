@@ -93,8 +93,7 @@ public struct S3StateStore: StateStore {
     private func hasCluster(_ keys: ClusterKeys) async throws -> Bool {
         let listing = try await objects.list(keys.root, delimiter: "/")
         guard let state = listing.entries.first(where: { $0.key == keys.state }) else {
-            return listing.prefixes.contains(keys.journal) || listing.prefixes.contains(keys.history)
-                || listing.entries.contains { $0.key == keys.secrets }
+            return try await !traces(keys).isEmpty
         }
         guard state.size <= Tombstone.largest, let object = try await objects.get(keys.state) else { return true }
         return !Tombstone.isOne(object.bytes)
