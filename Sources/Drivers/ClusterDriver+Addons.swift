@@ -4,7 +4,7 @@ import ClusterModel
 
 extension ClusterDriver {
     /// How long an object may take to be gone.
-    private static let goingPatience: Duration = .seconds(180)
+    static let goingPatience: Duration = .seconds(180)
 
     func applyAddon(
         _ step: Step, digest: String, for version: KubernetesVersion?, state: ClusterState, cluster access: any ClusterAccess,
@@ -24,6 +24,7 @@ extension ClusterDriver {
         let ownership = AddonOwnership(name: name, state: state, access: access, run: context.run)
         let present = try await ownership.check(objects)
         try await bringImages(of: addon, for: version, state: state, context: context)
+        if name == Addon.imagesName { try await restartPodsWaitingForImages(state: state, cluster: cluster, context: context) }
         let wanted = objects.map(AddonNote.Reference.init)
         // What a hook of the first installation has made serves the upgrades, too.
         let others = all.map(AddonNote.Reference.init).filter { !wanted.contains($0) }
@@ -89,7 +90,7 @@ extension ClusterDriver {
         let spec = state.desired.spec
         let machines = state.machines.values.filter { $0.providerID != nil && !spec.images(of: addon, on: $0.role, for: version).isEmpty }
         guard !machines.isEmpty else { return }
-        context.progress("bringing its images to \(machines.count) machines")
+        context.progress("bringing its images to \(TerminalText.counted(machines.count, "machine"))")
         _ = try await machines.concurrentMap { machine in
             // An upgrade is still to come to it, and must not wait for its login or its disk.
             let isLeaving = machine.role == .worker && machine.version != nil && state.heldVersion == nil
@@ -103,6 +104,24 @@ extension ClusterDriver {
                 } catch let error as SlipwayError where isLeaving {
                     if attempt == 3 { context.progress("\(machine.name) gets no images: \(error.cause)") }
                 }
+            }
+        }
+    }
+
+    /// Kubelet waits up to five minutes before it retries a pod that crashed or lacked its image. A new pod uses the loaded image at once.
+    private func restartPodsWaitingForImages(state: ClusterState, cluster: PatientAccess, context: StepContext) async throws {
+        let loaded = Set((state.desired.spec.images ?? []).map(\.name))
+        let input = try AddonInput(state.desired, of: state, for: state.heldVersion)
+        for object in try state.desired.spec.wantedAddons.flatMap({ try $0.objects(input) }) {
+            let workload = AddonNote.Reference(object)
+            let template = object["spec"]?["template"]?["spec"]
+            let images = ["initContainers", "containers"].flatMap { template?[$0]?.elements ?? [] }.compactMap { $0["image"]?.text }
+            guard Rollout.exists(for: workload.kind, isCustom: workload.isCustom),
+                images.contains(where: { ContainerImage($0).map { loaded.contains("\($0)") } == true })
+            else { continue }
+            for pod in try await cluster.pods(of: workload) where !pod.isEnding && (pod.crash != nil || pod.waiting != nil) {
+                context.progress("restarting \(pod.title), so that it uses the loaded image")
+                try await cluster.delete(pod.reference)
             }
         }
     }

@@ -80,7 +80,7 @@ extension ClusterDriver {
             try await targets.untilDraining(name, state: state, context: context)
             let moved = options.awaitsPods == true ? try await podsToMove(from: name, cluster: cluster, context: context) : []
             let outcome = try await drained(name, options, state: state, cluster: cluster, context: context)
-            try await waitForPods(moved, cluster: cluster, context: context)
+            try await waitForPods(moved, state: state, cluster: cluster, context: context)
             try await waitForVolumes(toLeave: name, cluster: cluster, context: context)
             try await targets.untilGone(name, state: state, context: context)
             return outcome
@@ -121,6 +121,7 @@ extension ClusterDriver {
                 case .wait: break
                 case .evict(let due):
                     for (pod, answer) in try await evict(due, cluster: cluster) { drain.answered(pod, answer, now: context.run.now()) }
+                case .forceDelete(let stuck): try await forceDelete(stuck, cluster: cluster, context: context)
                 case .giveUp(let left): throw try await gaveUp(left, options: options, state: state, cluster: cluster)
                 case .stop(let pod, let reason):
                     throw SlipwayError(
@@ -139,6 +140,14 @@ extension ClusterDriver {
                 lines.say(error.cause)
             }
             try await context.run.pause(Self.drainPause)
+        }
+    }
+
+    /// Deletes pods that are stuck terminating, without waiting for their kubelet.
+    func forceDelete(_ pods: [PodObservation], cluster: any ClusterAccess, context: StepContext) async throws {
+        for pod in pods {
+            context.progress("\(pod.title) is still terminating long after its grace period of \(pod.gracePeriod): deleting it")
+            try await cluster.deletePod(pod)
         }
     }
 

@@ -63,10 +63,11 @@ extension ClusterDriver {
             standstill = isAtWork ? .zero : standstill + Self.hookPatience
             getsOn = isAtWork || standstill < Self.pullPatience && pods.contains(where: \.mayRunYet)
         } while progress == .runs && getsOn
-        throw SlipwayError(
+        throw await SlipwayError(
             .failed, doing: "waiting for \(reference.title), a hook of its chart, to end",
             cause: pods.compactMap(\.waiting).first ?? (progress == .failed ? "the hook failed" : "no pod of it runs"),
-            hint: "\(state.kubectl) logs \(reference.option)\(reference.kind.lowercased())/\(reference.name)")
+            hint: "\(state.kubectl) logs \(reference.option)\(reference.kind.lowercased())/\(reference.name)"
+        ).explainingCrash(among: pods, state: state, cluster: cluster)
     }
 }
 

@@ -60,7 +60,7 @@ extension ClusterDriver {
 
     /// Returns when as many are ready as before, or as are wanted by now.
     /// - Throws: `.refused`, saying what keeps them, when they are not in time.
-    func waitForPods(_ moved: [MovedPods], cluster: any ClusterAccess, context: StepContext) async throws {
+    func waitForPods(_ moved: [MovedPods], state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
         guard !moved.isEmpty else { return }
         let lines = ProgressOnChange(context.progress)
         // Twice: controllers may not have missed those yet that have just ended.
@@ -77,10 +77,16 @@ extension ClusterDriver {
                 }
             }
             guard areBack == nil, let lacking = try await lacking(moved, cluster: cluster) else { continue }
-            throw SlipwayError(
+            let unready = (try? await cluster.pods(namespace: lacking.pods.namespace))?.filter {
+                $0.controller == lacking.pods.controller && !$0.isReady && !$0.isEnding
+            }
+            var error = await SlipwayError(
                 .refused, doing: "waiting for the node's pods to run elsewhere",
-                cause: lacking.problem + (await reason(lacking.pods, cluster: cluster)),
-                hint: "fix that, then run the same command again; the node takes pods as before")
+                cause: lacking.problem + (await reason(lacking.pods, waiting: unready?.first, cluster: cluster))
+            ).explainingCrash(among: unready ?? [], state: state, cluster: cluster)
+            error.hint =
+                "fix that, then run the same command again; the node takes pods as before" + (error.hint.map { "; see \($0)" } ?? "")
+            throw error
         }
     }
 
@@ -103,10 +109,7 @@ extension ClusterDriver {
     }
 
     /// In Kubernetes' words: why its controller cannot make one, or why one that it made does not run.
-    private func reason(_ pods: MovedPods, cluster: any ClusterAccess) async -> String {
-        let waiting = (try? await cluster.pods(namespace: pods.namespace))?.first {
-            $0.controller == pods.controller && !$0.isReady && !$0.isEnding
-        }
+    private func reason(_ pods: MovedPods, waiting: PodObservation?, cluster: any ClusterAccess) async -> String {
         let events =
             if let waiting {
                 try? await cluster.events(kind: "Pod", name: waiting.name)

@@ -62,11 +62,13 @@ extension ClusterDriver {
         } while standstill < mayStand
         var said: [String] = []
         for pod in pods.prefix(3) { said += try await cluster.events(kind: "Pod", name: pod.name).suffix(5) }
-        throw SlipwayError(
+        var error = SlipwayError(
             .failed, doing: "waiting for its pods to be ready",
             cause: pods.compactMap(\.waiting).first ?? said.last { $0.hasPrefix("Warning ") }
                 ?? "nothing has moved for \(standstill): \(lines.last ?? "it is not there")",
-            hint: "\(state.kubectl) describe pods --namespace \(namespace)", log: said)
+            hint: "\(state.kubectl) describe pods --namespace \(namespace)")
+        error.events = said
+        throw await error.explainingCrash(among: pods, state: state, cluster: cluster)
     }
 
     /// Takes the rollout of a DaemonSet one pod further, where silent nodes hold it up.
@@ -92,5 +94,5 @@ extension ClusterDriver {
 
 extension PodObservation {
     /// It has a node, and nobody complains.
-    var isStarting: Bool { node != nil && waiting == nil && !isEnding && !isFinished }
+    var isStarting: Bool { node != nil && waiting == nil && crash == nil && !isEnding && !isFinished }
 }

@@ -1,3 +1,4 @@
+import Addons
 import ClusterModel
 
 /// An add-on takes dozens of calls: one that fails for a moment is asked again, or on a bad day the step would begin again each time.
@@ -7,6 +8,9 @@ struct PatientAccess {
 
     func get(path: String) async throws -> JSONValue? { try await patiently { try await access.get(path: path) } }
     func get(_ object: JSONValue) async throws -> JSONValue? { try await patiently { try await access.get(object) } }
+    func pods(of workload: AddonNote.Reference) async throws -> [PodObservation] {
+        try await patiently { try await access.pods(of: workload) }
+    }
     func forecast(applying object: JSONValue) async throws -> ApplyForecast {
         try await patiently { try await access.forecast(applying: object) }
     }

@@ -21,6 +21,9 @@ struct FencedCluster: ClusterAccess {
     func get(path: String) async throws -> JSONValue? { try await base.get(path: path) }
     func get(_ object: JSONValue) async throws -> JSONValue? { try await base.get(object) }
     func events(kind: String, name: String) async throws -> [String] { try await base.events(kind: kind, name: name) }
+    func log(of pod: PodObservation, container: String, lines: Int) async throws -> [String] {
+        try await base.log(of: pod, container: container, lines: lines)
+    }
     func metrics() async throws -> String { try await base.metrics() }
     func close() async { await base.close() }
 

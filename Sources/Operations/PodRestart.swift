@@ -47,13 +47,3 @@ struct PodRestart {
         try await api.pods(namespace: pod.namespace).filter { $0.controller == pod.controller && $0.isReady && !$0.isEnding }
     }
 }
-
-extension PodObservation {
-    /// Names exactly this pod, as `ClusterAccess.delete` takes it.
-    fileprivate var reference: JSONValue {
-        [
-            "apiVersion": "v1", "kind": "Pod",
-            "metadata": ["name": .string(name), "namespace": .string(namespace), "uid": .string(uid)],
-        ]
-    }
-}

@@ -35,7 +35,11 @@ extension ContentDesign {
     private static func addons(of desired: Cluster, for version: KubernetesVersion?) throws -> [AddonDesign] {
         let input = try AddonInput(desired, for: version)
         let addons = try desired.spec.wantedAddons.map { (name: $0.name, objects: try $0.objects(input)) }
-        let needs = AddonOrder.needs(of: addons)
+        var needs = AddonOrder.needs(of: addons)
+        // Otherwise their pods' timeout would run while the images are still on their way.
+        if desired.spec.images?.isEmpty == false {
+            for manifest in desired.spec.manifests ?? [] { needs[manifest.name, default: []].insert(Addon.imagesName) }
+        }
         return addons.map { name, objects in
             AddonDesign(name: name, digest: ClusterManifests.digest(of: objects), needs: needs[name] ?? [], version: version)
         }

@@ -116,6 +116,9 @@ private struct SimulatedAPI: ClusterAccess {
 
     func deletePod(_ pod: PodObservation) async throws { try await changing("delete pod \(pod.title)") { $0.end(pod, world.moment) } }
     func events(kind: String, name: String) async throws -> [String] { try await reading("events of \(name)") { _ in [] } }
+    func log(of pod: PodObservation, container: String, lines: Int) async throws -> [String] {
+        try await reading("log of \(pod.title)") { _ in [] }
+    }
     func metrics() async throws -> String { try await reading("metrics") { $0.metrics ?? "" } }
     func close() async {}
 

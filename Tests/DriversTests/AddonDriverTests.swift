@@ -12,9 +12,12 @@ import Testing
     private let store = ObjectStore()
 
     /// Makes the cluster have these entries, and removes those that it had and that are not among them.
-    private func bring(_ entries: [(name: String, text: String)], removing: [String] = [], deletes: [String] = []) async throws -> StepBench
-    {
+    /// - Parameter loading: an image that is loaded instead of applying the entries.
+    private func bring(
+        _ entries: [(name: String, text: String)], removing: [String] = [], deletes: [String] = [], loading: String? = nil
+    ) async throws -> StepBench {
         var state = Fixtures.state([])
+        state.desired.spec.images = loading.map { [ImageSpec(name: $0, sha256: "abc")] }
         state.desired.spec.manifests = entries.map { ManifestSpec(name: $0.name, content: $0.text) }
         let bench = StepBench(state)
         let secretsCache = try Sample.secretsCache()
@@ -22,8 +25,9 @@ import Testing
         let driver = ClusterDriver(
             api: APIConnection(secretsCache: secretsCache, run: bench.clock.context, connect: { _ in access }),
             machines: MachineLogin(hosts: FakeHosts(log: bench.log), secretsCache: secretsCache))
+        let applied = loading == nil ? entries : [(name: Addon.imagesName, text: "")]
         let actions =
-            entries.map { ($0.name, ClusterAction.applyAddon(digest: "\($0.text.hashValue)")) } + removing.map { ($0, .removeAddon) }
+            applied.map { ($0.name, ClusterAction.applyAddon(digest: "\($0.text.hashValue)")) } + removing.map { ($0, .removeAddon) }
         for (name, action) in actions {
             var step = Sample.step(.addon, name, .cluster(action))
             step.deletes = deletes.map { DeletedObject($0, holdsData: true) }
@@ -42,7 +46,49 @@ import Testing
 
     private static let serving: JSONValue = ["updatedReplicas": 1, "availableReplicas": 1, "replicas": 1]
 
+    private func pod(of deployment: String, _ change: (inout PodObservation) -> Void) -> PodObservation {
+        var pod = PodObservation(
+            namespace: "shop", name: "\(deployment)-5d9-x", uid: deployment, node: "n", phase: "Running", isReady: false, podIP: nil,
+            labels: ["pod-template-hash": "5d9"], controller: .init(kind: "ReplicaSet", name: "\(deployment)-5d9"))
+        change(&pod)
+        return pod
+    }
+
+    // MARK: Pods that crash
+
+    @Test func theErrorOfACrashingPodHasItsExitCodeAndItsLog() async throws {
+        store.pods.withLock { $0 = [pod(of: "web") { $0.crash = .init(container: "app", exitCode: 255) }] }
+        store.events.withLock { $0 = ["Normal Started: Started container app"] }
+        let error = try await expectError(.failed) { _ = try await bring([("shop", deployment("web"))]) }
+        #expect(error.cause.hasSuffix("container app of shop/web-5d9-x exited with code 255"))
+        #expect(error.log == ["exec /web: no such file or directory"] && error.events == ["Normal Started: Started container app"])
+        #expect(error.hint?.hasSuffix("logs --previous --namespace shop web-5d9-x --container app") == true)
+    }
+
+    @Test func loadingAnImageRestartsOnlyOurPodsThatCrashWithIt() async throws {
+        func using(_ name: String, _ image: String) -> String {
+            deployment(name, ", template: {spec: {containers: [{image: \"\(image)\"}]}}")
+        }
+        let crashing = ["web", "other-image", "not-ours"].map { pod(of: $0) { $0.crash = .init(container: "app", exitCode: 1) } }
+        store.pods.withLock { $0 = crashing + [pod(of: "healthy") { $0.isReady = true }] }
+        let text = using("web", "web:1") + using("healthy", "web:1") + using("other-image", "db:1")
+        _ = try await bring([("shop", text)], loading: "docker.io/library/web:1")
+        #expect(store.changes.filter { $0.hasPrefix("delete") } == ["delete Pod shop/web-5d9-x"])
+    }
+
     // MARK: What goes
+
+    /// A kubelet that restarts can't release a pod whose ConfigMap is gone.
+    @Test(arguments: [false, true]) func podsAreGoneBeforeWhatTheyMount(wasInterrupted: Bool) async throws {
+        store.watch { store, title in if title.hasPrefix("Deployment") { store.setStatus(title, Self.serving) } }
+        _ = try await bring([("shop", object("ConfigMap", "settings") + deployment("web"))])
+        if wasInterrupted { store["Deployment shop/web"] = nil }
+        store.pods.withLock { $0 = ["web", "web-admin"].map { pod(of: $0) { $0.isEnding = true } } }
+        store.log.clear()
+        let bench = try await bring([], removing: ["shop"])
+        #expect(store.changes.drop { $0 == "delete Deployment shop/web" } == ["force delete web-5d9-x", "delete ConfigMap shop/settings"])
+        #expect(bench.progress.first == "waiting for shop/web-5d9-x to end")
+    }
 
     /// The API drops the namespace that many charts name in them.
     @Test func anObjectWithoutNamespacesStaysWhateverItsManifestNames() async throws {

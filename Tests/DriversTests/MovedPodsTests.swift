@@ -32,8 +32,10 @@ import Testing
             api: APIConnection(secretsCache: secretsCache, run: bench.clock.context, connect: { _ in access }),
             machines: MachineLogin(hosts: FakeHosts(log: bench.log), secretsCache: secretsCache))
         let moved = [MovedPods(namespace: "shop", controller: controller, ready: 1)]
-        guard !isDone else { return try await driver.waitForPods(moved, cluster: access, context: bench.context) }
-        let error = try await expectError(.refused) { try await driver.waitForPods(moved, cluster: access, context: bench.context) }
+        guard !isDone else { return try await driver.waitForPods(moved, state: Fixtures.state, cluster: access, context: bench.context) }
+        let error = try await expectError(.refused) {
+            try await driver.waitForPods(moved, state: Fixtures.state, cluster: access, context: bench.context)
+        }
         #expect(error.cause.hasPrefix("of 1 pods of shop/web 0 are ready"))
     }
 }

@@ -19,6 +19,7 @@ final class ObjectStore: Sendable {
     let log = CallLog()
     /// In all namespaces.
     let pods = Mutex<[PodObservation]>([])
+    let events = Mutex<[String]>([])
     let nodes = Mutex<[NodeObservation]>([])
     private let contents = Mutex(Contents())
     /// Is called before an object is read: the world moves on.
@@ -103,7 +104,12 @@ final class ObjectStore: Sendable {
                 Set(self.titles.filter { $0.hasPrefix("\(kind.kind) ") }.map { String($0.dropFirst(kind.kind.count + 1)) })
             }
             answers.pods = { _ in self.pods.withLock { $0 } }
-            answers.events = { _, _ in [] }
+            answers.deletePod = { pod in
+                self.log.add("force delete \(pod.name)")
+                self.pods.withLock { $0.removeAll { $0.uid == pod.uid } }
+            }
+            answers.log = { _ in ["exec /web: no such file or directory"] }
+            answers.events = { _, _ in self.events.withLock { $0 } }
             answers.nodes = { self.nodes.withLock { $0 } }
             answers.evict = { pod in
                 self.log.add("evict \(pod.name)")

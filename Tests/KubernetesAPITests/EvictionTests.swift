@@ -100,4 +100,18 @@ import Testing
             #expect(body.contains(#""uid":"u-1""#) && body.contains(#""gracePeriodSeconds":0"#), "nobody waits for its machine")
         }
     }
+
+    @Test func aCrashingPodHasItsExitCodeAndItsLog() async throws {
+        let list = """
+            {"metadata":{},"items":[{"metadata":{"name":"web-1","namespace":"shop","uid":"u"},"status":{"containerStatuses":[
+            {"name":"proxy","state":{"running":{}},"lastState":{"terminated":{"exitCode":2}}},
+            {"name":"app","state":{"waiting":{"reason":"CrashLoopBackOff"}},"lastState":{"terminated":{"exitCode":255}}}]}}]}
+            """
+        let log = "GET /api/v1/namespaces/shop/pods/web-1/log?container=app&tailLines=15&limitBytes=16384"
+        try await scenario([("GET /api/v1/pods?limit=500", [.json(list)]), (log, [.json("one\ntwo\n")])]) { client, _ in
+            let pod = try #require(try await client.pods(namespace: nil).first)
+            #expect(pod.crash == .init(container: "app", exitCode: 255))
+            #expect(try await client.log(of: pod, container: "app", lines: 15) == ["one", "two"])
+        }
+    }
 }

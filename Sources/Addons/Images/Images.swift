@@ -1,7 +1,7 @@
 import ClusterModel
 
 extension Addon {
-    static let imagesName = "images"
+    public static let imagesName = "images"
 
     /// The images that the cluster's user has loaded. What is in the cluster lists them.
     static func images(_ images: [ImageSpec]) -> Addon {

@@ -40,6 +40,8 @@ public protocol ClusterAccess: Sendable {
     func get(_ object: JSONValue) async throws -> JSONValue?
     /// The newest events that concern an object of this kind and name, oldest first.
     func events(kind: String, name: String) async throws -> [String]
+    /// The last lines that a container wrote. If it is waiting to restart, they are from its previous run.
+    func log(of pod: PodObservation, container: String, lines: Int) async throws -> [String]
     /// What this API server counts, as Prometheus reads it.
     func metrics() async throws -> String
     func close() async
@@ -201,6 +203,20 @@ public struct PodObservation: Codable, Sendable, Equatable {
     public var gracePeriod: Seconds
     /// Those that keep the object from going until somebody takes them off.
     public var finalizers: [String]?
+    /// The first container that failed and isn't running again.
+    public var crash: Crash?
+    /// True if kubelet reports that none of its containers runs.
+    public var isStopped: Bool?
+
+    public struct Crash: Codable, Sendable, Equatable {
+        public var container: String
+        public var exitCode: Int
+
+        public init(container: String, exitCode: Int) {
+            self.container = container
+            self.exitCode = exitCode
+        }
+    }
 
     public struct Controller: Codable, Sendable, Equatable {
         public var apiVersion: String
@@ -240,4 +256,21 @@ public struct PodObservation: Codable, Sendable, Equatable {
     /// It ran to its end.
     public var isFinished: Bool { phase == "Succeeded" || phase == "Failed" }
     public var title: String { "\(namespace)/\(name)" }
+
+    /// Names exactly this pod, as `ClusterAccess.delete` takes it.
+    public var reference: JSONValue {
+        ["apiVersion": "v1", "kind": "Pod", "metadata": ["name": .string(name), "namespace": .string(namespace), "uid": .string(uid)]]
+    }
+
+    /// Whether a terminating pod is so far past its grace period that it should be deleted without kubelet's confirmation.
+    ///
+    /// A finalizer keeps a pod either way. A pod with an identity or a volume must have stopped, or two copies could run at once.
+    public func isStuck(terminatingFor seconds: Double) -> Bool {
+        let isStateful = controller?.kind == "StatefulSet" || claims != nil
+        return isEnding && seconds > Double(gracePeriod.value) + Self.confirmationTimeout && finalizers?.isEmpty != false
+            && (isStopped == true || !isStateful)
+    }
+
+    /// Kubelet 1.20 can take a minute to confirm that a pod has ended.
+    private static let confirmationTimeout = 60.0
 }

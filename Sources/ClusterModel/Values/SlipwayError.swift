@@ -40,9 +40,13 @@ public struct SlipwayError: Error, Sendable {
     public var hint: String?
     /// Last lines of a log that explain the cause.
     public var log: [String]
+    /// The last Kubernetes events of the object that failed.
+    public var events: [String] = []
     public var retry: Retry
     /// True where a cloud has plainly said that it makes no such machine in that zone now. Another type or zone may do.
     public var lacksCapacity = false
+    /// True if a new binary doesn't run with its flags. A machine that was created for that release can never serve.
+    public var isIncompatibleRelease = false
 
     public init(
         _ code: Code, at address: Address? = nil, doing: String, cause: String, hint: String? = nil, log: [String] = [],

@@ -7,4 +7,12 @@ extension KubernetesClient {
             try await list(PodObject.self, at: try APIPath.pods(namespace: namespace)).map(\.observation)
         }
     }
+
+    public func log(of pod: PodObservation, container: String, lines: Int) async throws -> [String] {
+        try await reporting("reading the log of \(pod.title)") {
+            let query = "container=\(container.percentEncoded)&tailLines=\(lines)&limitBytes=16384"
+            let answer = try await send(try APIRequest(target: "\(try APIPath.pod(pod))/log?\(query)"))
+            return String(decoding: answer.body, as: UTF8.self).split(whereSeparator: \.isNewline).map { TerminalText.clean(String($0)) }
+        }
+    }
 }

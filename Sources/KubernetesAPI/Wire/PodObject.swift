@@ -24,13 +24,27 @@ struct PodObject: Decodable, Sendable {
     }
 
     struct Container: Decodable, Sendable {
-        struct State: Decodable, Sendable { var waiting: Waiting? }
+        struct State: Decodable, Sendable {
+            var waiting: Waiting?
+            var running: JSONValue?
+            var terminated: Terminated?
+        }
+        struct Terminated: Decodable, Sendable { var exitCode: Int? }
         struct Waiting: Decodable, Sendable {
             var reason: String?
             var message: String?
         }
 
+        var name: String?
         var state: State?
+        var lastState: State?
+
+        /// Nil unless it has just failed or is waiting to restart.
+        var crash: PodObservation.Crash? {
+            let failure = state?.terminated?.exitCode.flatMap { $0 == 0 ? nil : $0 }
+            let code = state?.waiting?.reason == "CrashLoopBackOff" ? lastState?.terminated?.exitCode : failure
+            return code.map { PodObservation.Crash(container: name ?? "", exitCode: $0) }
+        }
     }
 
     var metadata: ObjectMetadata
@@ -39,17 +53,18 @@ struct PodObject: Decodable, Sendable {
 }
 
 extension PodObject {
+    private var containers: [Container] { (status?.initContainerStatuses ?? []) + (status?.containerStatuses ?? []) }
+
     /// Of the first container that says why it waits; that others are not begun yet explains nothing.
     private var waiting: String? {
-        let containers = (status?.initContainerStatuses ?? []) + (status?.containerStatuses ?? [])
-        return containers.compactMap(\.state?.waiting).first { $0.message?.isEmpty == false }.map {
+        containers.compactMap(\.state?.waiting).first { $0.message?.isEmpty == false }.map {
             [$0.reason, $0.message].compactMap(\.self).joined(separator: ": ")
         }
     }
 
     var observation: PodObservation {
         let claims = spec?.volumes?.compactMap(\.persistentVolumeClaim?.claimName) ?? []
-        return PodObservation(
+        var pod = PodObservation(
             namespace: metadata.namespace ?? "", name: metadata.name, uid: metadata.uid ?? "",
             node: spec?.nodeName.flatMap { $0.isEmpty ? nil : $0 }, phase: status?.phase ?? "",
             isReady: status?.conditions?.contains { $0.type == "Ready" && $0.status == "True" } ?? false,
@@ -62,5 +77,8 @@ extension PodObject {
             isEnding: metadata.deletionTimestamp != nil,
             gracePeriod: Seconds(metadata.deletionGracePeriodSeconds ?? spec?.terminationGracePeriodSeconds ?? 30),
             finalizers: metadata.finalizers)
+        pod.crash = containers.lazy.compactMap(\.crash).first
+        if pod.isEnding, containers.allSatisfy({ $0.state?.running == nil }) { pod.isStopped = true }
+        return pod
     }
 }

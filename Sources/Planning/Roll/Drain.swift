@@ -7,6 +7,8 @@ public struct Drain: Sendable {
     public enum Move: Sendable, Equatable {
         /// Ask for these evictions, all at once, and then look again.
         case evict([PodObservation])
+        /// Delete these pods without waiting for their kubelet: they are long past their grace period.
+        case forceDelete([PodObservation])
         /// Look again a little later.
         case wait
         case done
@@ -87,6 +89,8 @@ public struct Drain: Sendable {
             }
         }
         guard !going.isEmpty else { return .done }
+        let stuck = going.filter { pod in evictedAt[pod.uid].map { pod.isStuck(terminatingFor: now.timeIntervalSince($0)) } == true }
+        if !stuck.isEmpty, now < deadline { return .forceDelete(stuck) }
         guard now < deadline else {
             // Of a grace that is longer than the drain may take a dead kubelet makes nothing.
             if let silentSince, now.timeIntervalSince(silentSince) > Drain.slack { return .done }
@@ -114,10 +118,15 @@ public struct Drain: Sendable {
         }
     }
 
-    /// Of these pods, for whoever watches: how many are left, and the first that is blocked.
+    /// How many pods are left, and the one that the drain is waiting for.
     public func progress(_ pods: [PodObservation]) -> String {
-        let left = pods.filter { DrainVerdict($0, options: options) == .evict }
-        guard let held = left.first(where: { blocked[$0.uid] != nil }) else { return "\(left.count) pods left to move" }
-        return "\(left.count) pods left to move; \(held.title) is blocked: \(blocked[held.uid]?.reason ?? "")"
+        let left = pods.filter { DrainVerdict($0, options: options) == .evict }.sorted { $0.title < $1.title }
+        let count = "\(TerminalText.counted(left.count, "pod")) left to move"
+        if let held = left.first(where: { blocked[$0.uid] != nil }) {
+            return "\(count); \(held.title) is blocked: \(blocked[held.uid]?.reason ?? "")"
+        }
+        guard let first = left.first else { return count }
+        guard let finalizer = first.finalizers?.first else { return "\(count); waiting for \(first.title) to end" }
+        return "\(count); waiting for \(first.title) and its finalizer \(finalizer)"
     }
 }

@@ -139,17 +139,17 @@ struct RollForecast {
         for pod in pods {
             switch DrainVerdict(pod, options: options) {
             case .leave: break
-            case .evict: moving.append(pod)
+            case .evict: if !pod.isFinished { moving.append(pod) }
             case .refuse(let why, let flag): warnings.append("pod \(pod.title) on \(node): \(why); the drain needs \(flag)")
             }
         }
         if !moving.isEmpty {
             let names = moving.prefix(Self.namedPods).map(\.title).joined(separator: ", ")
             let more = moving.count > Self.namedPods ? " and \(moving.count - Self.namedPods) more" : ""
-            notes.append("\(node): \(moving.count) pods move: \(names)\(more)")
+            notes.append("\(node): \(moving.count == 1 ? "1 pod moves" : "\(moving.count) pods move"): \(names)\(more)")
         }
         for budget in workload.budgets where budget.disruptionsAllowed == 0 {
-            let held = moving.filter { !$0.isFinished && budget.covers($0) }
+            let held = moving.filter(budget.covers)
             guard !held.isEmpty else { continue }
             warnings.append(
                 "PodDisruptionBudget \(budget.namespace)/\(budget.name) allows no eviction right now: "

@@ -6,9 +6,9 @@ enum ErrorText {
     static func text(_ error: SlipwayError, page: Page) -> String {
         let place = error.address.map { "\($0): " } ?? ""
         var lines = [labelled("error: ", .red, "\(place)\(error.doing): \(error.cause)", page: page)]
-        if !error.log.isEmpty {
-            lines.append("  last lines of its log:")
-            lines += error.log.map { trimmingEnd("    | \($0)") }
+        for (heading, quoted) in [("last lines of its log", error.log), ("its last events", error.events)] where !quoted.isEmpty {
+            lines.append("  \(heading):")
+            lines += quoted.map { trimmingEnd("    | \($0)") }
         }
         if let hint = error.hint { lines.append(labelled("  try: ", .bold, hint.keepingCommandsWhole, page: page).withSpaces) }
         return lines.joined(separator: "\n")

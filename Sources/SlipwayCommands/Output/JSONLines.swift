@@ -27,6 +27,7 @@ struct JSONLines: Sendable {
         line.cause = error.cause
         line.hint = error.hint
         line.log = error.log.isEmpty ? nil : error.log
+        line.events = error.events.isEmpty ? nil : error.events
         return Self.encoded(line)
     }
 
@@ -67,6 +68,7 @@ struct JSONLines: Sendable {
         var cause: String?
         var hint: String?
         var log: [String]?
+        var events: [String]?
         /// Of a spec.
         var file: String?
         var line: Int?

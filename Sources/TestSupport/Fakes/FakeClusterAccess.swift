@@ -21,6 +21,7 @@ public final class FakeClusterAccess: ClusterAccess {
         public var rewrite: (@Sendable (String) async throws -> Void)?
         public var getObject: (@Sendable (JSONValue) async throws -> JSONValue?)?
         public var get: (@Sendable (String) async throws -> JSONValue?)?
+        public var log: (@Sendable (PodObservation) async throws -> [String])?
         public var metrics: (@Sendable () async throws -> String)?
         public var events: (@Sendable (String, String) async throws -> [String])?
     }
@@ -97,6 +98,10 @@ public final class FakeClusterAccess: ClusterAccess {
 
     public func events(kind: String, name: String) async throws -> [String] {
         try await noted("events \(kind)/\(name)", answers.events)(kind, name)
+    }
+
+    public func log(of pod: PodObservation, container: String, lines: Int) async throws -> [String] {
+        try await noted("log \(pod.name) \(container)", answers.log)(pod)
     }
 
     public func metrics() async throws -> String { try await noted("metrics", answers.metrics)() }

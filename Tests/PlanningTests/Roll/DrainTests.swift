@@ -27,6 +27,29 @@ import Testing
         #expect(drain.next(pods: [], now: start + 2) == .done)
     }
 
+    @Test func theProgressNamesThePodThatItWaitsFor() {
+        #expect(drain().progress([pod("a") { $0.isEnding = true }]) == "1 pod left to move; waiting for shop/a to end")
+        let held = pod("a") { $0.finalizers = ["example.com/hold"] }
+        #expect(drain().progress([pod("b"), held]) == "2 pods left to move; waiting for shop/a and its finalizer example.com/hold")
+    }
+
+    @Test func aPodLongPastItsGracePeriodIsDeletedUnlessThatIsUnsafe() {
+        var drain = drain(DrainOptions(timeout: Seconds(900)))
+        let safe = [pod("a"), pod("b", kind: "StatefulSet") { $0.isStopped = true }]
+        let unsafe = [
+            pod("c", kind: "StatefulSet"), pod("d") { $0.claims = ["data"] }, pod("e") { $0.finalizers = ["example.com/hold"] },
+            pod("f") { $0.gracePeriod = Seconds(600) },
+        ]
+        let ending = (safe + unsafe).map { pod in
+            var pod = pod
+            pod.isEnding = true
+            return pod
+        }
+        #expect(drain.next(pods: ending, now: start) == .wait)
+        #expect(drain.next(pods: ending, now: start + 89) == .wait)
+        #expect(drain.next(pods: ending, now: start + 91) == .forceDelete(Array(ending.prefix(safe.count))))
+    }
+
     @Test func whatStaysWithItsNodeIsLeft() {
         var drain = drain()
         let mirror = pod("mirror", kind: "Node") { $0.isMirror = true }

@@ -1,0 +1,23 @@
+import Addons
+import ClusterModel
+
+extension AddonNote.Reference {
+    /// Whether it is a pod, or creates pods directly or through a ReplicaSet.
+    var isWorkload: Bool { !isCustom && ["Deployment", "ReplicaSet", "DaemonSet", "StatefulSet", "Job", "Pod"].contains(kind) }
+
+    /// Uses only names, so it still works once the workload has been deleted.
+    fileprivate func owns(_ pod: PodObservation) -> Bool {
+        switch kind {
+        case "Pod": pod.name == name
+        case "Deployment":
+            pod.controller?.kind == "ReplicaSet" && pod.controller?.name == "\(name)-\(pod.labels["pod-template-hash"] ?? "")"
+        default: pod.controller?.kind == kind && pod.controller?.name == name
+        }
+    }
+}
+
+extension ClusterAccess {
+    func pods(of workload: AddonNote.Reference) async throws -> [PodObservation] {
+        try await pods(namespace: workload.namespace.isEmpty ? "default" : workload.namespace).filter(workload.owns)
+    }
+}
