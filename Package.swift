@@ -43,12 +43,12 @@ let systemPackage: Target.Dependency = .product(name: "SystemPackage", package: 
 /// Units and scripts of a node, under `templates/`.
 let nodeTemplates = [
     "node-api-address.service", "node-api-address.sh", "node-api-probe.sh", "node-api-watch.service", "node-api-watch.sh",
-    "node-containerd-config.sh", "node-containerd.service",
+    "node-binary-check.sh", "node-containerd-config.sh", "node-containerd.service",
     "node-control-plane.service", "node-etcd-backup-send.sh", "node-etcd-backup.service", "node-etcd-backup.sh", "node-etcd-backup.timer",
     "node-etcd-defragment.sh", "node-etcd-start.sh",
     "node-etcd.service", "node-fetch.sh", "node-hardening.conf", "node-host-key-activate.sh",
     "node-host-key-proof.sh", "node-host-key-stage.sh", "node-install.sh", "node-keeper.service", "node-keeper.sh",
-    "node-kube-apiserver.service", "node-kube-proxy.service", "node-kubelet-prepare.sh", "node-kubelet.service",
+    "node-kube-apiserver.service", "node-kube-proxy.service", "node-kubelet-prepare.sh", "node-kubelet-settings.sh", "node-kubelet.service",
     "node-network-gate.sh", "node-observe.sh", "node-pod-bridge.service", "node-pod-bridge.sh", "node-required-programs.sh",
     "node-spot-notice.service", "node-spot-notice.sh",
 ]

@@ -5,6 +5,7 @@ public enum NodeTemplates {
     public static var apiProbeScript: String { text(PackageResources.node_api_probe_sh) }
     public static var apiWatchUnit: String { text(PackageResources.node_api_watch_service) }
     public static var apiWatchScript: String { text(PackageResources.node_api_watch_sh) }
+    public static var binaryCheckScript: String { text(PackageResources.node_binary_check_sh) }
     public static var containerdUnit: String { text(PackageResources.node_containerd_service) }
     public static var containerdConfigScript: String { text(PackageResources.node_containerd_config_sh) }
     /// Controller manager and scheduler.
@@ -29,6 +30,7 @@ public enum NodeTemplates {
     public static var proxyUnit: String { text(PackageResources.node_kube_proxy_service) }
     public static var kubeletUnit: String { text(PackageResources.node_kubelet_service) }
     public static var kubeletPrepareScript: String { text(PackageResources.node_kubelet_prepare_sh) }
+    public static var kubeletSettingsScript: String { text(PackageResources.node_kubelet_settings_sh) }
     public static var networkGateScript: String { text(PackageResources.node_network_gate_sh) }
     public static var observeScript: String { text(PackageResources.node_observe_sh) }
     public static var podBridgeUnit: String { text(PackageResources.node_pod_bridge_service) }

@@ -16,8 +16,8 @@ public struct Addon: Sendable {
     public let isForOwnNetwork: Bool
     /// Whether people keep data in objects of its kinds. Then the kinds stay when it goes.
     let holdsData: Bool
-    /// What its pods run with a release.
-    public let images: @Sendable (KubernetesVersion) -> [ContainerImage]
+    /// What its pods run with a release, unless a mirror has other tags.
+    let defaultImages: @Sendable (KubernetesVersion) -> [ContainerImage]
     /// YAML, one document for each object.
     let manifests: @Sendable (AddonInput) -> String
 
@@ -38,8 +38,14 @@ public struct Addon: Sendable {
         self.isOnAllNodes = isOnAllNodes
         self.isForOwnNetwork = isForOwnNetwork
         self.holdsData = holdsData
-        self.images = images
+        defaultImages = images
         self.manifests = manifests
+    }
+
+    /// What its pods run with a release.
+    /// - Parameter tags: the tags that a mirror has (`MirrorVersions.images`). They don't apply to images that the user loaded.
+    public func images(_ version: KubernetesVersion, tags: [String: String]?) -> [ContainerImage] {
+        defaultImages(version).map { $0.retagged(by: Self.isOwn(name) ? tags : nil) }
     }
 
     /// Whether a name is taken by something of Slipway's own.
@@ -74,6 +80,8 @@ public struct AddonInput: Sendable {
     /// Whether the machines have a resolver of names outside of the cluster.
     public var resolvesOutside: Bool
     public var clusterName = ""
+    /// As `MirrorVersions.images`.
+    public var imageTags: [String: String]?
     /// Nil on clouds without regions.
     public var region: String?
     /// The user's own, for what add-ons make in the cloud.
@@ -102,6 +110,7 @@ public struct AddonInput: Sendable {
             version: version, network: spec.network, workers: spec.pools.reduce(0) { $0 + $1.count },
             resolvesOutside: spec.cloud.provider.traits.alwaysHasEgress || spec.network.egress == true)
         clusterName = cluster.name
+        imageTags = spec.assets.versions(for: version).images
         region = spec.cloud.place.region
         cloudTags = spec.cloud.settings.tags ?? [:]
         volumeKey = spec.cloud.settings.volumeKey
@@ -149,6 +158,6 @@ extension ClusterSpec {
         guard let version = version ?? kubernetesVersion else { return [] }
         let place: MachineRole = pools.contains { $0.count > 0 } ? .worker : .controlPlane
         let isThere = addon.isOnAllNodes ? role.isOfNodes : role == (addon.usesCloud ? .controlPlane : place)
-        return isThere ? addon.images(version) : []
+        return isThere ? addon.images(version, tags: assets.versions(for: version).images) : []
     }
 }

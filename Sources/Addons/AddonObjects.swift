@@ -6,9 +6,14 @@ extension Addon {
 
     /// The objects in the order in which they are applied: whoever needs another comes after it.
     public func objects(_ input: AddonInput) throws -> [JSONValue] {
+        var text = manifests(input)
+        // In the text, because some images are named inside configuration files.
+        for (usual, actual) in zip(defaultImages(input.version), images(input.version, tags: input.imageTags)) where usual != actual {
+            text = text.replacing("\(usual)", with: "\(actual)")
+        }
         let documents: [JSONValue]
         do {
-            documents = try Manifests.documents(yaml: manifests(input))
+            documents = try Manifests.documents(yaml: text)
         } catch {
             throw SlipwayError(.bug, at: Address(.addon, name), doing: "reading its manifests", cause: "\(error)")
         }

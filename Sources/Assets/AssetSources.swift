@@ -9,8 +9,8 @@ public protocol ClosableAssetSource: AssetSource {
     func location(of file: ReleaseFile) -> String
     /// Where the image is, a URL or a path. Asks nobody.
     func location(of image: ContainerImage) -> String
-    /// The pod sandbox's image that goes with the release. Asks nobody. Throws `.usage` for a release that is not known.
-    func sandboxImage(for version: KubernetesVersion) throws -> NodeAsset
+    /// The pod sandbox's image that goes with the release. Throws `.usage` for a release that is not supported.
+    func sandboxImage(for version: KubernetesVersion) async throws -> NodeAsset
     /// A file of this machine, checked against the upstream's checksum. Throws as `program` does.
     func file(_ file: ReleaseFile) async throws -> AssetFile
     /// Where it unpacks the upstreams' archives.

@@ -37,8 +37,17 @@ public final class DirectoryMirror: ClosableAssetSource {
         return newest.minor == minor ? newest : nil
     }
 
+    public func versions(for release: KubernetesVersion) async throws -> MirrorVersions? {
+        try await MirrorVersions.read(for: release, at: path, architecture) { [self] file in
+            FileSystem().exists(file) ? try await read(file, doing: "reading the component versions of \(name)") : nil
+        }
+    }
+
+    /// A mirror has either the whole image or only its program.
+    private var hasPauseImage: Bool { FileSystem().exists(location(of: .pauseImage(architecture))) }
+
     public func pauseImage(named image: String, for version: KubernetesVersion) async throws -> AssetFile {
-        if FileSystem().exists(location(of: .pauseImage(architecture))) { return try await file(.pauseImage(architecture)) }
+        if hasPauseImage { return try await file(.pauseImage(architecture)) }
         return try await cache.pauseImage(named: image, binary: file(.pause(architecture)), architecture)
     }
 
@@ -49,7 +58,8 @@ public final class DirectoryMirror: ClosableAssetSource {
     public func location(of file: ReleaseFile) -> String { "\(Addresses.mirror(path)[file.upstream])/\(file.path)" }
 
     public func sandboxImage(for version: KubernetesVersion) -> NodeAsset {
-        NodeAsset(kind: .sandboxImage, component: "pause", version: "", location: location(of: .pause(architecture)))
+        let file: ReleaseFile = hasPauseImage ? .pauseImage(architecture) : .pause(architecture)
+        return NodeAsset(kind: .sandboxImage, component: "pause", version: "", location: location(of: file))
     }
 
     public func close() async {}

@@ -64,10 +64,23 @@ public final class HTTPMirror: ClosableAssetSource {
         return newest.minor == minor ? newest : nil
     }
 
-    /// Upstreams continue with releases that this Slipway does not know yet.
-    private var newestFile: String {
-        guard isOfficial, let minor = SupportedVersions.minors.last else { return NewestFile.ofAll }
-        return NewestFile.of(minor: minor)
+    /// The default is the newest tested release, although upstream has newer ones.
+    private var newestFile: String { isOfficial ? NewestFile.of(minor: (1, SupportedVersions.example.minor)) : NewestFile.ofAll }
+
+    public func versions(for release: KubernetesVersion) async throws -> MirrorVersions? {
+        guard !isOfficial else { return nil }
+        return try await asking("reading the component versions of \(name)") {
+            try await MirrorVersions.read(for: release, at: addresses[.kubernetes], architecture) { [self] in try await optionalText($0) }
+        }
+    }
+
+    /// Nil if the server doesn't have the file. A bucket that can't be listed answers 403 for that.
+    private func optionalText(_ url: String) async throws -> String? {
+        do {
+            return try await requests.text(url)
+        } catch let failure as RequestFailure where failure.isMissing || failure.status == 403 {
+            return nil
+        }
     }
 
     public func pauseImage(named image: String, for version: KubernetesVersion) async throws -> AssetFile {
@@ -79,7 +92,7 @@ public final class HTTPMirror: ClosableAssetSource {
             }
         }
         let registry = Registry(url: addresses[.registry], downloads)
-        let tag = try ReleaseTable.companions(of: version).pause
+        let tag = try ReleaseTable.row(for: version).pause
         return try await files.value(for: "pause:\(tag) \(image)") { [self] in
             try await asking("getting the image pause:\(tag) from \(name)") {
                 try await cache.keep(archive: registry.archive(of: "pause", tag: tag, architecture, named: image))
@@ -113,11 +126,15 @@ public final class HTTPMirror: ClosableAssetSource {
             ? "\(addresses.registry(of: image))/v2/\(image.repository)/manifests/\(image.tag)" : location(of: .image(image, architecture))
     }
 
-    public func sandboxImage(for version: KubernetesVersion) throws -> NodeAsset {
+    public func sandboxImage(for version: KubernetesVersion) async throws -> NodeAsset {
         guard isOfficial else {
-            return NodeAsset(kind: .sandboxImage, component: "pause", version: "", location: location(of: .pause(architecture)))
+            let program = ReleaseFile.pause(architecture)
+            let hasProgram = (try? await optionalText("\(addresses[.kubernetes])/\(program.checksums)")) != nil
+            return NodeAsset(
+                kind: .sandboxImage, component: "pause", version: "",
+                location: location(of: hasProgram ? program : .pauseImage(architecture)))
         }
-        let tag = try ReleaseTable.companions(of: version).pause
+        let tag = try ReleaseTable.row(for: version).pause
         return NodeAsset(
             kind: .sandboxImage, component: "pause", version: tag, location: "\(addresses[.registry])/v2/pause/manifests/\(tag)")
     }

@@ -10,11 +10,11 @@ public enum MirrorFolder {
     ///   - extras: programs that only some clusters need.
     ///   - images: those that pods run.
     public static func add(
-        _ version: KubernetesVersion, imageNamed image: String, extras: [NodeBinary] = [], images: [ContainerImage] = [],
-        from source: any ClosableAssetSource, to folder: String
+        _ version: KubernetesVersion, companions: Companions, imageNamed image: String, extras: [NodeBinary] = [],
+        images: [ContainerImage] = [], from source: any ClosableAssetSource, to folder: String
     ) async throws {
         let architecture = source.architecture
-        let usual: [ReleaseFile] = try ReleaseFile.kubernetes(version, architecture) + ReleaseFile.companions(of: version, architecture)
+        let usual: [ReleaseFile] = ReleaseFile.kubernetes(version, architecture) + ReleaseFile.companions(companions, architecture)
         let files: [ReleaseFile] = usual + extras.map { ReleaseFile.holding($0, architecture) }
         try await withThrowingTaskGroup(of: (ReleaseFile, AssetFile).self) { group in
             for file in files { group.addTask { (file, try await source.file(file)) } }
@@ -22,19 +22,29 @@ public enum MirrorFolder {
         }
         try await keep(try await source.pauseImage(named: image, for: version), as: .pauseImage(architecture), in: folder)
         for image in images { try await keep(try await source.image(image), as: .image(image, architecture), in: folder) }
+        let tags = Dictionary(images.map { ($0.untagged, $0.tag) }, uniquingKeysWith: { first, _ in first })
         try await BlockingWork.run {
-            let newest = "\(folder)/\(NewestFile.ofAll)"
-            let known = (try? String(contentsOfFile: newest, encoding: .utf8)).flatMap { NewestFile.version($0) }
-            if known.map({ $0 < version }) ?? true { try write("\(version.tag)\n", to: newest) }
+            try write(MirrorVersions(companions, images: tags).json(), to: "\(folder)/\(MirrorVersions.path(for: version))")
+            func newest(in file: String) -> KubernetesVersion? {
+                (try? String(contentsOfFile: "\(folder)/\(file)", encoding: .utf8)).flatMap { NewestFile.version($0) }
+            }
+            // An older mirror names its release only in the file for all minors, which may be overwritten now.
+            for release in [newest(in: NewestFile.ofAll), version].compactMap(\.self) {
+                for file in [NewestFile.of(minor: (release.major, release.minor)), NewestFile.ofAll] {
+                    if newest(in: file).map({ $0 < release }) ?? true { try write("\(release.tag)\n", to: "\(folder)/\(file)") }
+                }
+            }
         }
     }
 
     /// What brings a file that a mirror lacks, for hints. Mirrors have what went with a release when they were made.
     static func completing(_ folder: String, _ architecture: Architecture, with upstream: Upstream) -> String {
         let flag = upstream == .ecrCredentialProvider ? " --ecr" : ""
+        let pinnable: [Upstream] = [.etcd, .containerd, .runc, .cniPlugins]
         return "add it to the mirror, on a host that reaches the official releases: "
             + "slipway get assets --assets official --arch \(architecture.rawValue) "
             + "--kubernetes-version VERSION\(flag) --mirror \(folder)"
+            + (pinnable.contains(upstream) ? "; for a version that spec.components pins, add --component NAME=VERSION" : "")
     }
 
     /// Those that `make assets` has made on this host: the newest release of each, and its folder.

@@ -18,18 +18,18 @@ public struct NodeAsset: Sendable {
 
 extension ClosableAssetSource {
     /// Kubernetes' own programs, the pod sandbox's image and `images`; with `companions`, what a machine needs beside them, too.
-    /// Asks nobody. Throws `.usage` for a release that the table does not have.
+    /// Throws `.usage` for a release that is not supported.
     /// - Parameter extras: programs that only some clusters need.
     public func assets(
-        for version: KubernetesVersion, companions: Bool, extras: [NodeBinary] = [], images: [ContainerImage] = []
-    ) throws -> [NodeAsset] {
+        for version: KubernetesVersion, companions: Companions?, extras: [NodeBinary] = [], images: [ContainerImage] = []
+    ) async throws -> [NodeAsset] {
         var files: [ReleaseFile] = ReleaseFile.kubernetes(version, architecture)
-        if companions { files += try ReleaseFile.companions(of: version, architecture) }
+        if let companions { files += ReleaseFile.companions(companions, architecture) }
         files += extras.map { ReleaseFile.holding($0, architecture) }
         let listed = files.map {
             NodeAsset(kind: .file($0), component: $0.component, version: $0.version, location: location(of: $0))
         }
-        return listed + [try sandboxImage(for: version)]
+        return listed + [try await sandboxImage(for: version)]
             + images.map { NodeAsset(kind: .image($0), component: $0.repository, version: $0.tag, location: location(of: $0)) }
     }
 

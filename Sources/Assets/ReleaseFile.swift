@@ -79,14 +79,12 @@ public struct ReleaseFile: Sendable, Hashable {
     }
 
     /// What goes with Kubernetes' own binaries on a node: archives, and runc as a binary.
-    /// Throws `.usage` for a release that the table does not have.
-    public static func companions(of version: KubernetesVersion, _ architecture: Architecture) throws -> [ReleaseFile] {
-        let companions = try ReleaseTable.companions(of: version)
-        return [
-            NodeBinary(.etcd, companions.etcd, "etcd"), NodeBinary(.containerd, companions.containerd, "containerd"),
-            NodeBinary(.runc, companions.runc, "runc"), NodeBinary(.cniPlugins, companions.cniPlugins, "bridge"),
-            NodeBinary(.crictl, companions.crictl, "crictl"),
-        ].map { holding($0, architecture) }
+    public static func companions(_ companions: Companions, _ architecture: Architecture) -> [ReleaseFile] {
+        let versions: [(Upstream, ComponentVersion?)] = [
+            (.etcd, companions.etcd), (.containerd, companions.containerd), (.runc, companions.runc), (.cniPlugins, companions.cniPlugins),
+            (.crictl, companions.crictl),
+        ]
+        return versions.compactMap { upstream, version in version.map { holding(NodeBinary(upstream, "\($0)", ""), architecture) } }
     }
 
     /// The program in the sandbox's image. No upstream has it as a file; mirrors made by `make assets` do.

@@ -25,7 +25,8 @@ public final class UnpackedArchives: Sendable {
                 hint: "the source's file differs from the upstream release; use another source")
         }
         let file = "\(folder)/\(path)"
-        return AssetFile(path: file, sha256: digest, size: try await BlockingWork.run { try SHA256Text.ofFile(file).size })
+        let size = try await BlockingWork.run { try FileManager.default.attributesOfItem(atPath: file)[.size] as? Int }
+        return AssetFile(path: file, sha256: digest, size: size ?? 0)
     }
 
     /// The digests of an archive's files; nil when it was not unpacked yet or a file is not as it was.

@@ -124,7 +124,7 @@ public enum EtcdBackup {
     public static let margin = 1_000_000
 
     /// Whether watches of the API go on after a restore. Else those who hold one are to be started again.
-    public static func raisesRevisions(_ version: KubernetesVersion) -> Bool { VersionGates(version).bringsCompanions }
+    public static func raisesRevisions(_ version: KubernetesVersion) -> Bool { !version.usesSystemPackages }
 
     /// Ends the control plane of a machine at once: without a quorum it would wait for one, and what it holds is replaced.
     public static let stopScript = {

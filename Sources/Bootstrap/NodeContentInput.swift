@@ -8,6 +8,8 @@ public struct NodeContentInput: Sendable, Hashable {
     /// Whether this machine shares the API's address with the others of the control plane; otherwise its cloud leads to them.
     public var sharesAPIAddress: Bool
     public var version: KubernetesVersion
+    /// Nil where the machine's own packages serve.
+    public var companions: Companions?
     /// The machine's name; the node, its etcd member and its certificates carry it.
     public var machine: String
     public var pool: String
@@ -51,6 +53,7 @@ public struct NodeContentInput: Sendable, Hashable {
         self.provider = provider
         sharesAPIAddress = provider.traits.sharesAPIAddress
         self.version = version
+        companions = version.usesSystemPackages ? nil : ReleaseTable.nearestRow(to: version).companions
         self.machine = machine
         self.pool = pool
         self.zone = zone
@@ -78,6 +81,7 @@ public struct NodeContentInput: Sendable, Hashable {
             zone: machine.zone, role: machine.role,
             podCIDR: machine.podCIDR, taints: NodeDesigns.node(for: machine, of: spec, version: version).taints, network: spec.network,
             sshPublicKeys: spec.access.sshPublicKeys, secretsVersion: secretsVersion, late: late)
+        companions = try spec.companions(for: version)
         apiName = spec.cloud.settings.dnsName
         podMTU = spec.cloud.settings.podMTU
         dnsAddress = spec.dnsAddress

@@ -5,11 +5,11 @@ import Templates
 struct NodeRenderer {
     let input: NodeContentInput
     let gates: VersionGates
-    /// What comes with the release; nil where the machine's own packages serve.
-    let companions: Companions?
     var files: [NodeFile] = []
     var folders: [NodeFolder] = []
     var certificates: [NodeCertificate] = []
+    /// The command line of each of Kubernetes' programs and of etcd.
+    var commands: [CommandText] = []
 
     init(_ input: NodeContentInput) throws {
         try input.late.validate()
@@ -19,10 +19,10 @@ struct NodeRenderer {
                 cause: "pod range \(input.podCIDR) or service range \(input.network.serviceCIDR) is too small")
         }
         self.input = input
-        gates = VersionGates(input.version)
-        companions = gates.bringsCompanions ? try ReleaseTable.companions(of: input.version) : nil
+        gates = VersionGates(input.version, companions: input.companions)
     }
 
+    var companions: Companions? { input.companions }
     var isControlPlane: Bool { input.role == .controlPlane }
     private var services: [NodeService] {
         let controlPlaneNode = NodeService.controlPlane.filter { $0 != .apiAddress || input.sharesAPIAddress }
@@ -36,26 +36,30 @@ struct NodeRenderer {
             copy.addLogins()
             return NodeContent(files: copy.files, folders: copy.folders, certificates: [], services: [], specDigest: "")
         }
-        if isControlPlane {
-            if input.sharesAPIAddress { try copy.addAPIAddress() }
-            try copy.addEtcd()
-            try copy.addEtcdBackup()
-            try copy.addAPIServer()
-            try copy.addControllerManager()
-            try copy.addScheduler()
-            if let keeper = input.keeper { try copy.addKeeper(keeper) }
-        }
-        try copy.addPodNetwork()
-        try copy.addContainerd()
-        try copy.addProxy()
-        try copy.addKubelet()
-        if input.isSpot { try copy.addSpotNotice() }
-        copy.addCAs()
+        try copy.addComponents()
         // Who may log in to a host is for its owner to say.
         if !input.provider.traits.borrowsHosts { copy.addLogins() }
         return NodeContent(
             files: copy.files.sorted { $0.path < $1.path }, folders: copy.folders.sorted { $0.path < $1.path },
             certificates: copy.certificates.sorted { $0.name < $1.name }, services: services, specDigest: "")
+    }
+
+    mutating func addComponents() throws {
+        if isControlPlane {
+            if input.sharesAPIAddress { try addAPIAddress() }
+            try addEtcd()
+            try addEtcdBackup()
+            try addAPIServer()
+            try addControllerManager()
+            try addScheduler()
+            if let keeper = input.keeper { try addKeeper(keeper) }
+        }
+        try addPodNetwork()
+        try addContainerd()
+        try addProxy()
+        try addKubelet()
+        if input.isSpot { try addSpotNotice() }
+        addCAs()
     }
 
     // MARK: What the components add
@@ -129,7 +133,7 @@ struct NodeRenderer {
             values: values.merging(
                 ["cluster": UnitQuoting.description(input.cluster.name), "hardening": NodeTemplates.hardening.trimmedEnd],
                 uniquingKeysWith: { given, _ in given }),
-            flags: ["controlPlane": isControlPlane, "companions": gates.bringsCompanions])
+            flags: ["controlPlane": isControlPlane, "companions": !gates.isLegacy])
     }
 
     /// `Environment=` lines of a unit.

@@ -1,52 +1,33 @@
 import ClusterModel
 
-/// Everything that differs between Kubernetes releases, 1.20 to 1.36. Nothing else asks for a version. `FactsTests` holds
-/// what is rendered for each of them against what its programs accept.
+/// Everything that differs between releases of Kubernetes and of its companions. Nothing else asks for a version. `FactsTests` checks
+/// the rendered files against what each release accepts. A release that is newer than Slipway is rendered like the newest known one.
 struct VersionGates: Sendable {
-    var version: KubernetesVersion
+    let version: KubernetesVersion
+    /// Nil where the machine's own packages serve.
+    let companions: Companions?
 
-    init(_ version: KubernetesVersion) { self.version = version }
+    init(_ version: KubernetesVersion, companions: Companions? = nil) {
+        self.version = version
+        self.companions = companions
+    }
 
-    /// Etcd, containerd, runc, the CNI plugins and crictl come with Kubernetes from the asset source. Before, they are the machine's
-    /// own packages.
-    var bringsCompanions: Bool { version.isAtLeast(1, 33) }
-    /// Etcd 3.6 has feature gates for what earlier ones call experimental.
-    var hasEtcdFeatureGates: Bool { version.isAtLeast(1, 34) }
-    /// Kubelet ends pods in order when its machine shuts down. 1.20 has it behind a feature gate that is off.
-    var endsPodsAtShutdown: Bool { version.isAtLeast(1, 21) }
-    /// Ports without TLS had to be closed by a flag until the flags went with 1.24.
-    var closesInsecurePorts: Bool { !version.isAtLeast(1, 24) }
-    /// Until dockershim went with 1.24, a CRI runtime had to be asked for.
-    var asksForRemoteRuntime: Bool { !version.isAtLeast(1, 24) }
-    /// The admission plugin that keeps Services from taking over addresses by `externalIPs`.
-    var hasDenyServiceExternalIPs: Bool { version.isAtLeast(1, 21) }
-    /// The audit policy can leave out who manages which field, a good half of many bodies.
-    var omitsManagedFields: Bool { version.isAtLeast(1, 23) }
-    /// `containerRuntimeEndpoint` in kubelet's configuration, the flag before.
-    var configuresRuntimeEndpoint: Bool { version.isAtLeast(1, 27) }
-    /// `registerWithTaints` in kubelet's configuration, the flag before.
-    var configuresTaints: Bool { version.isAtLeast(1, 23) }
-    /// The field is known from 1.22 on, but until 1.25 only behind a feature gate that is off.
-    var hasSeccompDefault: Bool { version.isAtLeast(1, 25) }
-    /// A kubelet that starts looks ten times a second whether it is ready. Before 1.26 it looks once, when it gets its pod range.
-    var reportsUntilReady: Bool { version.isAtLeast(1, 26) }
-    /// Kubelet refuses cgroup v1 hosts unless told otherwise. The field is known from 1.31 on.
-    var hasFailCgroupV1: Bool { version.isAtLeast(1, 31) }
+    /// Kubernetes 1.20, the only supported release before 1.33. It needs flags for insecure ports, the CRI runtime and taints, uses the
+    /// `master` role, has registry credentials for clouds built in, and lacks several settings of kubelet and the API server.
+    var isLegacy: Bool { version.usesSystemPackages }
     /// Keeps kubelet's image garbage collection from the pause image; later releases ask the runtime.
     var namesPauseImage: Bool { !version.isAtLeast(1, 35) }
-    /// Kubelet looks for a cloud's registry credentials by itself, by asking the cloud's metadata service. It does so whatever
-    /// its `--cloud-provider`; later releases need a credential provider.
-    var asksCloudForCredentials: Bool { !version.isAtLeast(1, 27) }
-    /// Control plane nodes are tainted by the old key, both, or the new one, as kubeadm did it.
-    var controlPlaneTaintKeys: [String] {
-        let old = "node-role.kubernetes.io/master"
-        let new = "node-role.kubernetes.io/control-plane"
-        if version.isAtLeast(1, 25) { return [new] }
-        return version.isAtLeast(1, 24) ? [new, old] : [old]
-    }
-    /// Labels of control plane nodes; the old key went with 1.24.
-    var controlPlaneLabelKeys: [String] {
-        let new = "node-role.kubernetes.io/control-plane"
-        return version.isAtLeast(1, 24) ? [new] : [new, "node-role.kubernetes.io/master"]
-    }
+
+    /// Etcd 3.6 has feature gates for what earlier ones call experimental.
+    var hasEtcdFeatureGates: Bool { companions?.etcd.isAtLeast(3, 6) == true }
+    /// Containerd 2.1 and later warn of `bin_dir`, 2.4 doesn't know it, and no release takes both that and `bin_dirs`.
+    var hasCNIFolderList: Bool { companions?.containerd.isAtLeast(2, 1) == true }
+    /// Containerd 2 tells kubelet its cgroup driver, and Kubernetes plans to drop the flag.
+    var runtimeReportsCgroupDriver: Bool { companions?.containerd.isAtLeast(2, 0) == true }
+
+    var controlPlaneTaintKeys: [String] { [isLegacy ? Self.legacyRole : Self.role] }
+    var controlPlaneLabelKeys: [String] { isLegacy ? [Self.role, Self.legacyRole] : [Self.role] }
+
+    private static let role = "node-role.kubernetes.io/control-plane"
+    private static let legacyRole = "node-role.kubernetes.io/master"
 }

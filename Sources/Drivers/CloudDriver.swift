@@ -181,9 +181,9 @@ public struct CloudDriver: Driver {
         guard design.role.isOfNodes, let version = design.version ?? spec.kubernetesVersion else { return ([:], [:]) }
         let source = try assets(spec.assets.source, try await cloud.architecture(of: design.instanceType))
         var files: [String: AssetFile] = [:]
-        let ecr = spec.pullsFromECR
-        for binary in try NodeBinaries.all(for: design.role, version, ecr: ecr) { files[binary.path] = try await source.binary(binary) }
-        return (files, [NodePaths.binariesVersion: try NodeBinaries.note(for: design.role, version, ecr: ecr)])
+        let binaries = try NodeBinaries(for: design.role, version, of: spec)
+        for binary in binaries.all { files[binary.path] = try await source.binary(binary) }
+        return (files, [NodePaths.binariesVersion: binaries.note])
     }
 
     private func entry(_ design: MachineDesign, _ make: MachineMake?, cluster: ClusterIdentity, hostKey: String) -> MachineEntry {

@@ -11,7 +11,7 @@ public struct ImageImport: Sendable {
     let assets: @Sendable (String, ClusterState) async throws -> any AssetSource
 
     /// What pods of the cluster's own need on this machine.
-    func bringAll(to machine: String, state: ClusterState) async throws {
+    func bringAll(to machine: String, state: ClusterState, progress: (String) -> Void) async throws {
         try await bring(NodeImages.pause, as: "pause", to: machine, state: state) { source in
             guard let version = state.machines[machine]?.version ?? state.desired.spec.kubernetesVersion else {
                 throw SlipwayError(.bug, doing: "choosing the pod sandbox image", cause: "the Kubernetes version was not resolved")
@@ -19,7 +19,7 @@ public struct ImageImport: Sendable {
             return try await source.pauseImage(named: NodeImages.pause, for: version)
         }
         guard let role = state.machines[machine]?.role else { return }
-        try await bring(try await addonImages(on: role, machine: machine, state: state), to: machine, state: state)
+        try await bring(try await addonImages(on: role, machine: machine, state: state), to: machine, state: state, progress: progress)
     }
 
     /// While the control plane is upgraded, pods still run what was there before. An asset source of the new release may lack that.
@@ -36,8 +36,12 @@ public struct ImageImport: Sendable {
     }
 
     /// - Parameter addon: whose they are. Others may bring an image of the same name at the same time.
-    func bring(_ images: [ContainerImage], for addon: String = "all", to machine: String, state: ClusterState) async throws {
-        for image in images {
+    func bring(
+        _ images: [ContainerImage], for addon: String = "all", to machine: String, state: ClusterState,
+        progress: (String) -> Void = { _ in }
+    ) async throws {
+        for (index, image) in images.enumerated() {
+            progress("image \(image) (\(index + 1) of \(images.count))")
             let file = "\(addon)-\(image.repository.split(separator: "/").last ?? "")"
             // One that was loaded may be loaded again under the same name.
             let archive = state.desired.spec.images?.first { $0.name == "\(image)" }?.sha256
@@ -111,8 +115,10 @@ public struct ImageImport: Sendable {
                 .file(path: file.path, sha256: file.sha256), to: path, mode: 0o644, on: endpoint,
                 timeout: MachineDriver.uploadPatience(file.size))
         }
+        // Containerd 2 would otherwise stream the archive through its transfer service, which takes twice as long.
+        let isLegacy = state.machines[machine].flatMap(state.version(of:))?.usesSystemPackages ?? true
         try await login.run(
-            "ctr --namespace k8s.io images import \(path) && rm -f \(path) "
+            "ctr --namespace k8s.io images import \(isLegacy ? "" : "--local ")\(path) && rm -f \(path) "
                 + "&& \(Self.pin(name))"
                 + (archive.map { " \(Self.archiveLabel)=\($0)" } ?? ""), on: machine, state: state,
             doing: "importing the image \(name)",

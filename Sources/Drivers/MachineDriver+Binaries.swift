@@ -4,78 +4,156 @@ import Foundation
 import Planning
 
 extension MachineDriver {
+    /// Brings the next release while the current one still runs, so that a problem with it costs no downtime.
+    func stageBinaries(_ version: KubernetesVersion, on machine: String, state: ClusterState, context: StepContext) async throws
+        -> StepOutcome
+    {
+        let binaries = try NodeBinaries(for: state.machines[machine]?.role ?? .worker, version, of: state.desired.spec)
+        _ = try await checkedNote(before: binaries, on: machine, state: state)
+        let staged = try await bring(binaries, staging: true, to: machine, state: state, context: context)
+        try await check(version, staged: staged, on: machine, state: state)
+        return .changed
+    }
+
     func installBinaries(
         _ version: KubernetesVersion, on machine: String, state: ClusterState, context: StepContext
     ) async throws -> StepOutcome {
-        let role = state.machines[machine]?.role ?? .worker
-        let ecr = state.desired.spec.pullsFromECR
-        let note = try NodeBinaries.note(for: role, version, ecr: ecr)
-        let present = try await login.run(
-            "cat \(NodePaths.binariesVersion) 2>/dev/null || true", on: machine, state: state, doing: "reading the versions of the binaries"
-        )
-        // It may have been stopped or silent when this was planned.
-        let release = present.text.split(separator: "\n").first.flatMap { KubernetesVersion($0) }
-        try StepsBack.checkUpgrade(of: machine, to: release, state: state)
-        if state.machines[machine]?.version.map({ $0 != version }) == true {
+        let entry = state.machines[machine]
+        let role = entry?.role ?? .worker
+        let binaries = try NodeBinaries(for: role, version, of: state.desired.spec)
+        let present = try await checkedNote(before: binaries, on: machine, state: state)
+        let beginsUpgrade = entry?.version.map { $0 != version } == true
+        if !beginsUpgrade, present == binaries.note.split(separator: "\n") {
+            // A local machine gets its binaries with its disk, so they have never run.
+            if entry?.isNew == true { try await check(version, staged: [], on: machine, state: state) }
+            return .unchanged
+        }
+        let staging = beginsUpgrade || entry?.isUpgrading == true
+        let staged = try await bring(binaries, staging: staging, to: machine, state: state, context: context)
+        try await check(version, staged: staged, on: machine, state: state)
+        if beginsUpgrade {
             try await login.run(
                 NodeBinaries.retirementScript(for: role), on: machine, state: state, doing: "stopping the earlier release",
                 timeout: .seconds(120))
             try await context.record(.machineUpgrading(name: machine))
         }
-        if present.text.trimmingCharacters(in: .whitespacesAndNewlines) == note.trimmingCharacters(in: .whitespacesAndNewlines) {
-            return .unchanged
-        }
-        let source = try await assets(for: machine, state: state)
-        var binaries = try NodeBinaries.all(for: role, version, ecr: ecr)
-        let there = try await digests(binaries.map(\.path), on: machine, state: state)
-        if reachesOutside { binaries = try await fetch(binaries, there: there, from: source, on: machine, state: state, context: context) }
-        let endpoint = try await login.endpoint(machine, state: state)
-        for (index, binary) in binaries.enumerated() {
-            let file = try await RunContext.waiting { try await source.binary(binary) }
-            guard there[binary.path] != file.sha256 else { continue }
-            context.progress("\(binary.name), \(file.size / 1_000_000) MB (\(index + 1) of \(binaries.count))")
-            try await RunContext.waiting {
-                try await login.hosts.upload(
-                    .file(path: file.path, sha256: file.sha256), to: binary.path, mode: 0o755, on: endpoint,
-                    timeout: MachineDriver.uploadPatience(file.size))
-            }
+        if !staged.isEmpty {
+            try await login.run(NodeBinaries.activationScript(for: staged), on: machine, state: state, doing: "replacing the binaries")
         }
         // Last: it says that all of them are there.
         try await login.hosts.upload(
-            .bytes(Array(note.utf8)), to: NodePaths.binariesVersion, mode: 0o644, on: endpoint, timeout: .seconds(60))
+            .bytes(Array(binaries.note.utf8)), to: NodePaths.binariesVersion, mode: 0o644, on: login.endpoint(machine, state: state),
+            timeout: .seconds(60))
         return .changed
+    }
+
+    /// Returns the lines of the machine's note, and refuses a change that its data wouldn't survive. The planner checks the same, but the
+    /// machine may have been stopped or unreachable then.
+    private func checkedNote(before binaries: NodeBinaries, on machine: String, state: ClusterState) async throws -> [Substring] {
+        let lines = try await login.run(
+            "cat \(NodePaths.binariesVersion) 2>/dev/null || true", on: machine, state: state, doing: "reading the versions of the binaries"
+        ).text.split(separator: "\n")
+        try StepsBack.checkUpgrade(of: machine, to: lines.first.flatMap { KubernetesVersion($0) }, state: state)
+        if let running = NodeBinaries.etcdVersion(in: lines), let wanted = NodeBinaries.etcdVersion(in: binaries.companions) {
+            try EtcdUpgradeRules.check(from: running, to: wanted, on: machine, of: state.name)
+        }
+        return lines
+    }
+
+    /// Brings the binaries that the machine lacks.
+    /// - Parameter staging: whether they go beside the running ones instead of replacing them.
+    /// - Returns: the binaries that are staged and still have to be moved into place.
+    private func bring(
+        _ binaries: NodeBinaries, staging: Bool, to machine: String, state: ClusterState, context: StepContext
+    ) async throws -> [NodeBinary] {
+        if staging { try await login.run(NodeBinaries.diskCheckScript, on: machine, state: state, doing: "checking the free disk space") }
+        let source = try await assets(for: machine, state: state)
+        var missing = binaries.all.map { Placement(binary: $0, path: staging ? $0.stagedPath : $0.path) }
+        let staged = missing.filter { $0.path != $0.binary.path }.map(\.binary)
+        let there = try await digests(missing.map(\.path), on: machine, state: state)
+        if reachesOutside { missing = try await fetch(missing, there: there, from: source, on: machine, state: state, context: context) }
+        let endpoint = try await login.endpoint(machine, state: state)
+        for (index, placement) in missing.enumerated() {
+            let file = try await RunContext.waiting { try await source.binary(placement.binary) }
+            guard there[placement.path] != file.sha256 else { continue }
+            context.progress("\(placement.binary.name), \(file.size / 1_000_000) MB (\(index + 1) of \(missing.count))")
+            try await RunContext.waiting {
+                try await login.hosts.upload(
+                    .file(path: file.path, sha256: file.sha256), to: placement.path, mode: 0o755, on: endpoint,
+                    timeout: MachineDriver.uploadPatience(file.size))
+            }
+        }
+        return staged
+    }
+
+    /// A binary, and where it goes on the machine.
+    private struct Placement {
+        var binary: NodeBinary
+        var path: String
+    }
+
+    /// Runs each new binary with its rendered flags.
+    private func check(_ version: KubernetesVersion, staged: [NodeBinary], on machine: String, state: ClusterState) async throws {
+        var upgraded = state
+        upgraded.machines[machine]?.version = version
+        let script = try BinaryCheck.script(for: try NodeContents.input(machine, state: upgraded, secretsVersion: ""), staged: staged)
+        let result = try await login.hosts.run(script, on: login.endpoint(machine, state: state), timeout: .seconds(120))
+        guard result.exitStatus != 0 else { return }
+        let lines = result.text.split(separator: "\n").map { TerminalText.clean(String($0)) }
+        guard result.exitStatus == BinaryCheck.rejected, let name = lines.first, let reason = lines.last else {
+            throw SlipwayError(
+                .failed, doing: "checking the new binaries", cause: "the check ended with status \(result.exitStatus)",
+                hint: "run the same command again", retry: .transient)
+        }
+        let isOfKubernetes = KubernetesBinary(rawValue: name) != nil
+        let previous = state.machines.values.compactMap(\.version).max()
+        let remedy =
+            if !isOfKubernetes {
+                "pin a version that runs on this machine: slipway set cluster \(state.name) components.\(name).version=VERSION"
+            } else if let previous {
+                "use a Slipway that supports Kubernetes \(version), or stay on \(previous): "
+                    + "slipway set cluster \(state.name) kubernetesVersion=\(previous)"
+            } else {
+                "use a Slipway that supports Kubernetes \(version); slipway get versions lists what this one supports"
+            }
+        var error = SlipwayError(
+            .refused, doing: "checking the new binaries",
+            cause: "\(name)\(isOfKubernetes ? " \(version)" : "") doesn't run with the flags that Slipway gives it: \(reason)", hint: remedy
+        )
+        error.isIncompatibleRelease = true
+        throw error
     }
 
     /// Has the machine fetch what it can. Gives the binaries that have to be brought to it.
     private func fetch(
-        _ binaries: [NodeBinary], there: [String: String], from source: any AssetSource, on machine: String, state: ClusterState,
+        _ placements: [Placement], there: [String: String], from source: any AssetSource, on machine: String, state: ClusterState,
         context: StepContext
-    ) async throws -> [NodeBinary] {
-        var files: [[(binary: NodeBinary, origin: BinaryOrigin)]] = []
-        var others: [NodeBinary] = []
-        for binary in binaries {
-            guard let origin = try await source.origin(of: binary) else {
-                others.append(binary)
+    ) async throws -> [Placement] {
+        var files: [[(placement: Placement, origin: BinaryOrigin)]] = []
+        var others: [Placement] = []
+        for placement in placements {
+            guard let origin = try await source.origin(of: placement.binary) else {
+                others.append(placement)
                 continue
             }
-            if origin.member == nil, there[binary.path] == origin.sha256 { continue }
+            if origin.member == nil, there[placement.path] == origin.sha256 { continue }
             if files.last?.first?.origin.url == origin.url {
-                files[files.count - 1].append((binary, origin))
+                files[files.count - 1].append((placement, origin))
             } else {
-                files.append([(binary, origin)])
+                files.append([(placement, origin)])
             }
         }
         let endpoint = try await login.endpoint(machine, state: state)
         for (index, file) in files.enumerated() {
-            guard let (binary, origin) = file.first else { continue }
-            let name = file.count == 1 ? binary.name : binary.upstream.rawValue
+            guard let (placement, origin) = file.first else { continue }
+            let name = file.count == 1 ? placement.binary.name : placement.binary.upstream.rawValue
             context.progress("the machine fetches \(name) (\(index + 1) of \(files.count))")
-            let script = BinaryFetch.script(file.map { ($0.origin, $0.binary.path) })
+            let script = BinaryFetch.script(file.map { ($0.origin, $0.placement.path) })
             let result = try await RunContext.waiting { try await login.hosts.run(script, on: endpoint, timeout: Self.fetchPatience) }
             if result.exitStatus == BinaryFetch.isOutOfReach {
                 // What one upstream's server does not give, the others' may not either: nobody waits for each of them.
                 context.progress("the machine cannot reach \(origin.url): uploading its binaries from this host")
-                return files[index...].joined().map(\.binary) + others
+                return files[index...].joined().map(\.placement) + others
             }
             guard result.exitStatus == 0 else {
                 throw SlipwayError(

@@ -44,16 +44,16 @@ extension MachineDriver {
                 }
                 return certificate
             })
-        if content.services.contains(.etcd), facts.specDigest == nil,
-            try !NodeBinaries.companions(for: .controlPlane, input.version).isEmpty
-        {
+        if content.services.contains(.etcd), facts.specDigest == nil, input.companions != nil {
             try await login.run(EtcdUser.script, on: machine, state: state, doing: "creating the user etcd")
         }
         let archive = try NodeDelivery.archive(files, folders: content.folders, whole: content.files.map(\.path))
         let delivered = try await login.run(
             NodeDelivery.script(), on: machine, state: state, doing: "delivering its content", input: archive, timeout: .seconds(120))
         let changed = NodeDelivery.changedFiles(in: delivered.text)
-        let effects = content.effects(ofChanged: changed)
+        var effects = content.effects(ofChanged: changed)
+        // Nothing runs on a new machine, and asking systemd about each unit would delay its start by seconds.
+        if facts.specDigest == nil, facts.services.values.allSatisfy({ $0 == "inactive" }) { (effects.restart, effects.reload) = ([], []) }
         if let endpoint = try await endpointToLeave(restarting: effects.restart, on: machine, facts: facts, state: state) {
             try await outside(endpoint, machine: machine, state: state, context: context) {
                 try await execute(effects, on: machine, state: state, context: context)
@@ -73,7 +73,7 @@ extension MachineDriver {
         return .changed
     }
 
-    /// Restarts only what runs: on a new machine nothing does yet.
+    /// Restarts only what runs.
     private func execute(
         _ effects: ContentEffects, waits: Bool = true, on machine: String, state: ClusterState, context: StepContext
     ) async throws {

@@ -44,6 +44,7 @@ public struct MachineDriver: Driver {
         guard case .machine(let action) = step.action else { throw step.foreign(to: .machine) }
         switch action {
         case .connect: return try await connect(machine, state: state, context: context)
+        case .stageBinaries(let version): return try await stageBinaries(version, on: machine, state: state, context: context)
         case .installBinaries(let version): return try await installBinaries(version, on: machine, state: state, context: context)
         case .installContent: return try await installContent(on: machine, state: state, context: context)
         case .keepRecoveryKit: return try await keepRecoveryKit(on: machine, state: state)

@@ -12,8 +12,8 @@ public struct ApplyPlan: Sendable {
     public func plan(_ name: String, spec: Cluster? = nil, drain: DrainOverrides = DrainOverrides()) async throws -> PlanFile {
         _ = try await context.recoveredState(of: name)
         return try await context.locked(name, "plan") { session in
-            let stored = try await session.known().desired
-            let desired = (spec ?? stored).resolved(as: stored)
+            let state = try await session.known()
+            let desired = try await context.readingMirrorVersions(of: (spec ?? state.desired).resolved(as: state.desired), state: state)
             return try await ClusterSession.open(context, session, place: session.known().place(towards: desired)) { open in
                 try await planned(towards: desired, by: open, drain: drain)
             }

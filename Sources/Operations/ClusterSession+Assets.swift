@@ -12,7 +12,7 @@ extension ClusterSession {
             for machine in plan.newMachines where machine.role.isOfNodes {
                 guard let version = machine.version ?? spec.kubernetesVersion else { continue }
                 let source = try infrastructure.assets(spec.assets.source, try await cloud.architecture(of: machine.instanceType))
-                for binary in try NodeBinaries.all(for: machine.role, version, ecr: spec.pullsFromECR) {
+                for binary in try NodeBinaries(for: machine.role, version, of: spec).all {
                     bytes += try await source.binary(binary).size
                 }
                 for image in spec.addonImages(on: machine.role) { bytes += try await source.image(image).size }
@@ -70,7 +70,7 @@ extension ClusterSession {
                     let roles = roles[architecture] ?? []
                     guard !roles.isEmpty else { continue }
                     for version in Set(versions) {
-                        for binary in try Set(roles.flatMap({ try NodeBinaries.all(for: $0, version, ecr: spec.pullsFromECR) })) {
+                        for binary in try Set(roles.flatMap({ try NodeBinaries(for: $0, version, of: spec).all })) {
                             group.addTask {
                                 if reachesOutside, try await source.origin(of: binary) != nil { return }
                                 _ = try await source.binary(binary)

@@ -34,6 +34,8 @@ extension ClusterSession {
             return try await run(plan, operation: operation)
         } catch let failure as RunFailure {
             guard !context.interrupt.isRequested, plan.steps.contains(where: { $0.action.name == .drainNode }) else { throw failure }
+            // Otherwise the machine's release would keep the spec from going back to the one that works.
+            let removes = removes || failure.report.errors.contains(where: \.isIncompatibleRelease)
             do {
                 let cleanup = try await self.plan(try await session.known().desired) { input in
                     Planner.giveUp(input, made: removes ? plan.neverServed(failure.report, input) : [])

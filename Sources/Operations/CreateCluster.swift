@@ -112,7 +112,11 @@ public struct CreateCluster: Sendable {
             return cluster.resolved(as: stored)
         }
         let infrastructure = try context.infrastructure(cluster.spec.cloud.place)
-        if cluster.spec.kubernetesVersion == nil { try await chooseRelease(&cluster, infrastructure) }
+        if cluster.spec.kubernetesVersion == nil {
+            try await chooseRelease(&cluster, infrastructure)
+            try SpecValidation.checkRelease(of: cluster)
+        }
+        cluster = try await context.readingMirrorVersions(of: cluster, state: nil)
         guard !cluster.spec.cloud.provider.isSimulated else { return cluster }
         if cluster.spec.network.egress == nil { cluster.spec.network.egress = await egress(infrastructure) }
         if cluster.spec.addons == nil { cluster.spec.addons = try await addons(for: cluster, infrastructure, yes: yes) }
@@ -124,7 +128,7 @@ public struct CreateCluster: Sendable {
     private func chooseRelease(_ cluster: inout Cluster, _ infrastructure: Infrastructure) async throws {
         let source = cluster.spec.assets.source
         do {
-            cluster.spec.kubernetesVersion = try await infrastructure.assets(source, .host).newestVersion()
+            cluster.spec.kubernetesVersion = try await infrastructure.assets(source, .host).defaultVersion()
         } catch let error as SlipwayError where error.code == .unreachable && source == AssetsSpec.official {
             guard let (version, folder) = newestMirror(infrastructure) else { throw error }
             guard isNewest(version) else {
@@ -140,12 +144,14 @@ public struct CreateCluster: Sendable {
     }
 
     private func isNewest(_ version: KubernetesVersion) -> Bool {
-        SupportedVersions.release(of: version) == SupportedVersions.releases.last
+        SupportedVersions.release(of: version) == SupportedVersions.tested.last
     }
 
     /// Of a supported release, on this host.
     private func newestMirror(_ infrastructure: Infrastructure) -> (version: KubernetesVersion, folder: String)? {
-        infrastructure.mirrors().filter { SupportedVersions.supports($0.key) }.max { $0.key < $1.key }.map { ($0.key, $0.value) }
+        infrastructure.mirrors().filter { SupportedVersions.status(of: $0.key) == .tested }.max { $0.key < $1.key }.map {
+            ($0.key, $0.value)
+        }
     }
 
     /// Nil: the cloud has no egress to give, and the cluster does without.
@@ -176,7 +182,7 @@ public struct CreateCluster: Sendable {
                 continue
             }
             var lacking: ContainerImage?
-            for image in addon.images(version) where lacking == nil {
+            for image in addon.images(version, tags: cluster.spec.assets.versions(for: version).images) where lacking == nil {
                 do {
                     if try await !source.has(image) { lacking = image }
                 } catch  where !yes {

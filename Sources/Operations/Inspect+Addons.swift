@@ -30,7 +30,8 @@ extension Inspect {
         let version = state.heldVersion ?? spec.kubernetesVersion
         let known = Addon.all(on: spec.cloud.provider, with: spec.kubernetesVersion).map(\.name)
         return Set(known + there.keys + wanted.map(\.name)).sorted().map { name in
-            let images = version.flatMap { Addon.named(name, on: spec.cloud.provider)?.images($0) } ?? []
+            let images =
+                version.flatMap { Addon.named(name, on: spec.cloud.provider)?.images($0, tags: spec.assets.versions(for: $0).images) } ?? []
             return AddonSummary(
                 name: name,
                 status: Self.status(there: there[name], wanted: wanted.first { $0.name == name }?.digest, isWhole: lost[name] == nil),

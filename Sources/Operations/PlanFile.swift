@@ -122,7 +122,8 @@ extension Step {
     /// the thing is.
     fileprivate var onlyBringsUp: Bool {
         [
-            .connect, .installBinaries, .installContent, .keepRecoveryKit, .startEtcd, .startServices, .waitForAPI, .applyManifests,
+            .connect, .stageBinaries, .installBinaries, .installContent, .keepRecoveryKit, .startEtcd, .startServices, .waitForAPI,
+            .applyManifests,
             .admitNode,
             .setRoute, .markEtcd, .startMachine, .validateNode,
         ].contains(action.name)

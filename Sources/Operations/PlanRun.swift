@@ -37,6 +37,9 @@ struct PlanRun {
     var finishesRestore = false
     /// Whether a machine that its zone has no capacity for is planned again in another one.
     var triesOtherZones = true
+
+    /// Whether it asks the asset source for its component versions. A start, a stop or a repair keeps them, and a saved plan has its own.
+    var appliesNewVersions: Bool { storesSpec && checksCloud && begins == nil }
 }
 
 extension OperationContext {
@@ -58,7 +61,8 @@ extension OperationContext {
         _ run: PlanRun, in session: any StateSession, yes: Bool, preview: (Plan) -> Void
     ) async throws -> [OperationResult] {
         let state = try await session.known()
-        let desired = try run.desired(state)
+        var desired = try run.desired(state)
+        if run.appliesNewVersions { desired = try await readingMirrorVersions(of: desired, state: state) }
         try OpenToWorld.check(desired, stored: state.desired, allowed: run.opensToWorld)
         if run.checksCloud { try checkKeeper(of: desired) }
         if run.needsImages { try await ImageShelf(state.name, in: store).check(desired, stored: state.desired) }

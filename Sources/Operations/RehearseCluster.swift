@@ -54,6 +54,6 @@ public struct RehearseCluster: Sendable {
 
     private func version(_ desired: Cluster) async throws -> KubernetesVersion? {
         if let version = desired.spec.kubernetesVersion { return version }
-        return try await context.infrastructure(desired.spec.cloud.place).assets(desired.spec.assets.source, .host).newestVersion()
+        return try await context.infrastructure(desired.spec.cloud.place).assets(desired.spec.assets.source, .host).defaultVersion()
     }
 }

@@ -20,6 +20,7 @@ extension Cluster {
     public func resolved(as stored: Cluster) -> Cluster {
         var cluster = self
         cluster.spec.kubernetesVersion = spec.kubernetesVersion ?? stored.spec.kubernetesVersion
+        cluster.spec.assets.keepVersions(of: stored.spec)
         cluster.spec.network.egress = spec.network.egress ?? stored.spec.network.egress
         // Another pod network brings its own enforcer of policies.
         let changesNetwork = stored.spec.network.connectsPods && !spec.network.connectsPods

@@ -95,13 +95,21 @@ public struct UpgradeCluster: Sendable {
         func newest(ofMinor minor: Int) async throws -> KubernetesVersion? {
             try await RunContext.waiting { try await source.newestVersion(ofMinor: minor) }
         }
+        func status(ofMinor minor: Int) -> SupportedVersions.Status? {
+            SupportedVersions.status(of: KubernetesVersion(major: now.major, minor: minor, patch: 0))
+        }
+        let allowsUntested = state.desired.spec.allowUntestedVersion == true
         if let wanted = options.version {
-            guard SupportedVersions.supports(wanted) else { throw refusal(name, "Kubernetes \(wanted) is not supported") }
+            guard SupportedVersions.status(of: wanted) != nil else { throw refusal(name, "Kubernetes \(wanted) is not supported") }
+            guard SupportedVersions.status(of: wanted) != .unknown || allowsUntested else {
+                throw SlipwayError(
+                    .refused, at: Address(.cluster, name), doing: "planning the upgrade",
+                    cause: "Kubernetes \(wanted) is newer than every release that this Slipway knows",
+                    hint: "update Slipway, or accept the risk: slipway set cluster \(name) spec.allowUntestedVersion=true")
+            }
             var path = isMixed && wanted != now ? [now] : []
             for minor in stride(from: now.minor + 1, to: wanted.minor, by: 1) {
-                guard SupportedVersions.releases.contains(where: { $0.minor == minor }),
-                    let step = try await newest(ofMinor: minor)
-                else {
+                guard status(ofMinor: minor) != nil, let step = try await newest(ofMinor: minor) else {
                     throw refusal(
                         name,
                         "an upgrade from \(now) to \(wanted) has to pass through 1.\(minor), "
@@ -113,9 +121,14 @@ public struct UpgradeCluster: Sendable {
             return path + [wanted]
         }
         guard !isMixed else { return [now] }
-        for minor in [now.minor + 1, now.minor] where SupportedVersions.releases.contains(where: { $0.minor == minor }) {
-            if let found = try await newest(ofMinor: minor), found > now { return [found] }
+        let nextStatus = status(ofMinor: now.minor + 1)
+        let next = nextStatus == nil ? nil : try await newest(ofMinor: now.minor + 1)
+        if let next, nextStatus == .tested || allowsUntested { return [next] }
+        if let next {
+            let consent = nextStatus == .unknown ? "set spec.allowUntestedVersion to true and " : ""
+            context.say("Kubernetes \(next) is available but untested; to install it, \(consent)add --to \(next)")
         }
+        if let patch = try await newest(ofMinor: now.minor), patch > now { return [patch] }
         return []
     }
 

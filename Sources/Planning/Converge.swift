@@ -254,7 +254,7 @@ struct Converge {
         let digest = try input.content.specDigest(machine.design)
         let facts = machine.facts
         let version = machine.design.version ?? version
-        let companions = try NodeBinaries.companions(for: machine.design.role, version, ecr: input.desired.spec.pullsFromECR)
+        let companions = try NodeBinaries(for: machine.design.role, version, of: input.desired.spec).companions
         let needsBinaries = facts?.binaries != version || facts?.companions ?? [] != companions
         let differs = facts?.specDigest != digest
         let damaged = facts?.damagedFiles ?? []

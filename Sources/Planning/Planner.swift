@@ -52,6 +52,7 @@ public enum Planner {
         try refuseDeleting(input.state)
         try checkUnchangeable(input.state, desired: input.desired)
         try checkMarks(input)
+        try EtcdUpgradeRules.check(input)
         if let rest = try restForCertificates(input, intent: intent) { return rest }
         let asleep = ControlPlaneRules.asleep(input)
         var fleet = try Fleet(input, scope: asleep.isEmpty ? scope : .start)
@@ -97,25 +98,18 @@ public enum Planner {
             switchesIssuer = converge.planIssuer(switches: !isPartial && [.create, .update].contains(intent))
         }
         let forecast = RollForecast(fleet, input: input)
-        let aged = converge.builder.steps.isEmpty || intent != .create ? [] : warnings(on: converge.version, input)
+        let release =
+            converge.builder.steps.isEmpty ? [] : ReleaseWarnings.all(for: converge.version, isCreate: intent == .create, now: input.now)
         let isFirstPart = isPartial || switchesIssuer
         return Plan(
             intent: intent, cluster: input.state.identity, steps: converge.builder.steps,
             tokens: [
                 TokenGrant(.etcdMembership, count: 1), TokenGrant(.unavailable(pool: MachineRole.controlPlanePool), count: 1),
-            ] + converge.grants, warnings: aged + converge.warnings + fleet.controlPlaneRoster.warnings + forecast.warnings,
+            ] + converge.grants, warnings: release + converge.warnings + fleet.controlPlaneRoster.warnings + forecast.warnings,
             notes: forecast.notes.isEmpty ? nil : forecast.notes,
             isFirstPart: isFirstPart ? true : nil,
             deletesVolumes: input.drain.deletesVolumes, needsRoll: fleet.needsRoll, givesHostsBack: input.borrowsHosts,
             networkSummary: converge.networkSummary)
-    }
-
-    private static func warnings(on version: KubernetesVersion, _ input: PlanningInput) -> [String] {
-        guard let release = SupportedVersions.release(of: version), !release.getsFixes(on: input.now) else { return [] }
-        return [
-            "Kubernetes \(release.title) has been out of support since \(release.supportedUntil); "
-                + "for supported releases, run slipway get versions"
-        ]
     }
 
     /// Everything after this reads the marks as if they were right.

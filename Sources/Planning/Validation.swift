@@ -297,7 +297,7 @@ public enum Validation {
                         problem(
                             address,
                             "the machine has Kubernetes \(facts.binaries.map { "\($0)" } ?? "not at all") and should have \(version)"))
-                } else if let companions = try? NodeBinaries.companions(for: entry.role, version, ecr: desired.spec.pullsFromECR),
+                } else if let companions = try? NodeBinaries(for: entry.role, version, of: desired.spec).companions,
                     facts.companions ?? [] != companions
                 {
                     problems.append(

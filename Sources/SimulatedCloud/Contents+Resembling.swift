@@ -41,7 +41,7 @@ extension SimulatedWorld.Contents {
                 machine.hasPauseImage = true
                 machine.hasEtcdData = record.role == .controlPlane
                 if let version = state.desired.spec.kubernetesVersion {
-                    let note: String? = try? NodeBinaries.note(for: record.role, version, ecr: state.desired.spec.pullsFromECR)
+                    let note: String? = try? NodeBinaries(for: record.role, version, of: state.desired.spec).note
                     machine.files[NodePaths.binariesVersion] = note.map { SimulatedFile($0) }
                 }
             }

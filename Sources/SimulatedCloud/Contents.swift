@@ -113,6 +113,10 @@ extension SimulatedWorld {
         public var unfitHosts: [IPv4Address]?
         /// Hosts that are copies of one disk. Each passes the checks alone.
         public var clonedHosts: [IPv4Address]?
+        /// What the asset source lists for each of its releases.
+        public var mirrorVersions: MirrorVersions?
+        /// Binaries that reject a flag, as `VERSION/NAME`.
+        public var incompatibleBinaries: [String]?
         /// What copies of etcd's data hold, by name.
         var copies: [String: SimulatedWorld.ObjectsOfEtcd]?
         /// What the cloud looked like before each of the last changes, for readers that are behind.

@@ -5,6 +5,7 @@ public struct SimulatedAssets: AssetSource {
     public let name = "simulated"
     let versions: [KubernetesVersion]
     let hasImages: Bool
+    var mirrorVersions: MirrorVersions?
 
     /// - Parameters:
     ///   - versions: those that it has; the greatest is the newest.
@@ -20,6 +21,11 @@ public struct SimulatedAssets: AssetSource {
     }
 
     public func newestVersion(ofMinor minor: Int) async throws -> KubernetesVersion? { versions.filter { $0.minor == minor }.max() }
+
+    public func versions(for release: KubernetesVersion) async throws -> MirrorVersions? {
+        guard versions.contains(release) else { throw lacks("Kubernetes \(release)") }
+        return mirrorVersions
+    }
 
     public func binary(_ binary: NodeBinary) async throws -> AssetFile {
         guard binary.upstream != .kubernetes || versions.contains(where: { "\($0)" == binary.version }) else {

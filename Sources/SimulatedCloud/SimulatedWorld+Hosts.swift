@@ -79,7 +79,7 @@ extension SimulatedWorld.Machine {
 enum MachineScript {
     private static let reads = [
         ObservationScript.text, RecoveryKit.readScript, RecoveryKit.digestScript, HostKeyRenewal.proofScript(), HostKeyRenewal.readScript,
-        APIReadiness.script, DeprecatedAPIMetrics.script, EtcdUser.script, "true",
+        APIReadiness.script, DeprecatedAPIMetrics.script, EtcdUser.script, NodeBinaries.diskCheckScript, "true",
     ]
     private static let readFragments =
         [
@@ -92,7 +92,7 @@ enum MachineScript {
     /// Whether it changes the machine.
     static func changes(_ script: String) -> Bool {
         if script.hasPrefix(NodeDelivery.script()) { return true }
-        if reads.contains(script) || RequiredTools.isCheck(script) { return false }
+        if reads.contains(script) || RequiredTools.isCheck(script) || BinaryCheck.isCheck(script) { return false }
         if let changes = BackupScripts.changes(script) { return changes }
         return !readFragments.contains { script.has($0) }
     }
@@ -102,6 +102,7 @@ enum MachineScript {
         if script.hasPrefix(NodeDelivery.script()) {
             return script == NodeDelivery.script() ? "deliver" : "deliver and" + words(script, after: "systemctl start --no-block").joined()
         }
+        if BinaryCheck.isCheck(script) { return "check the binaries" }
         if script == HostKeyRenewal.stageScript() { return "make a host key ready" }
         if let label = BackupScripts.label(script) { return label }
         if HostKeyScript.key(script) != nil { return "activate the host key" }
@@ -146,6 +147,7 @@ enum MachineScript {
             return said(answers ? "ok\n200\n" : "\n000\n")
         }
         if reads.contains(script) || RequiredTools.isCheck(script) { return said("") }
+        if BinaryCheck.isCheck(script) { return checkBinaries(script, on: machine, incompatible: contents.incompatibleBinaries ?? []) }
         if script.has(RecoveryKit.checksumPath) {
             machine.recoveryKit.value = Secret(input)
             machine.recoveryDigest = words(script, after: "printf '# %s\\n%s  %s\\n'").first.map { $0.trimmingCharacters(in: ["'"]) }
@@ -225,7 +227,7 @@ enum MachineScript {
         }
         if script.has("images import") {
             let name = words(script, after: "images label").first ?? ""
-            guard machine.files[words(script, after: "images import").first ?? ""] != nil else { return status(false) }
+            guard machine.files[words(script, after: "images import").last ?? ""] != nil else { return status(false) }
             if name == NodeImages.pause { machine.hasPauseImage = true } else { machine.images = (machine.images ?? []).union([name]) }
             for path in machine.files.keys where script.has("rm -f \(path)") { machine.files[path] = nil }
             return said("")
@@ -252,6 +254,13 @@ enum MachineScript {
             machine.files[NodePaths.binariesVersion] = nil
             return said("")
         }
+        if script.hasPrefix("mv -fT ") {
+            for paths in script.pieces(between: " && ").map({ words($0, after: "mv -fT") }) {
+                guard paths.count == 2, let file = machine.files.removeValue(forKey: paths[0]) else { return status(false) }
+                machine.files[paths[1]] = file
+            }
+            return said("")
+        }
         if script.hasPrefix("systemctl stop ") {
             for unit in words(script, after: "systemctl stop") { machine.stop(unit) }
             return said("")
@@ -260,6 +269,16 @@ enum MachineScript {
             return said("")
         }
         throw SimulatedWorld.unknown("the script \(script)")
+    }
+
+    private static func checkBinaries(_ script: String, on machine: SimulatedWorld.Machine, incompatible: [String]) -> HostResult {
+        for binary in incompatible {
+            let digest = SimulatedFile(binary).sha256
+            guard machine.files.contains(where: { $0.value.sha256 == digest && script.has("check \($0.key) ") }) else { continue }
+            let output = "\(binary.text(after: "/") ?? binary)\nunknown flag: --simulated\n"
+            return HostResult(exitStatus: BinaryCheck.rejected, output: Array(output.utf8), errorOutput: [])
+        }
+        return said("")
     }
 
     private static func words(_ script: String, after command: String) -> [String] {

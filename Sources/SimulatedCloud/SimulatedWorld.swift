@@ -15,7 +15,12 @@ public final class SimulatedWorld: Sendable {
     public let reads = CallHistory()
     /// Every script that was run and every file that was sent, without the bytes of the latter.
     public let scripts = CallHistory()
-    public let assets: SimulatedAssets
+    public var assets: SimulatedAssets {
+        var assets = source
+        assets.mirrorVersions = with { $0.mirrorVersions }
+        return assets
+    }
+    private let source: SimulatedAssets
     public let provider: CloudProvider
     /// Whether machines share the API's address; otherwise there is an endpoint, and people reach machines and API at other
     /// addresses than machines do.
@@ -48,7 +53,7 @@ public final class SimulatedWorld: Sendable {
     ///   - contents: how it looks in the beginning; not for one in a file.
     public init(
         provider: CloudProvider = .local, sharesAPIAddress: Bool? = nil, hostKeysAreSeeds: Bool? = nil, isIsolated: Bool = false,
-        account: String? = "the simulated account", versions: [KubernetesVersion] = SupportedVersions.releases.prefix(1).map(\.booted),
+        account: String? = "the simulated account", versions: [KubernetesVersion] = SupportedVersions.tested.prefix(1).map(\.version),
         run: RunContext = .live,
         conditions: Conditions = .instant, failpoints: Failpoints? = nil, file: WorldFile? = nil, contents: Contents = Contents()
     ) {
@@ -56,7 +61,7 @@ public final class SimulatedWorld: Sendable {
         self.sharesAPIAddress = sharesAPIAddress ?? provider.traits.sharesAPIAddress
         self.hostKeysAreSeeds = hostKeysAreSeeds ?? provider.traits.hostKeysAreSeeds
         self.isIsolated = isIsolated
-        assets = SimulatedAssets(versions: versions, hasImages: !isIsolated)
+        source = SimulatedAssets(versions: versions, hasImages: !isIsolated)
         owner = account
         self.run = run
         self.conditions = conditions
@@ -73,7 +78,7 @@ public final class SimulatedWorld: Sendable {
         self.init(
             provider: other.provider, sharesAPIAddress: other.sharesAPIAddress, hostKeysAreSeeds: other.hostKeysAreSeeds,
             isIsolated: other.isIsolated, account: other.owner,
-            versions: other.assets.versions, run: run ?? other.run, conditions: conditions ?? other.conditions, failpoints: failpoints,
+            versions: other.source.versions, run: run ?? other.run, conditions: conditions ?? other.conditions, failpoints: failpoints,
             contents: other.with { $0 })
         let known = other.obstacles.withLock { $0 }
         obstacles.withLock { $0 = known }

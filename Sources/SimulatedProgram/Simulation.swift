@@ -27,10 +27,10 @@ public enum Simulation {
                 return nil
             }
             // Hosts are there to try upgrades on. The other one has only the release that tests boot.
-            let releases = SupportedVersions.releases.prefix(place.provider == .simulatedHosts ? .max : 1)
+            let releases = SupportedVersions.tested.prefix(place.provider == .simulatedHosts ? .max : 1)
             // A WorldFile remembers what its one world has read, and a keeper asks for a new world in each round.
             let file = WorldFile(path: path)
-            let world = SimulatedWorld(provider: place.provider, versions: releases.map(\.booted), failpoints: failpoints, file: file)
+            let world = SimulatedWorld(provider: place.provider, versions: releases.map(\.version), failpoints: failpoints, file: file)
             return Infrastructure(cloud: world, hosts: world, assets: { _, _ in world.assets }, connect: { world.connect($0) })
         }
     }

@@ -65,7 +65,8 @@ struct MadeAddon: CustomStringConvertible, Sendable {
     @Test(arguments: MadeAddon.all, ["1.20.2", "1.36.3"]) func runsTheImagesThatItNames(_ name: MadeAddon, _ version: String) throws {
         let addon = name.addon
         let input = try input(version)
-        let named = Set(addon.images(input.version).map { "\($0)" })
+        guard input.version.minor >= addon.oldestMinor else { return }
+        let named = Set(addon.images(input.version, tags: nil).map { "\($0)" })
         let objects = try addon.objects(input)
         let used = objects.flatMap { $0["spec"]?["template"]?["spec"]?["containers"]?.elements ?? [] }.compactMap { $0["image"]?.text }
         #expect(!used.isEmpty && named.isSuperset(of: used))
@@ -111,6 +112,15 @@ struct MadeAddon: CustomStringConvertible, Sendable {
         #expect(try tolerates(0) && !tolerates(1))
     }
 
+    @Test func aMirrorsTagsReachEveryPlaceButLoadedImages() throws {
+        var input = try input("1.36.3")
+        input.imageTags = ["docker.io/library/busybox": "1.35.0"]
+        let rendered = try text(try Addon.storage.objects(input))
+        #expect(rendered.contains("busybox:1.35.0") && !rendered.contains("busybox:1.37.0"))
+        let loaded = Addon.images([ImageSpec(name: "docker.io/library/busybox:1")])
+        #expect(loaded.images(input.version, tags: input.imageTags).map(\.tag) == ["1"])
+    }
+
     /// CoreDNS ends when it is told to forward and knows nobody to forward to.
     @Test func forwardsOnlyWhereSomebodyAnswers() throws {
         func configuration(_ resolvesOutside: Bool) throws -> String {
@@ -118,7 +128,8 @@ struct MadeAddon: CustomStringConvertible, Sendable {
             return try #require(objects.first { $0["kind"] == "ConfigMap" }?["data"]?["Corefile"]?.text)
         }
         #expect(try configuration(true).contains("forward . /etc/resolv.conf {\n"))
-        #expect(try !configuration(false).contains("forward"))
+        #expect(try !configuration(true).contains("NXDOMAIN"))
+        #expect(try !configuration(false).contains("resolv.conf") && configuration(false).contains("rcode NXDOMAIN"))
         #expect(try configuration(false).filter { $0 == "{" }.count == configuration(false).filter { $0 == "}" }.count)
     }
 
@@ -144,7 +155,7 @@ struct MadeAddon: CustomStringConvertible, Sendable {
         spec.images = [ImageSpec(name: "docker.io/library/web:1", sha256: "abc"), ImageSpec(name: "docker.io/library/db:2", sha256: "def")]
         let addon = try #require(spec.wantedAddons.first { $0.name == Addon.imagesName })
         let input = try input("1.36.3")
-        #expect(addon.images(input.version).map { "\($0)" } == ["docker.io/library/web:1", "docker.io/library/db:2"])
+        #expect(addon.images(input.version, tags: nil).map { "\($0)" } == ["docker.io/library/web:1", "docker.io/library/db:2"])
         let list = try #require(try addon.objects(input).first?["data"]?["images"]?.text)
         #expect(list == "docker.io/library/web:1 abc\ndocker.io/library/db:2 def\n")
     }

@@ -10,6 +10,7 @@ import Testing
 @Suite(.timeLimit(.minutes(30))) struct OfficialTests {
     let cache: TemporaryFolder
     static let version = KubernetesVersion(major: 1, minor: 20, patch: 15)
+    static let companions = ReleaseTable.nearestRow(to: version).companions
 
     static let releases: ReleaseServer = {
         var releases = ReleaseServer()
@@ -50,7 +51,7 @@ import Testing
 
     @Test(arguments: Architecture.allCases) func allOfANodeIsFetchedOnceAndChecked(_ architecture: Architecture) async throws {
         try await serving({ _ in nil }, architecture) { (source, server) async throws -> Void in
-            let assets = try source.assets(for: Self.version, companions: true, images: [Sample.image])
+            let assets = try await source.assets(for: Self.version, companions: Self.companions, images: [Sample.image])
             #expect(assets.count == 12)
             for asset in assets {
                 let file = try await source.fetch(asset, for: Self.version, imageNamed: "slipway.dev/pause:1")
@@ -147,7 +148,9 @@ import Testing
             let before = DirectoryMirror(path: folder.path, architecture: .amd64, cache: AssetCache(root: cache.path))
             let error = await #expect(throws: SlipwayError.self) { try await before.binary(provider) }
             #expect(error?.hint?.contains(" --ecr --mirror ") == true)
-            try await MirrorFolder.add(Self.version, imageNamed: "slipway.dev/pause:1", extras: [provider], from: source, to: folder.path)
+            try await MirrorFolder.add(
+                Self.version, companions: Self.companions, imageNamed: "slipway.dev/pause:1", extras: [provider], from: source,
+                to: folder.path)
             let after = DirectoryMirror(path: folder.path, architecture: .amd64, cache: AssetCache(root: cache.path))
             let file = try await after.binary(provider)
             #expect(file.sha256 == digest)
@@ -158,7 +161,8 @@ import Testing
         let folder = try TemporaryFolder()
         try await serving { (source, _) async throws -> Void in
             for _ in 1...2 {
-                try await MirrorFolder.add(Self.version, imageNamed: "slipway.dev/pause:1", from: source, to: folder.path)
+                try await MirrorFolder.add(
+                    Self.version, companions: Self.companions, imageNamed: "slipway.dev/pause:1", from: source, to: folder.path)
             }
             let mirror = DirectoryMirror(path: folder.path, architecture: .amd64, cache: AssetCache(root: cache.path))
             #expect(try await mirror.newestVersion() == Self.version)
@@ -254,7 +258,7 @@ import Testing
             return nil
         }
         try await serving(slow) { (source, _) async throws -> Void in
-            let files = try ReleaseFile.kubernetes(Self.version, .amd64) + ReleaseFile.companions(of: Self.version, .amd64)
+            let files = ReleaseFile.kubernetes(Self.version, .amd64) + ReleaseFile.companions(Self.companions, .amd64)
             try await withThrowingTaskGroup(of: Void.self) { group in
                 for file in files { group.addTask { _ = try await source.file(file) } }
                 try await group.waitForAll()
@@ -265,7 +269,7 @@ import Testing
     }
 
     @Test func theNewestIsThatOfTheNewestSupportedMinor() async throws {
-        let minor = try #require(SupportedVersions.minors.last)
+        let minor = SupportedVersions.example
         let file = "/kubernetes/stable-\(minor.major).\(minor.minor).txt"
         try await serving({ $0.path == file ? .ok("v\(minor.major).\(minor.minor).15\n") : nil }) { (source, server) async throws -> Void in
             let version = try await source.newestVersion()
@@ -289,7 +293,7 @@ import Testing
         }
         let noEtcd: @Sendable (LoopbackServer.Request) -> LoopbackServer.Answer? = { $0.path.hasPrefix("/etcd/") ? .missing : nil }
         try await serving(noEtcd) { (source, _) async throws -> Void in
-            let etcd = try #require(try ReleaseFile.companions(of: Self.version, .amd64).first)
+            let etcd = try #require(ReleaseFile.companions(Self.companions, .amd64).first)
             let error = await failure { try await source.file(etcd) }
             #expect(error?.doing == "getting etcd 3.4.45 from official" && error?.hint?.contains("SLIPWAY_ETCD_URL") == true)
         }
@@ -337,9 +341,9 @@ import Testing
         }
         try await serving { (source, _) async throws -> Void in
             let error = await failure {
-                try await source.pauseImage(named: "pause:1", for: KubernetesVersion(major: 1, minor: 21, patch: 0))
+                try await source.pauseImage(named: "pause:1", for: KubernetesVersion(major: 1, minor: 33, patch: 0))
             }
-            #expect(error?.code == .unreachable && error?.cause.contains("manifests/3.4.1: 404") == true)
+            #expect(error?.code == .unreachable && error?.cause.contains("manifests/3.10: 404") == true)
         }
     }
 }

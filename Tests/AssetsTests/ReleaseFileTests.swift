@@ -6,39 +6,43 @@ import Testing
 
 @Suite struct ReleaseFileTests {
     /// The upstreams' layouts, written out.
-    @Test func filesAreWhereTheirUpstreamsHaveThem() throws {
+    @Test func filesAreWhereTheirUpstreamsHaveThem() async throws {
         let source = try AssetSources.resolve("official", architecture: .arm64, cacheRoot: "/nonexistent", environment: [:])
-        let version = KubernetesVersion(major: 1, minor: 30, patch: 14)
-        let found = try source.assets(for: version, companions: true).map(\.location)
+        let version = KubernetesVersion(major: 1, minor: 33, patch: 13)
+        var companions = try ReleaseTable.row(for: version).companions
+        companions.containerd = ComponentVersion(major: 1, minor: 7, patch: 34)
+        let found = try await source.assets(for: version, companions: companions).map(\.location)
         let github = "https://github.com"
         #expect(
             found == [
-                "https://dl.k8s.io/release/v1.30.14/bin/linux/arm64/kube-apiserver",
-                "https://dl.k8s.io/release/v1.30.14/bin/linux/arm64/kube-controller-manager",
-                "https://dl.k8s.io/release/v1.30.14/bin/linux/arm64/kube-scheduler",
-                "https://dl.k8s.io/release/v1.30.14/bin/linux/arm64/kubelet",
-                "https://dl.k8s.io/release/v1.30.14/bin/linux/arm64/kube-proxy",
-                "\(github)/etcd-io/etcd/releases/download/v3.5.33/etcd-v3.5.33-linux-arm64.tar.gz",
+                "https://dl.k8s.io/release/v1.33.13/bin/linux/arm64/kube-apiserver",
+                "https://dl.k8s.io/release/v1.33.13/bin/linux/arm64/kube-controller-manager",
+                "https://dl.k8s.io/release/v1.33.13/bin/linux/arm64/kube-scheduler",
+                "https://dl.k8s.io/release/v1.33.13/bin/linux/arm64/kubelet",
+                "https://dl.k8s.io/release/v1.33.13/bin/linux/arm64/kube-proxy",
+                "\(github)/etcd-io/etcd/releases/download/v3.5.35/etcd-v3.5.35-linux-arm64.tar.gz",
                 "\(github)/containerd/containerd/releases/download/v1.7.34/containerd-1.7.34-linux-arm64.tar.gz",
-                "\(github)/opencontainers/runc/releases/download/v1.3.6/runc.arm64",
-                "\(github)/containernetworking/plugins/releases/download/v1.9.0/cni-plugins-linux-arm64-v1.9.0.tgz",
-                "\(github)/kubernetes-sigs/cri-tools/releases/download/v1.30.0/crictl-v1.30.0-linux-arm64.tar.gz",
-                "https://registry.k8s.io/v2/pause/manifests/3.9",
+                "\(github)/opencontainers/runc/releases/download/v1.4.3/runc.arm64",
+                "\(github)/containernetworking/plugins/releases/download/v1.9.1/cni-plugins-linux-arm64-v1.9.1.tgz",
+                "\(github)/kubernetes-sigs/cri-tools/releases/download/v1.33.0/crictl-v1.33.0-linux-arm64.tar.gz",
+                "https://registry.k8s.io/v2/pause/manifests/3.10",
             ])
-        let checksums = try (ReleaseFile.kubernetes(version, .arm64) + ReleaseFile.companions(of: version, .arm64)).map(\.checksums)
+        let checksums = (ReleaseFile.kubernetes(version, .arm64) + ReleaseFile.companions(companions, .arm64)).map(\.checksums)
         #expect(
             checksums.dropFirst(4) == [
-                "v1.30.14/bin/linux/arm64/kube-proxy.sha256", "v3.5.33/SHA256SUMS",
-                "v1.7.34/containerd-1.7.34-linux-arm64.tar.gz.sha256sum", "v1.3.6/runc.sha256sum",
-                "v1.9.0/cni-plugins-linux-arm64-v1.9.0.tgz.sha256", "v1.30.0/crictl-v1.30.0-linux-arm64.tar.gz.sha256",
+                "v1.33.13/bin/linux/arm64/kube-proxy.sha256", "v3.5.35/SHA256SUMS",
+                "v1.7.34/containerd-1.7.34-linux-arm64.tar.gz.sha256sum", "v1.4.3/runc.sha256sum",
+                "v1.9.1/cni-plugins-linux-arm64-v1.9.1.tgz.sha256", "v1.33.0/crictl-v1.33.0-linux-arm64.tar.gz.sha256",
             ])
     }
 
     /// The archive whose programs ask nothing of a host's C library.
     @Test func containerdIsTheStaticOne() throws {
         let file = try #require(
-            try ReleaseFile.companions(of: SupportedVersions.example, .amd64).first { $0.upstream == .containerd })
-        #expect(file.path == "v2.3.8/containerd-static-2.3.8-linux-amd64.tar.gz" && file.checksums == "\(file.path).sha256sum")
+            ReleaseFile.companions(try ReleaseTable.row(for: SupportedVersions.example).companions, .amd64).first {
+                $0.upstream == .containerd
+            })
+        #expect(file.path == "v2.3.7/containerd-static-2.3.7-linux-amd64.tar.gz" && file.checksums == "\(file.path).sha256sum")
     }
 
     @Test func aVariableReplacesAUpstream() throws {

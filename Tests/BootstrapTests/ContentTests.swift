@@ -220,12 +220,12 @@ import Testing
 
     @Test func taintsReachTheNodeInEveryRelease() throws {
         let taints = [Taint(key: "dedicated", value: "gpu", effect: .noExecute), Taint(key: "bare", effect: .preferNoSchedule)]
-        let old = try NodeContent.render(Fixture.input(.worker, version: "1.22.0", taints: taints))
+        let old = try NodeContent.render(Fixture.input(.worker, version: "1.20.2", taints: taints))
         #expect(
             old.text(at: "\(NodePaths.units)/kubelet.service")
                 .contains("--register-with-taints=dedicated=gpu:NoExecute,bare=:PreferNoSchedule,slipway.dev/starting=:NoSchedule"))
         #expect(!old.text(at: "/etc/kubernetes/kubelet.yaml").contains("registerWithTaints"))
-        let new = try NodeContent.render(Fixture.input(.worker, version: "1.23.0", taints: taints))
+        let new = try NodeContent.render(Fixture.input(.worker, version: "1.33.0", taints: taints))
         #expect(!new.text(at: "\(NodePaths.units)/kubelet.service").contains("register-with-taints"))
         #expect(new.text(at: "/etc/kubernetes/kubelet.yaml").contains("slipway.dev/starting"))
     }

@@ -1,9 +1,10 @@
 import Addons
-import Bootstrap
 import ClusterModel
 import Foundation
 import TestSupport
 import Testing
+
+@testable import Bootstrap
 
 @Suite struct CredentialProviderTests {
     private static let path = "/etc/kubernetes/credential-providers.yaml"
@@ -15,7 +16,7 @@ import Testing
         return try NodeContent.render(input)
     }
 
-    @Test(arguments: 27...36) func kubeletKnowsWhatItIsToldAndFindsItsProgram(minor: Int) throws {
+    @Test(arguments: 33...36) func kubeletKnowsWhatItIsToldAndFindsItsProgram(minor: Int) throws {
         let content = try self.content(minor: minor, ecr: true)
         let facts = try Facts(minor: minor)
         let unit = content.text(at: Self.unit)
@@ -33,7 +34,7 @@ import Testing
         let folder: Substring = try #require(found).dropFirst(flag.count)
         let version = KubernetesVersion(major: 1, minor: minor, patch: 0)
         for role in MachineRole.ofNodes {
-            let paths: [String] = try NodeBinaries.all(for: role, version, ecr: true).map(\.path)
+            let paths: [String] = NodeBinaries(for: role, version, companions: nil, ecr: true).all.map(\.path)
             #expect(paths.contains("\(folder)/\(name)"))
         }
     }

@@ -11,8 +11,7 @@ import Testing
     }
 
     @Test(arguments: [
-        ("1.20.2", ["master"]), ("1.23.9", ["master"]), ("1.24.0", ["control-plane", "master"]), ("1.25.0", ["control-plane"]),
-        ("1.36.2", ["control-plane"]),
+        ("1.20.2", ["master"]), ("1.33.0", ["control-plane"]), ("1.36.2", ["control-plane"]),
     ])
     func controlPlaneNodesAreTaintedAsKubeadmDid(version: String, keys: [String]) throws {
         let taints = try design(.controlPlane, version: version).taints
@@ -31,10 +30,10 @@ import Testing
                 "node.kubernetes.io/instance-type": "local.small",
             ])
         #expect(worker.taints == pool.taints)
-        let old = try design(.controlPlane, version: "1.23.0").labels
+        let old = try design(.controlPlane, version: "1.20.2").labels
         #expect(old["node-role.kubernetes.io/master"] == "")
         #expect(old["node-role.kubernetes.io/control-plane"] == "")
-        #expect(try design(.controlPlane, version: "1.24.0").labels["node-role.kubernetes.io/master"] == nil)
+        #expect(try design(.controlPlane, version: "1.33.0").labels["node-role.kubernetes.io/master"] == nil)
     }
 
     @Test func theNoteSaysWhatWasApplied() throws {

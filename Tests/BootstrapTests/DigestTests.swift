@@ -38,7 +38,7 @@ import Testing
         var changed = [base, base, base, base, base, base, base]
         changed[0].taints = [Taint(key: "a", value: "b", effect: .noExecute)]
         changed[1].secretsVersion = "2"
-        changed[2].version = try #require(KubernetesVersion("1.24.0"))
+        changed[2].version = try #require(KubernetesVersion("1.33.0"))
         changed[3].podCIDR = Fixture.cidr("10.244.9.0/24")
         changed[4].machine = "demo-nodes-a-2"
         changed[5].network.serviceCIDR = Fixture.cidr("10.97.0.0/16")

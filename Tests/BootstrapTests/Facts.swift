@@ -4,8 +4,8 @@ import Testing
 
 /// What one minor release of Kubernetes accepts, as `scripts/version-facts` read it from that release's own sources.
 struct Facts: Decodable {
-    /// The releases that content is rendered for.
-    static let minors = Array(20...36)
+    /// The tested releases. Newer ones are rendered like the last of these, which `GoldenTests` checks.
+    static let minors = SupportedVersions.tested.map(\.minor)
 
     var minor: String
     /// Which projects, paths and commits the facts were read from.

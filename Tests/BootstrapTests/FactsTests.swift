@@ -23,7 +23,9 @@ import Testing
     @Test(arguments: MachineRole.ofNodes, Facts.minors) func everyFlagIsKnown(role: MachineRole, minor: Int) throws {
         let (content, facts) = (try content(role, minor: minor), try Facts(minor: minor))
         let version = KubernetesVersion(major: 1, minor: minor, patch: 0)
-        for binary in try NodeBinaries.all(for: role, version).filter({ $0.upstream == .kubernetes }).map(\.name) {
+        for binary in try NodeBinaries(for: role, version, of: Fixtures.cluster().spec).all.filter({ $0.upstream == .kubernetes }).map(
+            \.name)
+        {
             let unit = content.text(at: "\(NodePaths.units)/\(binary).service")
             #expect(unit.contains("\(NodePaths.binaries)/\(binary) \\\n    --"))
             #expect(Facts.unknownFlags(in: unit, known: try #require(facts.flags[binary])) == [], "\(binary)")
@@ -33,7 +35,7 @@ import Testing
     /// Flags of etcd are those that `etcd --help` prints. Its release is the distribution's until it comes with Kubernetes.
     @Test(arguments: Facts.minors) func everyFlagOfEtcdIsKnown(minor: Int) throws {
         let version = KubernetesVersion(major: 1, minor: minor, patch: 0)
-        let release = try NodeBinaries.companions(for: .controlPlane, version).first { $0.hasPrefix("etcd ") }?.dropFirst(5).prefix(3)
+        let release = try Fixtures.cluster().spec.companions(for: version).map { "\($0.etcd.major).\($0.etcd.minor)" }
         let known = Set(
             try String(contentsOf: Facts.url("etcd-\(release ?? "3.4").txt"), encoding: .utf8).split(separator: "\n").map(String.init))
         let unit = try content(.controlPlane, minor: minor).text(at: "\(NodePaths.units)/etcd.service")
@@ -82,8 +84,8 @@ import Testing
 
     /// The facts differ where the releases do, so that the tests above can fail.
     @Test func whatAReleaseDoesNotKnowIsFound() throws {
-        let (old, new) = (try Facts(minor: 23), try Facts(minor: 24))
-        let unit = try content(.controlPlane, minor: 23).text(at: "\(NodePaths.units)/kube-apiserver.service")
+        let (old, new) = (try Facts(minor: 20), try Facts(minor: 33))
+        let unit = try content(.controlPlane, minor: 20).text(at: "\(NodePaths.units)/kube-apiserver.service")
         #expect(Facts.unknownFlags(in: unit, known: try #require(old.flags["kube-apiserver"])) == [])
         #expect(Facts.unknownFlags(in: unit, known: try #require(new.flags["kube-apiserver"])) == ["insecure-port"])
         #expect(Facts.unknownFlags(in: unit + " --secure-port=1", known: try #require(old.flags["kube-apiserver"])) == ["secure-port"])
@@ -94,14 +96,13 @@ import Testing
             "tlsCipherSuites": ["one"], "readOnlyPort": [0],
         ]
         #expect(old.unknownFields(in: kubelet) == ["authentication.anonymous.allowed", "failCgroupV1", "readOnlyPort[]"])
-        #expect(try Facts(minor: 31).unknownFields(in: kubelet) == ["authentication.anonymous.allowed", "readOnlyPort[]"])
+        #expect(new.unknownFields(in: kubelet) == ["authentication.anonymous.allowed", "readOnlyPort[]"])
         let admission: JSONValue = [
             "apiVersion": "apiserver.config.k8s.io/v1", "kind": "AdmissionConfiguration",
             "plugins": [["name": "one", "configuration": ["apiVersion": "eventratelimit.admission.k8s.io/v2", "kind": "Configuration"]]],
         ]
         #expect(old.unknownFields(in: admission) == ["plugins[].configuration: eventratelimit.admission.k8s.io/v2 Configuration"])
         #expect(old.unknownFields(in: ["apiVersion": "v2", "kind": "Config"]) == ["v2 Config"])
-        #expect(!new.apis.contains("policy/v2") && new.apis.contains("policy/v1beta1"))
-        #expect(try !Facts(minor: 25).apis.contains("policy/v1beta1"))
+        #expect(old.apis.contains("policy/v1beta1") && !new.apis.contains("policy/v1beta1"))
     }
 }

@@ -6,7 +6,7 @@ import Testing
 /// What nodes get, held by files. `SLIPWAY_REFRESH_GOLDEN=1` writes them again, for a person to read the difference.
 @Suite struct GoldenTests {
     /// Releases whose gated files are held whole; what changes between them is in `changes.txt`.
-    static let versions = ["1.20.2", "1.24.0", "1.28.0", "1.32.0", "1.36.3"]
+    static let versions = ["1.20.2", "1.36.3"]
 
     @Test(arguments: MachineRole.ofNodes) func wholeNode(role: MachineRole) throws {
         try hold(
@@ -23,6 +23,7 @@ import Testing
         + [
             "/etc/containerd/config.toml", "/etc/crictl.yaml", "/etc/kubernetes/audit-policy.yaml", "/etc/kubernetes/kubelet.yaml",
             "/usr/local/bin/crictl", "/usr/local/bin/ctr", "/usr/local/bin/etcdctl", "/usr/local/bin/etcdutl",
+            "\(NodePaths.scripts)/slipway-kubelet-settings",
         ]
 
     @Test(arguments: versions) func versionGates(version: String) throws {
@@ -40,9 +41,11 @@ import Testing
                 uniqueKeysWithValues: Self.gated.map { ($0, content.text(at: $0).split(separator: "\n").map(String.init)) })
         }
         var text = ""
-        for minor in Facts.minors.dropFirst() {
+        // The last one is newer than every release that Slipway knows.
+        let minors = SupportedVersions.known.map(\.minor) + [SupportedVersions.newestKnown.minor + 2]
+        for (previous, minor) in zip(minors, minors.dropFirst()) {
             text += "##### 1.\(minor)\n"
-            let (old, new) = (try lines(minor - 1), try lines(minor))
+            let (old, new) = (try lines(previous), try lines(minor))
             for path in Self.gated {
                 let difference = (new[path] ?? []).difference(from: old[path] ?? [])
                 guard !difference.isEmpty else { continue }

@@ -10,8 +10,8 @@ import Testing
 
     @Test func onlyAnOldKubeletThatStillStartsIsWaitedFor() {
         let starting = "PLEG is not healthy: pleg has yet to be successful"
-        #expect(script(starting, minor: 25) != nil)
-        #expect(script(starting, minor: 26) == nil)
-        #expect(script("CSINode is not yet initialized", minor: 25) == nil)
+        #expect(script(starting, minor: 20) != nil)
+        #expect(script(starting, minor: 33) == nil)
+        #expect(script("CSINode is not yet initialized", minor: 20) == nil)
     }
 }

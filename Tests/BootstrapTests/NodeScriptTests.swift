@@ -21,12 +21,22 @@ import Testing
         #expect(result.status == 0 && result.output == "disable\nreset-failed\nrm\n")
     }
 
-    @Test(arguments: [(499, true, ""), (500, true, "disable\n"), (499, false, "disable\n")])
-    func aReleaseIsOnlyStoppedWithRoomForTheNext(free: Int, isWhole: Bool, done: String) async throws {
+    @Test(arguments: [(499, true, 0, false), (500, true, 0, true), (499, false, 0, true), (100, true, 400, true)])
+    func theNextReleaseIsOnlyStagedWithRoomForIt(free: Int, isWhole: Bool, staged: Int, passes: Bool) async throws {
         defer { folder.remove() }
-        let standIns = "df() { printf 'head\\ndisk 1 1 \(free) 1 /\\n'; }\ntest() { \(isWhole); }\nsystemctl() { echo $1; false; }\n"
-        let result = try await Shell.run(standIns + NodeBinaries.retirementScript(for: .worker))
-        #expect(result.output == done)
+        let standIns = "df() { printf 'head\\ndisk 1 1 \(free) 1 /\\n'; }\ndu() { echo \(staged) total; }\ntest() { \(isWhole); }\n"
+        let result = try await Shell.run(standIns + NodeBinaries.diskCheckScript)
+        #expect((result.status == 0) == passes)
+    }
+
+    @Test(arguments: [("", "", ""), ("/", "cpu=6,memory=14Gi", "cgroupRoot: \"/\"\nsystemReserved:\n  cpu: \"6\"\n  memory: \"14Gi\"\n")])
+    func kubeletGetsTheMachinesSettingsInADropIn(root: String, reserved: String, expected: String) async throws {
+        defer { folder.remove() }
+        let script = try NodeContent.render(Fixture.input(.worker, version: "1.36.3")).text(
+            at: "\(NodePaths.scripts)/slipway-kubelet-settings")
+        let result = try await Shell.run("export CGROUP_ROOT=\(root) SYSTEM_RESERVED=\(reserved)\nset -- \(folder.path)\n" + script)
+        #expect(result.status == 0)
+        #expect(folder.read("10-machine.conf") == "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n" + expected)
     }
 
     // MARK: The gate before kubelet

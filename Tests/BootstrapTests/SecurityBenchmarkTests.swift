@@ -61,7 +61,9 @@ import Testing
         node.files["/etc/kubernetes/pki/sa.key"] = .init(mode: 0o640, owner: "nobody:nogroup")
         node.files["/etc/kubernetes/admin.conf"] = .init(mode: 0o600, owner: "root:root")
         node.files["/etc/systemd/system/kubelet.service"] = nil
-        try node.addConfiguration("/etc/kubernetes/kubelet.yaml", "readOnlyPort: 10255\ntlsCipherSuites: [TLS_RSA_WITH_RC4_128_SHA]\n")
+        try node.addConfiguration(
+            "/etc/kubernetes/kubelet.yaml",
+            "readOnlyPort: 10255\nstreamingConnectionIdleTimeout: 0s\ntlsCipherSuites: [TLS_RSA_WITH_RC4_128_SHA]\n")
         try node.addConfiguration("/etc/kubernetes/audit-policy.yaml", "rules: [{level: Request}]\n")
         let found = Set(Benchmark.checks.filter { !$0.problems(on: node).isEmpty }.map(\.id))
         let expected: Set = [

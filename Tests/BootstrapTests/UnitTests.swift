@@ -1,6 +1,7 @@
 import Bootstrap
 import ClusterModel
 import Foundation
+import TestSupport
 import Testing
 
 @Suite struct UnitTests {
@@ -13,7 +14,10 @@ import Testing
         for file in content.files {
             try root.write(content.text(at: file.path), to: file.path, mode: Int(file.mode))
         }
-        let binaries = try NodeBinaries.all(for: .controlPlane, #require(KubernetesVersion(version))).map(\.path)
+        var spec = Fixtures.cluster().spec
+        spec.assets.source = AssetsSpec.official
+        let binaries = try NodeBinaries(for: .controlPlane, #require(KubernetesVersion(version)), of: spec).all.map(
+            \.path)
         for binary in binaries + ["/usr/bin/containerd", "/usr/bin/etcd", "/sbin/modprobe", "/bin/sh"] {
             try root.write("#!/bin/sh\n", to: binary, mode: 0o755)
         }

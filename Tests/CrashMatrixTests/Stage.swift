@@ -43,7 +43,7 @@ struct Stage: Sendable {
             let stage = Stage(
                 folder: folder,
                 world: SimulatedWorld(
-                    provider: scenario.wanted.spec.cloud.provider, versions: SupportedVersions.releases.map(\.booted), run: clock.context),
+                    provider: scenario.wanted.spec.cloud.provider, versions: SupportedVersions.tested.map(\.version), run: clock.context),
                 clock: clock)
             if let before = scenario.before {
                 _ = try await CreateCluster(stage.context())(before, yes: true) { _ in }

@@ -31,12 +31,15 @@ import Testing
             step = Sample.step(.host, machine, .machine(.installContent(specDigest: content.specDigest)))
         }
 
-        func facts(digest: String = "", damaged: [String] = [], until: Int? = nil, secrets: String = "", release: String = "") {
+        func facts(
+            digest: String = "", damaged: [String] = [], until: Int? = nil, secrets: String = "", release: String = "",
+            services: String = ""
+        ) {
             let list = damaged.map { "\"\($0)\"" }.joined(separator: ",")
             hosts.on(
                 ObservationScript.text,
                 says: """
-                    {"specDigest":"\(digest)","damagedFiles":[\(list)],"binaries":"","services":{},"hasEtcdData":false,"bootID":"b",\
+                    {"specDigest":"\(digest)","damagedFiles":[\(list)],"binaries":"","services":{\(services)},"hasEtcdData":false,"bootID":"b",\
                     "certificatesUntil":\(until.map { "\($0)" } ?? "null"),"secrets":"\(secrets)","release":"\(release)"}
                     """)
         }
@@ -91,15 +94,24 @@ import Testing
         scene.hosts.on("if [ -s ")
         scene.delivery(changed: scene.content.files.map(\.path))
         scene.hosts.on("systemctl daemon-reload")
-        scene.hosts.on("for turn in")
         scene.hosts.on(Scene.finish)
         #expect(try await scene.run() == .changed)
         for file in scene.content.files { #expect(scene.sent(file.path), "\(file.path)") }
         let scripts = scene.hosts.calls.map(\.script)
-        #expect(scripts.count == 6)
-        #expect(scripts[3].contains("systemctl daemon-reload") && scripts[3].contains(/systemctl try-restart .* kubelet.service/))
-        #expect(scripts[4].contains("for turn in"), "what was restarted is waited for")
-        #expect(scripts[5].contains(scene.content.specDigest) && scripts[5].contains("certificatesUntil"))
+        try #require(scripts.count == 5)
+        #expect(scripts[3] == "set -eu\nsystemctl daemon-reload", "nothing runs yet, so nothing is restarted")
+        #expect(scripts[4].contains(scene.content.specDigest) && scripts[4].contains("certificatesUntil"))
+    }
+
+    @Test func aMachineThatLostItsNoteRestartsWhatRuns() async throws {
+        let scene = try Scene()
+        scene.facts(services: #""kubelet.service":"active""#)
+        scene.hosts.on("if [ -s ")
+        scene.delivery(changed: scene.content.files.map(\.path))
+        for fragment in ["systemctl daemon-reload", "for turn in", Scene.finish] { scene.hosts.on(fragment) }
+        _ = try await scene.run()
+        #expect(scene.call("try-restart")?.script.contains("kubelet.service") == true)
+        #expect(scene.call("for turn in") != nil, "what was restarted is waited for")
     }
 
     @Test func secretsTravelOnStandardInputOnly() async throws {

@@ -12,10 +12,10 @@ import Testing
 
     /// What is not in the footprint would stay on a host that is given back.
     @Test(arguments: [MachineRole.controlPlane, .worker]) func itHasAllThatANodeIsGiven(role: MachineRole) throws {
-        let releases = SupportedVersions.releases
+        let releases = SupportedVersions.tested
         for release in [releases[0], releases[releases.count - 1]] {
             var spec = Sample.cluster().spec
-            spec.kubernetesVersion = release.booted
+            spec.kubernetesVersion = release.version
             spec.access.sshPublicKeys = ["ssh-ed25519 AAAA me"]
             spec.registries = [RegistrySpec(name: "docker.io", mirrors: ["https://mirror.example.com"])]
             spec.keeper = KeeperSpec(package: "/slipway.deb", sha256: "digest", store: "s3://clusters")

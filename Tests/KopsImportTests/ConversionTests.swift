@@ -34,7 +34,10 @@ import Testing
         #expect(new.list("metadata.name", of: "InstanceGroup/bastion") == .changed)
     }
 
-    @Test(arguments: [("v1.34.2", "1.34.2"), ("1.20.2", "1.33.13"), ("1.32.4", "1.33.13"), ("1.99.0", "1.36.3"), ("1.35.0-rc.1", "1.35.6")])
+    @Test(arguments: [
+        ("v1.34.2", "1.34.2"), ("1.20.2", "1.33.13"), ("1.32.4", "1.33.13"), ("1.37.1", "1.37.1"), ("1.99.0", "1.37.3"),
+        ("1.35.0-rc.1", "1.35.6"),
+    ])
     func theNearestReleaseIsTaken(_ old: String, _ wanted: String) throws {
         let new = try Sample(cluster: "kubernetesVersion: \(old)").imported()
         let outcome: ImportReport.Outcome = old.hasSuffix(wanted) ? .carried : .changed

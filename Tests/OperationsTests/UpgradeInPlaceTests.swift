@@ -88,7 +88,7 @@ import Testing
     @Test(arguments: [Bench.controlPlaneNode, otherWorker])
     func aRebootBetweenTwoBinariesStartsNeither(machine: String) async throws {
         try await Self.hosts.copy { bench in
-            await upgrade(bench, failingAt: "upload to \(machine): /opt/slipway/bin/kubelet")
+            await upgrade(bench, failingAt: "run on \(machine): mv -fT")
             let cluster = try await bench.state().identity
             try await bench.world.stopMachine(cluster, name: machine)
             _ = try await bench.world.startMachine(cluster, name: machine)
@@ -135,7 +135,7 @@ import Testing
 
     @Test func aPoolShrinksOnceItsUnfinishedWorkerServesAgain() async throws {
         try await Self.hosts.copy { bench in
-            await upgrade(bench, failingAt: "upload to \(Bench.worker): /opt/slipway/bin/kubelet")
+            await upgrade(bench, failingAt: "run on \(Bench.worker): mv -fT")
             var fewer = Self.cluster(Self.new)
             fewer.spec.pools[0].count = 1
             let steps = try await bench.update(fewer).plan.steps

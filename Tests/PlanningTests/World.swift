@@ -47,7 +47,7 @@ struct World {
         case .cloud(.publishIssuer):
             if let issuer = TokenIssuer(desired.spec, uid: state.uid) { state.apply(.issuers(state.issuerNote.publishing(issuer))) }
         case .record(.useIssuer(let url)): state.apply(.issuers(state.issuerNote.signing(as: url)))
-        case .cloud(.withdrawIssuers): break
+        case .cloud(.withdrawIssuers), .machine(.stageBinaries): break
         case .record(.ensureSecrets): hasSecrets = true
         case .cloud(.ensureNetwork(let cidr, _, _)):
             let record =

@@ -65,9 +65,9 @@ import Testing
         Situation(
             testDescription: "an upgrade has made a backup", sources: ["has everything as it was: slipway restore cluster"],
             commands: ["restore cluster demo --backup"],
-            world: { SimulatedWorld(versions: SupportedVersions.releases.suffix(2).map(\.booted)) }
+            world: { SimulatedWorld(versions: SupportedVersions.tested.suffix(2).map(\.version)) }
         ) { shell in
-            let old = SupportedVersions.releases.suffix(2).map(\.booted)[0]
+            let old = SupportedVersions.tested.suffix(2).map(\.version)[0]
             await shell.expectDone(
                 "create", "cluster", "demo", "--cloud", "local", "--assets", "/m", "--kubernetes-version", "\(old)", "--yes")
             return ["upgrade", "cluster", "demo", "--yes"]

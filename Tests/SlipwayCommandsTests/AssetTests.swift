@@ -19,7 +19,7 @@ import Testing
         }
         releases.addImage("pause", "3.2")
         let version = KubernetesVersion(major: 1, minor: 20, patch: 15)
-        for image in Addon.all(with: version).flatMap({ $0.images(version) }) {
+        for image in Addon.all(with: version).flatMap({ $0.images(version, tags: nil) }) {
             releases.addImage(image.repository, image.tag)
         }
         return releases
@@ -103,7 +103,7 @@ import Testing
     @Test func whatFailsHasItsCode() async throws {
         let rows: [(arguments: [String], code: Int32, words: String)] = [
             (["get", "assets", "--kubernetes-version", "1.20"], 64, "three numbers"),
-            (["get", "assets", "--kubernetes-version", "1.19.1", "--all"], 64, "not in the table of releases"),
+            (["get", "assets", "--kubernetes-version", "1.19.1", "--all"], 64, "doesn't support this release"),
             (["get", "assets", "--arch", "mips"], 64, "amd64"),
             (["get", "assets", "--assets", "ftp://x.example"], 64, "only http, https and file"),
             (["get", "assets", "--kubernetes-version", "1.20.77", "--fetch"], 69, "404 Not Found"),

@@ -69,7 +69,7 @@ import Testing
         Spec("too small a range", "10.1.0.0/24", "podCIDR: 10.1.0.0/16", "podCIDR: 10.1.0.0/24"),
         Spec("a range that is none", "10.1.0.0", "podCIDR: 10.1.0.0/16", "podCIDR: 10.1.0.0/99"),
         Spec("unsupported version", "older than the oldest supported release", "1.20.2", "1.9.0"),
-        Spec("a version that will come", "newer than the newest supported release", "1.20.2", "1.99.0"),
+        Spec("a version that will come", "spec.allowUntestedVersion", "1.20.2", "1.99.0"),
         Spec("a count below zero", "cannot have -1 machines", "count: 3", "count: -1"),
         Spec("more machines than the ranges have", "100.96.9.0/24", "count: 3", "count: 3000"),
         Spec(

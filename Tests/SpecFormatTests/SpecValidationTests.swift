@@ -12,6 +12,25 @@ import Testing
 
     @Test func defaultsAreClean() throws { #expect(try found { _ in }.isEmpty) }
 
+    @Test(arguments: [(37, nil, true), (38, nil, false), (38, false, false), (38, true, true), (32, true, false)] as [(Int, Bool?, Bool)])
+    func anUnknownReleaseNeedsConsent(minor: Int, consent: Bool?, isAccepted: Bool) throws {
+        var cluster = try Specs.cluster()
+        cluster.spec.kubernetesVersion = KubernetesVersion(major: 1, minor: minor, patch: 0)
+        cluster.spec.allowUntestedVersion = consent
+        let problems = SpecValidation.diagnostics(for: cluster)
+        #expect(problems.isEmpty == isAccepted)
+        #expect(minor < 38 || problems.allSatisfy { $0.suggestion?.contains("spec.allowUntestedVersion") == true })
+    }
+
+    @Test(arguments: [(36, 5, true), (36, 4, false), (20, 5, false)]) func aPinMustFitTheRelease(minor: Int, etcd: Int, fits: Bool) throws {
+        let problems = try found {
+            $0.spec.kubernetesVersion = KubernetesVersion(major: 1, minor: minor, patch: 0)
+            $0.spec.components = ComponentsSpec()
+            $0.spec.components?.etcd = ComponentSpec(version: ComponentVersion(major: 3, minor: etcd, patch: 30))
+        }
+        #expect(problems == (fits ? [] : ["error spec.components.etcd.version"]))
+    }
+
     @Test func reportsByPath() throws {
         #expect(try found { $0.metadata.name = "-" } == ["error metadata.name"])
         #expect(try found { $0.spec.controlPlane.count = -4 } == ["error spec.controlPlane.count"])

@@ -518,6 +518,12 @@ import Testing
             newer.machines[name]?.replaces = "another"
             newer.machines[name]?.isUpgrading = true
         }
+        newer.desired.spec.allowUntestedVersion = true
+        newer.desired.spec.components = ComponentsSpec()
+        newer.desired.spec.components?.runc = ComponentSpec(version: ComponentVersion("1.4.3"))
+        newer.desired.spec.assets.mirrorVersions = [
+            "1.36.3": MirrorVersions(ReleaseTable.nearestRow(to: SupportedVersions.example).companions)
+        ]
         newer.rolling = ["nodes": 1]
         newer.restoring = RestoreNote(id: "a", backup: "b", from: "c")
         newer.begunPlan = "a"

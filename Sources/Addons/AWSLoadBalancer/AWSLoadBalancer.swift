@@ -6,8 +6,8 @@ extension Addon {
     static let awsLoadBalancer = Addon(
         name: "load-balancer", fits: { $0.cloudController == "aws" }, oldestMinor: 33, usesCloud: true,
         images: { version in
-            let releases = [33: "1.33.2", 34: "1.34.3", 35: "1.35.2"]
-            return [ContainerImage("provider-aws/cloud-controller-manager", tag: "v\(releases[version.minor] ?? "1.36.1")")]
+            let release = ReleaseTable.nearestRow(to: version).awsCloudController
+            return release.map { [ContainerImage("provider-aws/cloud-controller-manager", tag: "v\($0)")] } ?? []
         },
         manifests: { AWSLoadBalancerManifests($0).text })
 }
@@ -90,7 +90,7 @@ struct AWSLoadBalancerManifests {
                     - {key: node-role.kubernetes.io/control-plane, effect: NoSchedule}
                   containers:
                     - name: \(name)
-                      image: \(Addon.awsLoadBalancer.images(input.version).map { "\($0)" }.joined())
+                      image: \(Addon.awsLoadBalancer.defaultImages(input.version).map { "\($0)" }.joined())
                       imagePullPolicy: IfNotPresent
                       args:
                         - --cloud-provider=aws

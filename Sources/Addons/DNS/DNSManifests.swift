@@ -13,12 +13,14 @@ struct DNSManifests {
             "kubernetes cluster.local in-addr.arpa ip6.arpa {", "    pods insecure", "    fallthrough in-addr.arpa ip6.arpa", "    ttl 30",
             "}",
         ]
-        // Only where there is an upstream: CoreDNS ends when the resolver's file names none.
-        let outside = input.resolvesOutside ? ["forward . /etc/resolv.conf {", "    max_concurrent 1000", "}"] : []
+        // CoreDNS ends when the resolver's file names no server. Without one, a second block answers that other names don't exist.
+        // That can't be a plugin of the first block, because `template` runs before `kubernetes`.
+        let upstream = input.resolvesOutside ? "/etc/resolv.conf" : "127.0.0.1:5300"
         let plugins =
-            ["errors", "health {", "    lameduck 5s", "}", "ready"] + kubernetes + ["prometheus :9153"] + outside
-            + ["cache 30", "loop", "reload", "loadbalance"]
-        let lines = [".:53 {"] + plugins.map { "    \($0)" } + ["}"]
+            ["errors", "health {", "    lameduck 5s", "}", "ready"] + kubernetes
+            + ["prometheus :9153", "forward . \(upstream) {", "    max_concurrent 1000", "}", "cache 30", "loop", "reload", "loadbalance"]
+        let noSuchName = [".:5300 {", "    bind 127.0.0.1", "    template ANY ANY {", "        rcode NXDOMAIN", "    }", "}"]
+        let lines = [".:53 {"] + plugins.map { "    \($0)" } + ["}"] + (input.resolvesOutside ? [] : noSuchName)
         return lines.joined(separator: "\n" + String(repeating: " ", count: 4))
     }
 
@@ -38,7 +40,7 @@ struct DNSManifests {
             """
     }
 
-    private var image: String { Addon.dns.images(input.version).first.map { "\($0)" } ?? "" }
+    private var image: String { Addon.dns.defaultImages(input.version).first.map { "\($0)" } ?? "" }
 
     var text: String {
         """

@@ -42,7 +42,7 @@ struct LoadBalancerManifests {
     }
 
     private func image(_ name: String) -> String {
-        Addon.loadBalancer.images(input.version).first { $0.repository.hasSuffix("/\(name)") }.map { "\($0)" } ?? ""
+        Addon.loadBalancer.defaultImages(input.version).first { $0.repository.hasSuffix("/\(name)") }.map { "\($0)" } ?? ""
     }
 
     /// Known once the network is there.

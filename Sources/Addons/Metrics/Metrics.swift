@@ -4,11 +4,7 @@ extension Addon {
     /// What pods and nodes use, for `kubectl top` and for autoscalers: metrics-server.
     static let metrics = Addon(
         name: "metrics",
-        images: { version in
-            // By the compatibility table of its README.
-            let tag = version.isAtLeast(1, 31) ? "v0.8.1" : version.isAtLeast(1, 27) ? "v0.7.2" : "v0.6.4"
-            return [ContainerImage("metrics-server/metrics-server", tag: tag)]
-        },
+        images: { [ContainerImage("metrics-server/metrics-server", tag: "v\(ReleaseTable.nearestRow(to: $0).metricsServer)")] },
         manifests: { MetricsManifests($0).text })
 }
 
@@ -17,7 +13,7 @@ struct MetricsManifests {
 
     init(_ input: AddonInput) { self.input = input }
 
-    private var image: String { Addon.metrics.images(input.version).first.map { "\($0)" } ?? "" }
+    private var image: String { Addon.metrics.defaultImages(input.version).first.map { "\($0)" } ?? "" }
 
     var text: String {
         """

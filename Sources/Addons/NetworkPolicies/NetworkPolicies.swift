@@ -18,7 +18,7 @@ struct NetworkPoliciesManifests {
 
     init(_ input: AddonInput) { self.input = input }
 
-    private var image: String { Addon.networkPolicies.images(input.version).first.map { "\($0)" } ?? "" }
+    private var image: String { Addon.networkPolicies.defaultImages(input.version).first.map { "\($0)" } ?? "" }
 
     var text: String {
         """

@@ -10,7 +10,7 @@ struct StorageManifests {
     /// Of its own: whoever may make pods there has all that other pods of the namespace have.
     private static let namespace = "local-path-storage"
 
-    private var images: [String] { Addon.storage.images(input.version).map { "\($0)" } }
+    private var images: [String] { Addon.storage.defaultImages(input.version).map { "\($0)" } }
 
     var text: String {
         let name = Self.name

@@ -3,7 +3,7 @@ import ClusterModel
 /// What an object passes before it is stored, besides the plugins that Kubernetes has on by default.
 enum Admission {
     static func plugins(_ gates: VersionGates) -> [String] {
-        ["EventRateLimit", "NodeRestriction"] + (gates.hasDenyServiceExternalIPs ? ["DenyServiceExternalIPs"] : [])
+        ["EventRateLimit", "NodeRestriction"] + (gates.isLegacy ? [] : ["DenyServiceExternalIPs"])
     }
 
     /// A namespace may have a burst of 1000 events and 50 a second after it: far more than a healthy one makes, and far

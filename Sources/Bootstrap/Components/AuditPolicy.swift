@@ -8,7 +8,7 @@ enum AuditPolicy {
         var object: [String: JSONValue] = [
             "apiVersion": "audit.k8s.io/v1", "kind": "Policy", "omitStages": ["RequestReceived"], "rules": .array(noise + recorded),
         ]
-        if gates.omitsManagedFields { object["omitManagedFields"] = true }
+        if !gates.isLegacy { object["omitManagedFields"] = true }
         return .object(object)
     }
 

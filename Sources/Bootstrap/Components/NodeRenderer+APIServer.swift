@@ -12,6 +12,7 @@ extension NodeRenderer {
     mutating func addAPIServer() throws {
         try addAPIServerCertificates()
         try addAPIWatch()
+        commands.append(apiserverCommand)
         addUnit(.apiserver, part: .machine, try unitText(NodeTemplates.apiserverUnit, values: ["command": apiserverCommand.text]))
         if let authority = input.oidc?.certificateAuthority { addAuthority(issuerAuthority, authority, effect: .restart([.apiserver])) }
         addConfiguration(admission, try YAMLText.text(Admission.configuration), part: .pool, effect: .restart([.apiserver]))
@@ -68,7 +69,7 @@ extension NodeRenderer {
         command.flag("etcd-certfile", "\(NodePaths.pki)/apiserver-etcd-client.crt")
         command.flag("etcd-keyfile", "\(NodePaths.pki)/apiserver-etcd-client.key")
         command.flag("etcd-servers", "https://127.0.0.1:\(NodePorts.etcdClient)")
-        if gates.closesInsecurePorts { command.flag("insecure-port", 0) }
+        if gates.isLegacy { command.flag("insecure-port", 0) }
         command.flag("kubelet-certificate-authority", NodePaths.authority(.kubernetes))
         command.flag("kubelet-client-certificate", "\(NodePaths.pki)/apiserver-kubelet-client.crt")
         command.flag("kubelet-client-key", "\(NodePaths.pki)/apiserver-kubelet-client.key")

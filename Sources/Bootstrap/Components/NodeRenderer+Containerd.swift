@@ -6,16 +6,15 @@ extension NodeRenderer {
         let source = "/etc/containerd/config.toml"
         let target = "/run/slipway/containerd.toml"
         let binaries = companions.map { NodeBinary.folder(.containerd, $0.containerd) }
-        if let binaries, let companions {
+        if let binaries {
             addShortcut("ctr", to: "\(binaries)/ctr")
-            addShortcut("crictl", to: "\(NodeBinary.folder(.crictl, companions.crictl))/crictl")
+            if let crictl = companions?.crictl { addShortcut("crictl", to: "\(NodeBinary.folder(.crictl, crictl))/crictl") }
             add(
                 NodeFile(
                     "/etc/crictl.yaml", mode: 0o644, content: .text("runtime-endpoint: unix://\(NodePaths.containerdSocket)\n"),
                     effect: .nothing, part: .pool))
         }
-        // 2.1 and later warn of `bin_dir`, 2.4 does not know it, and no release takes both. A machine's own package may be older.
-        let plugins = companions == nil ? "bin_dir = \"\(cniBinaries)\"" : "bin_dirs = [\"\(cniBinaries)\"]"
+        let plugins = gates.hasCNIFolderList ? "bin_dirs = [\"\(cniBinaries)\"]" : "bin_dir = \"\(cniBinaries)\""
         addConfiguration(source, Containerd.configuration(plugins: plugins), part: .pool, effect: .restart([.containerd]))
         addScript("slipway-containerd-config", NodeTemplates.containerdConfigScript, effect: .restart([.containerd]))
         for registry in input.registries { addRegistry(registry) }

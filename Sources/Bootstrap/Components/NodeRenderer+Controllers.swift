@@ -20,7 +20,7 @@ extension NodeRenderer {
         command.flag("kube-api-qps", 100)
         command.flag("kubeconfig", kubeconfig)
         command.flag("leader-elect", true)
-        if gates.closesInsecurePorts { command.flag("port", 0) }
+        if gates.isLegacy { command.flag("port", 0) }
         command.flag("profiling", false)
         command.flag("requestheader-client-ca-file", NodePaths.authority(.frontProxy))
         command.flag("root-ca-file", NodePaths.authority(.kubernetes))
@@ -54,7 +54,7 @@ extension NodeRenderer {
         command.flag("client-ca-file", NodePaths.authority(.kubernetes))
         command.flag("kubeconfig", kubeconfig)
         command.flag("leader-elect", true)
-        if gates.closesInsecurePorts { command.flag("port", 0) }
+        if gates.isLegacy { command.flag("port", 0) }
         command.flag("profiling", false)
         command.flag("requestheader-client-ca-file", NodePaths.authority(.frontProxy))
         command.flag("tls-cipher-suites", TLSProfile.cipherSuites)
@@ -73,6 +73,7 @@ extension NodeRenderer {
         try addKubeconfig(
             kubeconfig, server: "https://127.0.0.1:\(NodePorts.api)", certificate: certificate + ".crt", key: certificate + ".key",
             part: .pool, effect: .restart([service]))
+        commands.append(command)
         addUnit(
             service, part: .pool,
             try unitText(NodeTemplates.controlPlaneUnit, values: ["description": description, "command": command.text]))

@@ -2,7 +2,7 @@ import ClusterModel
 import Templates
 
 extension NodeRenderer {
-    /// This machine's etcd member. Flags are those that 3.4 to 3.6 have in common, but for one.
+    /// This machine's etcd member. Flags are those that 3.4 to 3.7 have in common, but for one.
     mutating func addEtcd() throws {
         let server = "\(NodePaths.etcdPKI)/server"
         let peer = "\(NodePaths.etcdPKI)/peer"
@@ -31,12 +31,13 @@ extension NodeRenderer {
         // are none.
         if gates.hasEtcdFeatureGates {
             command.flag("feature-gates", "InitialCorruptCheck=true")
-        } else if gates.bringsCompanions {
+        } else if !gates.isLegacy {
             command.flag("experimental-initial-corrupt-check", true)
         }
         command.flag("logger", "zap")
         command.flag("log-outputs", "stderr")
 
+        commands.append(command)
         addScript("slipway-etcd-start", NodeTemplates.etcdStartScript, effect: .restart([.etcd]))
         addUnit(.etcd, part: .machine, try unitText(NodeTemplates.etcdUnit, values: ["command": command.text]))
 

@@ -16,6 +16,8 @@ extension NodeRenderer {
         addConfiguration(configuration, try YAMLText.text(kubeletConfiguration), part: .machine, effect: .restart([.kubelet]))
         try addCredentialProvider()
         addScript("slipway-kubelet-prepare", NodeTemplates.kubeletPrepareScript, effect: .nothing)
+        if !gates.isLegacy { addScript("slipway-kubelet-settings", NodeTemplates.kubeletSettingsScript, effect: .restart([.kubelet])) }
+        commands.append(kubeletCommand)
         addScript("slipway-network-gate", NodeTemplates.networkGateScript, effect: .nothing)
         addUnit(
             .kubelet, part: .machine,
@@ -25,6 +27,7 @@ extension NodeRenderer {
                     "facts": NodePaths.machineFacts, "reserved": NodePaths.reserved,
                     "environment": environment(kubeletEnvironment),
                     "prepare": UnitQuoting.argument(NodePaths.script("slipway-kubelet-prepare")),
+                    "settings": CommandText(NodePaths.script("slipway-kubelet-settings"), NodePaths.kubeletSettings).text,
                     "gate": UnitQuoting.argument(NodePaths.script("slipway-network-gate")),
                     "command": kubeletCommand.text,
                 ]))
@@ -57,19 +60,23 @@ extension NodeRenderer {
             if !isControlPlane { values += [("MEMORY", "/proc/meminfo"), ("RESERVED", NodePaths.reserved)] }
         }
         // There is no metadata service to answer, and waiting for it holds every start of kubelet up by four seconds.
-        if input.provider.traits.sharesHost, gates.asksCloudForCredentials { values.append(("AWS_EC2_METADATA_DISABLED", "true")) }
+        if input.provider.traits.sharesHost, gates.isLegacy { values.append(("AWS_EC2_METADATA_DISABLED", "true")) }
         return values
     }
 
     private var kubeletCommand: CommandText {
         var command = CommandText("\(NodePaths.binaries)/kubelet")
         command.flag("cert-dir", NodePaths.kubeletPKI)
-        // Flags win over the configuration file, and these depend on the machine.
-        command.flag("cgroup-driver", variable: MachineFact.cgroupDriver.rawValue)
-        command.flag("cgroup-root", variable: MachineFact.cgroupRoot.rawValue)
+        // Flags win over the configuration file, and these depend on the machine. Later releases deprecate them and read a drop-in.
+        if !gates.runtimeReportsCgroupDriver { command.flag("cgroup-driver", variable: MachineFact.cgroupDriver.rawValue) }
+        if gates.isLegacy { command.flag("cgroup-root", variable: MachineFact.cgroupRoot.rawValue) }
         command.flag("config", configuration)
-        if gates.asksForRemoteRuntime { command.flag("container-runtime", "remote") }
-        if !gates.configuresRuntimeEndpoint { command.flag("container-runtime-endpoint", "unix://\(NodePaths.containerdSocket)") }
+        if gates.isLegacy {
+            command.flag("container-runtime", "remote")
+            command.flag("container-runtime-endpoint", "unix://\(NodePaths.containerdSocket)")
+        } else {
+            command.flag("config-dir", NodePaths.kubeletSettings)
+        }
         command.flag("hostname-override", input.machine)
         if let provider = credentialProvider {
             command.flag("image-credential-provider-bin-dir", NodeBinary.folder(provider.upstream, provider.version))
@@ -81,8 +88,10 @@ extension NodeRenderer {
         command.flag(
             "node-labels", ["\(NodeDesigns.poolLabel)=\(input.pool)", "\(NodeDesigns.zoneLabel)=\(input.zone)"])
         if gates.namesPauseImage { command.flag("pod-infra-container-image", NodeImages.pause) }
-        if !gates.configuresTaints { command.flag("register-with-taints", registrationTaints.map(\.flagText)) }
-        command.flag("system-reserved", variable: MachineFact.systemReserved.rawValue)
+        if gates.isLegacy {
+            command.flag("register-with-taints", registrationTaints.map(\.flagText))
+            command.flag("system-reserved", variable: MachineFact.systemReserved.rawValue)
+        }
         return command
     }
 
@@ -110,7 +119,7 @@ extension NodeRenderer {
             "failSwapOn": false,
             "imageGCHighThresholdPercent": .int(disk.removesImagesFrom),
             "imageGCLowThresholdPercent": .int(disk.removesImagesFrom - 5),
-            // For the system, too. What the machine's host has beyond the machine is in a flag.
+            // For the system, too. What the machine's host has beyond the machine is `systemReserved`.
             "kubeReserved": ["cpu": .string(reserved.cpuQuantity), "memory": .string(reserved.memoryQuantity)],
             "makeIPTablesUtilChains": true,
             "maxPods": 110,
@@ -122,18 +131,23 @@ extension NodeRenderer {
             "resolvConf": .string(NodePaths.podResolvConf),
             "rotateCertificates": true,
             "serializeImagePulls": false,
-            "streamingConnectionIdleTimeout": "1h0m0s",
             "tlsCertFile": .string(serving + ".crt"),
             "tlsCipherSuites": .array(TLSProfile.kubeletCipherSuites.map { .string($0) }),
             "tlsMinVersion": .string(TLSProfile.minimumVersion),
             "tlsPrivateKeyFile": .string(serving + ".key"),
         ]
-        if gates.configuresRuntimeEndpoint { object["containerRuntimeEndpoint"] = .string("unix://\(NodePaths.containerdSocket)") }
-        if gates.configuresTaints { object["registerWithTaints"] = .array(registrationTaints.map(\.object)) }
-        if gates.hasSeccompDefault { object["seccompDefault"] = true }
-        if gates.hasFailCgroupV1 { object["failCgroupV1"] = false }
+        if gates.isLegacy {
+            // Later releases ignore it.
+            object["streamingConnectionIdleTimeout"] = "1h0m0s"
+        } else {
+            object["containerRuntimeEndpoint"] = .string("unix://\(NodePaths.containerdSocket)")
+            object["registerWithTaints"] = .array(registrationTaints.map(\.object))
+            object["seccompDefault"] = true
+            // Otherwise kubelet refuses hosts with cgroup v1.
+            object["failCgroupV1"] = false
+        }
         // Volumes are given back only so. Where machines share a host it has no time for that.
-        if !input.provider.traits.sharesHost, gates.endsPodsAtShutdown {
+        if !input.provider.traits.sharesHost, !gates.isLegacy {
             object["shutdownGracePeriod"] = "45s"
             object["shutdownGracePeriodCriticalPods"] = "15s"
         }
@@ -167,6 +181,8 @@ extension NodeRenderer {
 extension NodePaths {
     /// The resolver configuration that pods inherit; written when kubelet starts.
     static let podResolvConf = "/run/slipway/resolv.conf"
+    /// Kubelet's folder of drop-ins, written each time it starts.
+    static let kubeletSettings = "/run/slipway/kubelet.d"
     static let kubeletClientInUse = "\(kubeletPKI)/kubelet-client-current.pem"
     /// There once kubelet was let go since the machine started.
     static let gatePassed = "/run/slipway/network-gate-passed"

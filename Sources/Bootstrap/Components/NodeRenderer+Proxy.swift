@@ -16,6 +16,7 @@ extension NodeRenderer {
             configuration, try YAMLText.text(proxyConfiguration(kubeconfig: kubeconfig)), part: .machine, effect: .restart([.proxy]))
         var command = CommandText("\(NodePaths.binaries)/kube-proxy")
         command.flag("config", configuration)
+        commands.append(command)
         addUnit(.proxy, part: .pool, try unitText(NodeTemplates.proxyUnit, values: ["command": command.text]))
     }
 

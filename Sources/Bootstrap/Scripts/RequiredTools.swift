@@ -36,11 +36,11 @@ public enum RequiredTools {
     }
 
     static func all(for role: MachineRole, version: KubernetesVersion? = nil, sharesAPIAddress: Bool = true) -> [Missing] {
-        let bringsCompanions = version.map { VersionGates($0).bringsCompanions } ?? false
+        let bringsCompanions = version.map { !$0.usesSystemPackages } ?? false
         let system: [(String, String)] = [
             ("systemctl", "systemd"), ("tar", "tar"), ("sha256sum", "coreutils"), ("ip", "iproute2"), ("iptables", "iptables"),
             ("iptables-restore", "iptables"), ("conntrack", "conntrack"), ("socat", "socat"), ("mount", "mount"), ("ps", "procps"),
-            ("ping", "iputils-ping"), ("modprobe", "kmod"), ("curl", "curl"),
+            ("ping", "iputils-ping"), ("modprobe", "kmod"), ("curl", "curl"), ("getent", "libc-bin"),
         ]
         let runtime: [(String, String)] = [
             ("/usr/bin/containerd", "containerd"), ("ctr", "containerd"), ("runc", "runc"),

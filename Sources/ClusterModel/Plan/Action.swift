@@ -22,6 +22,7 @@ public enum Action: Codable, Sendable, Equatable {
         case publishIssuer = "publish-issuer"
         case withdrawIssuers = "withdraw-issuers"
         case connect
+        case stageBinaries = "stage-binaries"
         case installBinaries = "install-binaries"
         case installContent = "install-content"
         case keepRecoveryKit = "keep-recovery-kit"
@@ -167,6 +168,8 @@ public enum CloudAction: Codable, Sendable, Equatable {
 public enum MachineAction: Codable, Sendable, Equatable {
     /// Waits for a verified login and checks what the machine's system has to offer.
     case connect
+    /// Puts the binaries of the next release beside the running ones, and checks that they accept their flags.
+    case stageBinaries(version: KubernetesVersion)
     /// Brings the Kubernetes binaries that the role needs.
     case installBinaries(version: KubernetesVersion)
     /// Brings files, certificates and units, and restarts what runs with changed ones.
@@ -182,6 +185,7 @@ public enum MachineAction: Codable, Sendable, Equatable {
     var name: Action.Name {
         switch self {
         case .connect: .connect
+        case .stageBinaries: .stageBinaries
         case .installBinaries: .installBinaries
         case .installContent: .installContent
         case .keepRecoveryKit: .keepRecoveryKit

@@ -6,6 +6,9 @@ public protocol AssetSource: Sendable {
     func newestVersion() async throws -> KubernetesVersion
     /// The newest patch of a minor release of Kubernetes 1; nil when the source has none.
     func newestVersion(ofMinor minor: Int) async throws -> KubernetesVersion?
+    /// The component versions that a mirror holds for a release. Nil if the source has every version.
+    /// Throws `.unreachable` if the source can't be reached or lacks the release.
+    func versions(for release: KubernetesVersion) async throws -> MirrorVersions?
     /// A file of this machine that holds the binary, checked against the source's checksum.
     /// Throws `.unreachable` when the source cannot be asked or lacks it, `.failed` when the checksum does not match.
     func binary(_ binary: NodeBinary) async throws -> AssetFile
@@ -37,6 +40,7 @@ public struct BinaryOrigin: Sendable, Hashable {
 }
 
 extension AssetSource {
+    public func versions(for release: KubernetesVersion) async throws -> MirrorVersions? { nil }
     public func origin(of binary: NodeBinary) async throws -> BinaryOrigin? { nil }
     public func isPublished(_ image: ContainerImage) -> Bool { false }
 
@@ -44,6 +48,16 @@ extension AssetSource {
     public func newestVersion(ofMinor minor: Int) async throws -> KubernetesVersion? {
         let newest = try await newestVersion()
         return newest.minor == minor ? newest : nil
+    }
+
+    /// The release for a spec that names none: the source's newest tested one, or its newest if it has no tested one.
+    public func defaultVersion() async throws -> KubernetesVersion {
+        let newest = try await newestVersion()
+        guard newest.minor > SupportedVersions.example.minor else { return newest }
+        for release in SupportedVersions.tested.reversed() where !release.version.usesSystemPackages {
+            if let version = try await newestVersion(ofMinor: release.minor) { return version }
+        }
+        return newest
     }
 
     /// As `program`, for one of Kubernetes' own.

@@ -38,6 +38,11 @@ public struct ContainerImage: Hashable, Sendable, CustomStringConvertible {
     /// Without its tag.
     public var untagged: String { "\(registry)/\(repository)" }
 
+    /// The image with the tag that `tags` has for its untagged name, if there is one.
+    public func retagged(by tags: [String: String]?) -> ContainerImage {
+        ContainerImage(registry: registry, repository, tag: tags?[untagged] ?? tag)
+    }
+
     /// As a pod names it.
     public var description: String { "\(registry)/\(repository):\(tag)" }
 }

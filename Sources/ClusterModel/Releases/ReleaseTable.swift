@@ -1,65 +1,80 @@
-/// What goes with a minor release of Kubernetes on a node. Without a leading `v`.
-public struct Companions: Sendable, Equatable {
-    public let etcd: String
-    public let containerd: String
-    public let runc: String
-    public let cniPlugins: String
-    public let crictl: String
-    /// The tag of the pod sandbox's image.
-    public let pause: String
-}
-
-/// Which companions go with which Kubernetes.
+/// The default versions of everything that goes with a minor release of Kubernetes.
 ///
-/// - etcd: the newest patch of 3.5 below Kubernetes 1.34, the newest of 3.6 from there on. Members promoted from learners turn
-///   back into learners under 3.6 when they come from a release older than 3.5.26, and our clusters promote learners. Kubernetes 1.20 and
-///   1.21 keep the newest 3.4.
-/// - pause: what `kubeadm config images list` names (`cmd/kubeadm/app/constants/constants.go`).
-/// - containerd: by the "Kubernetes Support" table of its RELEASES.md: up to 1.25 kubelets speak CRI v1alpha2, which 1.6 and
-///   1.7 still serve; from 1.33 on the newest release with long-term support serves all.
-/// - runc and CNI plugins: those that the release of containerd is built and tested with (`script/setup/runc-version`; its
-///   `script/setup/cni-plugins-version`, or go.mod where there is no such file).
-/// - crictl: the release of the same minor.
+/// Only add a version that has a tag or a published digest. Release notes are written before the release exists.
+///
+/// - etcd: the newest patch of 3.5 below Kubernetes 1.34, and of 3.6 from there on.
+/// - containerd: the newest release with long-term support, by the table "Kubernetes Support" in its RELEASES.md.
+/// - runc and the CNI plugins: the versions that this containerd is tested with.
+/// - crictl and AWS's cloud controller: the release of the same minor.
+/// - pause and CoreDNS: the versions that kubeadm installs.
 public enum ReleaseTable {
-    /// The minor releases of Kubernetes 1 that the table has.
-    public static let minors = 20...36
+    public struct Row: Sendable, Equatable {
+        public let minor: Int
+        public let companions: Companions
+        /// The tag of the pod sandbox image.
+        public let pause: String
+        public let coreDNS: String
+        public let metricsServer: String
+        /// Nil if the add-on doesn't support this release.
+        public let awsCloudController: String?
+
+        /// The versions that earlier releases of Slipway wrote into mirrors without listing them, newest first.
+        public var earlierCompanions: [Companions] {
+            guard (33...36).contains(minor) else { return [] }
+            return [version(2, 3, 8), version(2, 3, 4)].map { containerd in
+                var earlier = companions
+                earlier.etcd = minor == 33 ? version(3, 5, 33) : version(3, 6, 14)
+                earlier.containerd = containerd
+                earlier.runc = version(1, 4, 3)
+                earlier.cniPlugins = version(1, 9, 1)
+                return earlier
+            }
+        }
+    }
+
+    /// Oldest first.
+    public static let rows = [
+        Row(
+            minor: 20,
+            companions: Companions(
+                etcd: version(3, 4, 45), containerd: version(1, 6, 39), runc: version(1, 3, 0), cniPlugins: version(1, 1, 1),
+                crictl: version(1, 20, 0)),
+            pause: "3.2", coreDNS: "1.7.0", metricsServer: "0.6.4", awsCloudController: nil),
+        row(33, etcd: version(3, 5, 35), pause: "3.10", coreDNS: "1.12.0", awsCloudController: "1.33.2"),
+        row(34, etcd: version(3, 6, 16), pause: "3.10.1", coreDNS: "1.12.1", awsCloudController: "1.34.3"),
+        row(35, etcd: version(3, 6, 16), pause: "3.10.1", coreDNS: "1.13.1", awsCloudController: "1.35.2"),
+        row(36, etcd: version(3, 6, 16), pause: "3.10.2", coreDNS: "1.14.2", awsCloudController: "1.36.1"),
+        row(37, etcd: version(3, 6, 16), pause: "3.10.2", coreDNS: "1.14.6", awsCloudController: "1.37.0"),
+    ]
 
     /// One for all releases: it speaks version 1 of kubelet's protocol for credential providers, and never asks the API.
     public static let ecrCredentialProvider = NodeBinary(.ecrCredentialProvider, "1.36.2", "ecr-credential-provider")
 
-    /// Throws `.usage` for a release that the table does not have.
-    public static func companions(of version: KubernetesVersion) throws -> Companions {
-        guard version.major == 1, let etcd = etcds.first(where: { $0.minors.contains(version.minor) }), let pause = pauses[version.minor],
-            let runtime = runtimes.first(where: { $0.minors.contains(version.minor) })
-        else {
+    /// A release that is newer than the table gets the newest row.
+    /// - Throws: `.usage` for any other release that the table doesn't have.
+    public static func row(for release: KubernetesVersion) throws -> Row {
+        let row = nearestRow(to: release)
+        guard release.major == 1, row.minor == release.minor || row == rows.last else {
             throw SlipwayError(
-                .usage, doing: "choosing what goes with Kubernetes \(version)", cause: "this release is not in the table of releases",
-                hint: "known are 1.\(minors.lowerBound) to 1.\(minors.upperBound)")
+                .usage, doing: "choosing what goes with Kubernetes \(release)", cause: "Slipway doesn't support this release",
+                hint: "slipway get versions lists the supported releases")
         }
-        return Companions(
-            etcd: etcd.version, containerd: runtime.containerd, runc: runtime.runc, cniPlugins: runtime.cniPlugins,
-            crictl: "1.\(version.minor).0", pause: pause)
+        return row
     }
 
-    private static let etcds: [(minors: ClosedRange<Int>, version: String)] = [
-        (20...21, "3.4.45"), (22...33, "3.5.33"), (34...36, "3.6.14"),
-    ]
+    /// The newest row that isn't newer than the release, for callers that have checked the release already.
+    public static func nearestRow(to release: KubernetesVersion) -> Row { rows.last { $0.minor <= release.minor } ?? rows[0] }
 
-    private static let pauses = [
-        20: "3.2", 21: "3.4.1", 22: "3.5", 23: "3.6", 24: "3.7", 25: "3.8", 26: "3.9", 27: "3.9", 28: "3.9", 29: "3.9", 30: "3.9",
-        31: "3.10", 32: "3.10", 33: "3.10", 34: "3.10.1", 35: "3.10.1", 36: "3.10.2",
-    ]
-
-    private struct Runtime {
-        let minors: ClosedRange<Int>
-        let containerd: String
-        let runc: String
-        let cniPlugins: String
+    private static func row(_ minor: Int, etcd: ComponentVersion, pause: String, coreDNS: String, awsCloudController: String) -> Row {
+        Row(
+            minor: minor,
+            companions: Companions(
+                etcd: etcd, containerd: version(2, 3, 7), runc: version(1, 4, 3), cniPlugins: version(1, 9, 1),
+                crictl: version(1, minor, 0)),
+            pause: pause, coreDNS: coreDNS, metricsServer: "0.8.1", awsCloudController: awsCloudController)
     }
 
-    private static let runtimes = [
-        Runtime(minors: 20...25, containerd: "1.6.39", runc: "1.3.0", cniPlugins: "1.1.1"),
-        Runtime(minors: 26...32, containerd: "1.7.34", runc: "1.3.6", cniPlugins: "1.9.0"),
-        Runtime(minors: 33...36, containerd: "2.3.8", runc: "1.4.3", cniPlugins: "1.9.1"),
-    ]
+    private static func version(_ major: Int, _ minor: Int, _ patch: Int) -> ComponentVersion {
+        ComponentVersion(major: major, minor: minor, patch: patch)
+    }
 }

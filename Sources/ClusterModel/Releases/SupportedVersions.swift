@@ -1,18 +1,27 @@
 public import Foundation
 
-/// The Kubernetes releases that were booted for real.
+/// The Kubernetes releases that Slipway installs, and how well each one is tested.
 public enum SupportedVersions {
+    public enum Status: String, Codable, Sendable {
+        /// It was booted.
+        case tested
+        /// Its files were checked against upstream's sources, but it was never booted.
+        case checked
+        /// It is newer than every release that Slipway knows. A spec needs `allowUntestedVersion` for it.
+        case unknown
+    }
+
     /// A minor release of Kubernetes 1.
     public struct Release: Sendable, Equatable {
         public let minor: Int
-        /// The patch release that was booted.
-        public let booted: KubernetesVersion
+        /// The patch release that was booted or checked.
+        public let version: KubernetesVersion
         /// The last day on which upstream fixes it, for example `2027-06-28`.
         public let supportedUntil: String
 
         init(_ minor: Int, patch: Int, until: String) {
             self.minor = minor
-            booted = KubernetesVersion(major: 1, minor: minor, patch: patch)
+            version = KubernetesVersion(major: 1, minor: minor, patch: patch)
             supportedUntil = until
         }
 
@@ -22,7 +31,7 @@ public enum SupportedVersions {
     }
 
     /// Oldest first. Every patch release of these minor releases is accepted.
-    public static let releases = [
+    public static let tested = [
         Release(20, patch: 2, until: "2022-02-28"),
         Release(33, patch: 13, until: "2026-06-28"),
         Release(34, patch: 9, until: "2026-10-27"),
@@ -30,20 +39,31 @@ public enum SupportedVersions {
         Release(36, patch: 3, until: "2027-06-28"),
     ]
 
-    public static var minors: [(major: Int, minor: Int)] { releases.map { (1, $0.minor) } }
+    /// The releases after the tested ones that are accepted with a warning, oldest first.
+    public static let checked = [Release(37, patch: 3, until: "2027-10-28")]
 
-    /// A release to show in messages and documentation: the newest.
-    public static let example = KubernetesVersion(major: 1, minor: 36, patch: 3)
+    public static let known = tested + checked
+
+    /// The newest tested release. Its minor is the default, and messages use it as their example.
+    public static let example = tested[tested.count - 1].version
+
+    public static let newestKnown = known[known.count - 1]
 
     public static func release(of version: KubernetesVersion) -> Release? {
-        version.major == 1 ? releases.first { $0.minor == version.minor } : nil
+        version.major == 1 ? known.first { $0.minor == version.minor } : nil
+    }
+
+    /// Nil for a release that Slipway can't install.
+    public static func status(of version: KubernetesVersion) -> Status? {
+        if let release = release(of: version) { return tested.contains(release) ? .tested : .checked }
+        return version.major == 1 && version.minor > newestKnown.minor ? .unknown : nil
     }
 
     /// Whether a cluster can get from one release to another, as it passes through every minor release between them.
     public static func canUpgrade(from old: KubernetesVersion, to new: KubernetesVersion) -> Bool {
-        old.major == new.major && old.minor <= new.minor
-            && (old.minor...new.minor).allSatisfy { minor in releases.contains { $0.minor == minor } }
+        guard old.major == new.major, old.minor <= new.minor, status(of: new) != nil else { return false }
+        return stride(from: old.minor, through: min(new.minor, newestKnown.minor), by: 1).allSatisfy { minor in
+            known.contains { $0.minor == minor }
+        }
     }
-
-    public static func supports(_ version: KubernetesVersion) -> Bool { release(of: version) != nil }
 }

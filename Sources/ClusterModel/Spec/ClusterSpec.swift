@@ -23,6 +23,9 @@ public struct Cluster: Codable, Sendable, Equatable {
 public struct ClusterSpec: Codable, Sendable, Equatable {
     /// Nil until `create` has resolved it to the newest release of the asset source.
     public var kubernetesVersion: KubernetesVersion?
+    /// Whether `kubernetesVersion` may be newer than every release that Slipway knows.
+    public var allowUntestedVersion: Bool?
+    public var components: ComponentsSpec?
     public var cloud: CloudSpec
     public var access: AccessSpec
     public var controlPlane: ControlPlaneSpec
@@ -373,6 +376,8 @@ public struct AssetsSpec: Codable, Sendable, Equatable {
 
     /// `official`, or a mirror of the same layout: a directory or a URL.
     public var source: String
+    /// What the mirror holds, by Kubernetes release. Slipway records this itself; it is no field of a spec file.
+    public var mirrorVersions: [String: MirrorVersions]?
 
     /// Machines elsewhere cannot fetch from it.
     public var isFolder: Bool { source.hasPrefix("/") }

@@ -90,16 +90,17 @@ struct Conversion {
             notes.append("the spec names no release of Kubernetes: create takes the newest")
             return
         }
-        if minor >= Self.oldestMinor, let version = KubernetesVersion(text), SupportedVersions.supports(version) {
+        if minor >= Self.oldestMinor, let version = KubernetesVersion(text), SupportedVersions.release(of: version) != nil {
             cluster.spec.kubernetesVersion = version
             ledger.record(field, .carried("kubernetesVersion"))
             return
         }
         let wanted = max(minor, Self.oldestMinor)
-        let releases = SupportedVersions.releases
-        let version = (releases.first { $0.minor >= wanted } ?? releases.last)?.booted ?? SupportedVersions.example
+        let version = (SupportedVersions.known.first { $0.minor >= wanted } ?? SupportedVersions.newestKnown).version
         cluster.spec.kubernetesVersion = version
-        let why = version.minor > minor ? ": check your manifests for APIs that were removed since 1.\(minor)" : ""
-        ledger.record(field, .changed("\(version), the nearest release that Slipway installs on AWS\(why)"))
+        var remark = ""
+        if version.minor > minor { remark = ": check your manifests for APIs that were removed since 1.\(minor)" }
+        if version.minor < minor { remark = ": this is a downgrade; to keep 1.\(minor), set it again with spec.allowUntestedVersion: true" }
+        ledger.record(field, .changed("\(version), the nearest release that Slipway installs on AWS\(remark)"))
     }
 }

@@ -123,6 +123,7 @@ struct SourceWithImages: AssetSource {
     var name: String { base.name }
     func newestVersion() async throws -> KubernetesVersion { try await base.newestVersion() }
     func newestVersion(ofMinor minor: Int) async throws -> KubernetesVersion? { try await base.newestVersion(ofMinor: minor) }
+    func versions(for release: KubernetesVersion) async throws -> MirrorVersions? { try await base.versions(for: release) }
     func binary(_ binary: NodeBinary) async throws -> AssetFile { try await base.binary(binary) }
     func pauseImage(named name: String, for version: KubernetesVersion) async throws -> AssetFile {
         try await base.pauseImage(named: name, for: version)

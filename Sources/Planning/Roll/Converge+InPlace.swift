@@ -55,6 +55,13 @@ extension Converge {
         let reason = change.machine.reason
         let isControlPlane = design.role == .controlPlane
         var before = after
+        // All machines get their binaries at once, and none is drained before its own have passed the check.
+        if let old = change.machine.entry.version, change.machine.isReached {
+            before.append(
+                builder.add(
+                    Address(.host, name), .machine(.stageBinaries(version: version)), after: ground + bastionSteps,
+                    reason: Reason("kubernetesVersion", old: "\(old)", new: "\(version)")))
+        }
         if change.machine.condition == .alive {
             var options = input.drain.options(pool)
             // Its disk stays.

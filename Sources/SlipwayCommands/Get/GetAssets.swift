@@ -28,6 +28,8 @@ struct GetAssets: AsyncParsableCommand {
     @Option(help: ArgumentHelp("official, or a mirror: a folder or a URL (or $SLIPWAY_ASSETS).", valueName: "source")) var assets: String?
     @Flag(help: "Also what the machine images of a cloud may lack.") var all = false
     @Flag(help: "Also the program with which nodes on AWS pull from ECR.") var ecr = false
+    @Option(help: ArgumentHelp("Another version of etcd, containerd, runc or cniPlugins. Can be repeated.", valueName: "name=version"))
+    var component: [String] = []
     @Flag(help: "Bring it into the cache.") var fetch = false
     @Option(
         help: ArgumentHelp("Bring all of it into this folder, a mirror that --assets takes.", valueName: "folder"), completion: .directory)
@@ -74,9 +76,12 @@ struct GetAssets: AsyncParsableCommand {
 
     private func items(of source: any ClosableAssetSource) async throws -> [Item] {
         let version = try await version(of: source)
+        let held = try await mirrorVersions(of: source, for: version)
+        let companions = try ReleaseTable.row(for: version).companions.applying(version.usesSystemPackages ? nil : held).applying(
+            try pins())
         // Two add-ons can have one.
         var seen: Set<ContainerImage> = []
-        var images = Addon.all(with: version).flatMap { $0.images(version) }.filter { seen.insert($0).inserted }
+        var images = Addon.all(with: version).flatMap { $0.images(version, tags: held?.images) }.filter { seen.insert($0).inserted }
         if fetch || mirror != nil {
             // Mirrors that were made before there were add-ons lack theirs.
             var there: [ContainerImage] = []
@@ -84,10 +89,12 @@ struct GetAssets: AsyncParsableCommand {
             images = there
         }
         let extras: [NodeBinary] = ecr ? NodeBinaries.forECR(version) : []
-        let listed = try source.assets(for: version, companions: all || mirror != nil, extras: extras, images: images)
+        let listed = try await source.assets(
+            for: version, companions: all || mirror != nil || !component.isEmpty ? companions : nil, extras: extras, images: images)
         if let mirror {
             try await MirrorFolder.add(
-                version, imageNamed: NodeImages.pause, extras: extras, images: images, from: source, to: URL(fileURLWithPath: mirror).path)
+                version, companions: companions, imageNamed: NodeImages.pause, extras: extras, images: images, from: source,
+                to: URL(fileURLWithPath: mirror).path)
         }
         guard fetch else { return listed.map { item($0, nil) } }
         return try await withThrowingTaskGroup(of: (Int, AssetFile).self) { group in
@@ -98,6 +105,33 @@ struct GetAssets: AsyncParsableCommand {
             for try await (index, file) in group { files[index] = file }
             return listed.enumerated().map { item($1, files[$0]) }
         }
+    }
+
+    /// Nil if the source is unreachable or lacks the release. The list then shows what a mirror has to hold.
+    private func mirrorVersions(of source: any ClosableAssetSource, for version: KubernetesVersion) async throws -> MirrorVersions? {
+        do {
+            return try await source.versions(for: version)
+        } catch let error as SlipwayError where error.code == .unreachable {
+            return nil
+        }
+    }
+
+    private func pins() throws -> ComponentsSpec {
+        var pins = ComponentsSpec()
+        for text in component {
+            let parts = text.split(separator: "=", maxSplits: 1)
+            guard parts.count == 2, let field = ComponentsSpec.all.first(where: { $0.name == parts[0] }),
+                let version = ComponentVersion(parts[1])
+            else {
+                throw SlipwayError(
+                    .usage, doing: "reading --component", cause: "\(TerminalText.quoted(text)) is not a component with a version",
+                    hint:
+                        "write NAME=VERSION, for example runc=1.4.3; the names are \(ComponentsSpec.all.map(\.name).joined(separator: ", "))"
+                )
+            }
+            pins[keyPath: field.path] = ComponentSpec(version: version)
+        }
+        return pins
     }
 
     private func version(of source: any ClosableAssetSource) async throws -> KubernetesVersion {

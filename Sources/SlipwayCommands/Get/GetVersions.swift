@@ -1,5 +1,5 @@
 import ArgumentParser
-import Bootstrap
+import Assets
 import ClusterModel
 import Foundation
 
@@ -8,40 +8,56 @@ struct GetVersions: AsyncParsableCommand {
         commandName: "versions", abstract: "List the releases of Kubernetes that can be installed.",
         usage: "slipway get versions [-o <output>]",
         discussion: """
-            Every patch release of them can be chosen with --kubernetes-version; TESTED is the one that was booted. A release gets no \
+            Every patch release of them can be chosen with --kubernetes-version; TESTED is the one that was booted. A release that was \
+            only checked against its sources is accepted with a warning. Newer ones need spec.allowUntestedVersion. A release gets no \
             fixes after the day in FIXES UNTIL.
             """)
     @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table
 
     struct Item: Encodable, Sendable {
         var release: String
-        var tested: String
+        var status: SupportedVersions.Status?
+        /// The patch release that was booted.
+        var tested: String?
         /// What comes with it, by upstream. Empty: the machine's own packages serve.
         var companions: [String: String]
         var fixesUntil: String
         var getsFixes: Bool
-    }
 
-    func run() async throws {
-        let items = try Self.items(now: Date())
-        Console.current.print(try Render.text("VersionList", Render.List(items: items), as: output) { Self.table(items) })
-    }
-
-    static func items(now: Date) throws -> [Item] {
-        try SupportedVersions.releases.reversed().map { release in
-            let binaries = try NodeBinaries.all(for: .controlPlane, release.booted).filter { $0.upstream != .kubernetes }
-            return Item(
-                release: release.title, tested: "\(release.booted)",
-                companions: Dictionary(binaries.map { ($0.upstream.rawValue, $0.version) }, uniquingKeysWith: { first, _ in first }),
-                fixesUntil: release.supportedUntil, getsFixes: release.getsFixes(on: now))
+        init(_ release: SupportedVersions.Release, now: Date) throws {
+            self.release = release.title
+            status = SupportedVersions.status(of: release.version)
+            tested = status == .tested ? "\(release.version)" : nil
+            let row = try ReleaseTable.row(for: release.version).companions
+            let files = release.version.usesSystemPackages ? [] : ReleaseFile.companions(row, .host)
+            companions = Dictionary(files.map { ($0.upstream.rawValue, $0.version) }, uniquingKeysWith: { first, _ in first })
+            fixesUntil = release.supportedUntil
+            getsFixes = release.getsFixes(on: now)
         }
     }
 
-    static func table(_ items: [Item]) -> String {
+    /// Newest first. Scripts take the first of `items` as the newest tested release, so the checked ones have a list of their own.
+    struct List: Encodable, Sendable {
+        var items: [Item]
+        var checked: [Item]
+
+        init(now: Date) throws {
+            items = try SupportedVersions.tested.reversed().map { try Item($0, now: now) }
+            checked = try SupportedVersions.checked.reversed().map { try Item($0, now: now) }
+        }
+    }
+
+    func run() async throws {
+        let list = try List(now: Date())
+        Console.current.print(try Render.text("VersionList", list, as: output) { Self.table(list) })
+    }
+
+    static func table(_ list: List) -> String {
         var table = Table("RELEASE", "TESTED", "ETCD", "CONTAINERD", "FIXES UNTIL")
-        for item in items {
+        for item in list.checked + list.items {
             let companions = ["etcd", "containerd"].map { item.companions[$0] ?? "the machine's" }
-            table.rows.append([item.release, item.tested] + companions + [item.fixesUntil + (item.getsFixes ? "" : " (over)")])
+            table.rows.append(
+                [item.release, item.tested ?? "only checked"] + companions + [item.fixesUntil + (item.getsFixes ? "" : " (over)")])
         }
         return table.text
     }

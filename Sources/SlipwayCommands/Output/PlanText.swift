@@ -119,7 +119,8 @@ enum PlanVerb: String, CaseIterable {
         case .deleteMachine, .deleteRoute, .deleteNetwork, .deleteVolume, .deleteNode, .leaveEtcd, .removeAddon, .forgetCluster,
             .withdrawIssuers:
             self = .remove
-        case .startMachine, .connect, .installBinaries, .installContent, .keepRecoveryKit, .startEtcd, .startServices, .stopServices,
+        case .startMachine, .connect, .stageBinaries, .installBinaries, .installContent, .keepRecoveryKit, .startEtcd, .startServices,
+            .stopServices,
             .waitForAPI, .applyManifests,
             .markEtcd, .markDeleting, .stopMachine, .resizeMachine, .handOverEtcd, .restoreEtcd, .taintNode, .cordonNode, .drainNode,
             .uncordonNode, .publishIssuer, .useIssuer,

@@ -39,6 +39,7 @@ enum StepText {
         case .cloud(.withdrawIssuers(let providers, let stores)): return "issuers: \((providers + stores).joined(separator: ", "))"
         case .record(.useIssuer(let url)): return "note that API servers may sign tokens as \(url)"
         case .machine(.connect): return "log in, host key verified"
+        case .machine(.stageBinaries(let version)): return "copy Kubernetes \(version) to \(name), and check that it runs"
         case .machine(.installBinaries(let version)): return "Kubernetes \(version)"
         case .machine(.installContent): return "units, configuration and certificates"
         case .machine(.keepRecoveryKit): return "recovery kit (spec and secrets, for root alone)"
@@ -75,7 +76,7 @@ enum StepText {
         guard let old = step.reason.old else { return nil }
         switch step.action.name {
         case .startMachine, .stopMachine, .taintNode, .drainNode, .validateNode, .ensureSecrets, .formEtcd, .joinEtcd, .handOverEtcd,
-            .startEtcd, .waitForAPI, .markEtcd, .useIssuer, .markDeleting, .forgetCluster:
+            .startEtcd, .stageBinaries, .waitForAPI, .markEtcd, .useIssuer, .markDeleting, .forgetCluster:
             return nil
         case .deleteMachine, .deleteNetwork, .deleteVolume, .deleteRoute, .deleteNode, .leaveEtcd, .restoreEtcd, .removeAddon,
             .publishIssuer, .withdrawIssuers:

@@ -17,7 +17,7 @@ struct UpgradeClusterCommand: AsyncParsableCommand {
         discussion: """
             Upgrades to the newest patch of the next minor release, unless --to names another; minor releases in between are installed \
             one at a time. With --yes, Slipway takes a backup and then replaces the machines as rolling-update does, control plane first. \
-            Nothing is changed while clients use APIs that the release has removed.
+            Nothing is changed while clients use APIs that the release has removed. A release that Slipway hasn't tested needs --to.
 
             If interrupted or killed, run the same command again to resume. The only way to roll back is to restore the backup.
             """)
@@ -42,7 +42,7 @@ struct UpgradeClusterCommand: AsyncParsableCommand {
             for result in results { try preview.finish(result) }
             guard results.isEmpty else { return }
             console.say("no changes: cluster \(name) has the newest release that it can get")
-            if let version = try await Inspect(context).spec(name).spec.kubernetesVersion,
+            if let version = try await Inspect(context).spec(name).spec.kubernetesVersion, version < SupportedVersions.example,
                 !SupportedVersions.canUpgrade(from: version, to: SupportedVersions.example)
             {
                 console.say(

@@ -7,6 +7,10 @@ extension ClusterSpec {
         SpecField(
             "kubernetesVersion", \.kubernetesVersion, .version, without: "the newest of the asset source, resolved at create", isKept: true,
             "For example \(SupportedVersions.example). Absent: the newest of the asset source, resolved once at create."),
+        SpecField(
+            "allowUntestedVersion", \.allowUntestedVersion, .flag,
+            "Whether kubernetesVersion may be newer than \(SupportedVersions.newestKnown.title), the newest release that Slipway knows."),
+        SpecField("components", \.components, blank: ComponentsSpec(), ComponentsSpec.fields, example: "{runc: {version: 1.4.3}}"),
         SpecField("cloud", \.cloud, CloudSpec.fields, required: "cloud: {provider: local}", example: "{provider: local}"),
         SpecField("access", \.access, AccessSpec.fields, example: "{api: [10.0.0.0/8]}"),
         SpecField("controlPlane", \.controlPlane, ControlPlaneSpec.fields, example: "{count: 1}"),

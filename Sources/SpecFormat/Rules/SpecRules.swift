@@ -23,7 +23,7 @@ struct SpecRules {
 
     mutating func checkAll(expectedName: String?) {
         checkName(expectedName: expectedName)
-        checkVersion()
+        checkVersions()
         checkAccess()
         let format = format
         format.check(&self)
@@ -59,11 +59,6 @@ struct SpecRules {
     mutating func add(_ finding: Finding) { findings.append(finding) }
 
     // MARK: Small topics
-
-    private mutating func checkVersion() {
-        guard let version = spec.kubernetesVersion else { return }
-        error(.kubernetesVersion, SupportedVersions.problem(version))
-    }
 
     private mutating func checkAddons() {
         let provider = spec.cloud.provider

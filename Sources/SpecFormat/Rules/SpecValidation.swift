@@ -14,7 +14,17 @@ public enum SpecValidation {
     /// The same as an error of the program (`.invalidSpec`). Gives the warnings back when there is no error.
     @discardableResult
     public static func check(_ cluster: Cluster, instanceTypes: [InstanceType]? = nil) throws -> [Diagnostic] {
-        let diagnostics = diagnostics(for: cluster, instanceTypes: instanceTypes)
+        try report(diagnostics(for: cluster, instanceTypes: instanceTypes), of: cluster)
+    }
+
+    /// Checks a release that Slipway chose after the rest of the spec was checked. Throws as `check` does.
+    public static func checkRelease(of cluster: Cluster) throws {
+        var rules = SpecRules(cluster, instanceTypes: nil, isWritten: { _ in true })
+        rules.checkVersions()
+        _ = try report(rules.findings.map(FindingLocator.unknown.diagnostic), of: cluster)
+    }
+
+    private static func report(_ diagnostics: [Diagnostic], of cluster: Cluster) throws -> [Diagnostic] {
         guard diagnostics.contains(where: { $0.severity == .error }) else { return diagnostics }
         var error = SpecDiagnostics(diagnostics).slipwayError(doing: "checking the spec of \(TerminalText.clean(cluster.name))")
         error.address = Address(.cluster, TerminalText.clean(cluster.name))

@@ -3,10 +3,26 @@ public import ClusterModel
 /// The spec's JSON Schema, for editors: keys, types, choices and what each field means. What only rules can say (free names,
 /// ranges that overlap) stays with `slipway validate spec`.
 public enum SpecJSONSchema {
-    public static var document: JSONValue { SchemaPiece.document(cluster, title: "A Slipway cluster") }
+    public static var document: JSONValue { SchemaPiece.document(cluster(ClusterSpec.fields.map(\.outline)), title: "A Slipway cluster") }
 
     /// A spec inside of a state: as Slipway writes it, of any provider.
-    static var stored: JSONValue { withoutRules(cluster) }
+    static var stored: JSONValue {
+        let fields = ClusterSpec.fields.map(\.outline).map { field in
+            guard field.key == "assets" else { return field }
+            return FieldOutline(key: field.key, schema: SchemaPiece.mapping(field.fields + [mirrorVersions]))
+        }
+        return withoutRules(cluster(fields))
+    }
+
+    private static var mirrorVersions: FieldOutline {
+        var fields = Dictionary(
+            uniqueKeysWithValues: (ComponentsSpec.all.map(\.name) + ["crictl"]).map { ($0, SchemaPiece.text("A version.")) })
+        fields["images"] = SchemaPiece.map(of: SchemaPiece.text("A tag."), "By image name.")
+        return FieldOutline(
+            key: "mirrorVersions",
+            schema: SchemaPiece.map(
+                of: SchemaPiece.object(fields, optional: Set(fields.keys)), "What the mirror holds, by Kubernetes release."))
+    }
 
     /// The line of a spec that a machine was claimed by.
     static var storedHost: JSONValue {
@@ -30,7 +46,7 @@ public enum SpecJSONSchema {
         }
     }
 
-    private static var cluster: JSONValue {
+    private static func cluster(_ fields: [FieldOutline]) -> JSONValue {
         func required(_ key: String, _ schema: JSONValue) -> FieldOutline { FieldOutline(key: key, remedy: "", schema: schema) }
         return SchemaPiece.mapping([
             required("apiVersion", SchemaPiece.constant(.string(Cluster.apiVersion))),
@@ -38,7 +54,7 @@ public enum SpecJSONSchema {
             required(
                 "metadata",
                 SchemaPiece.mapping([required("name", SchemaPiece.name("The cluster's name, part of its machines' names."))])),
-            required("spec", SchemaPiece.mapping(ClusterSpec.fields.map(\.outline))),
+            required("spec", SchemaPiece.mapping(fields)),
         ])
     }
 }

@@ -36,7 +36,9 @@ extension Benchmark {
         kubelet(2, "not AlwaysAllow", "the API server is asked", "authorization.mode") { $0?.text == "Webhook" },
         kubelet(3, "an authority for clients", "Kubernetes' authority", "authentication.x509.clientCAFile") { $0?.text?.isEmpty == false },
         kubelet(4, "no read-only port", "none", "readOnlyPort") { $0?.number == 0 },
-        kubelet(5, "idle streams end", "after an hour", "streamingConnectionIdleTimeout") { !["0", "0s", nil].contains($0?.text) },
+        kubelet(5, "idle streams end", "the timeout is never turned off", "streamingConnectionIdleTimeout") {
+            !["0", "0s"].contains($0?.text)
+        },
         kubelet(6, "iptables' chains are set up", "so it is", "makeIPTablesUtilChains") { $0?.flag == true },
         BenchmarkCheck(
             "4.2.7", "hostname-override isn't set",

@@ -1,59 +1,67 @@
 import ClusterModel
 import Foundation
+import TestSupport
 import Testing
 
 @Suite struct ReleaseTableTests {
-    @Test func everyMinorHasAWholeRow() throws {
-        for minor in ReleaseTable.minors {
-            let row = try ReleaseTable.companions(of: KubernetesVersion(major: 1, minor: minor, patch: 0))
-            for version in [row.etcd, row.containerd, row.runc, row.cniPlugins] {
-                #expect(KubernetesVersion(version) != nil, "1.\(minor): \(version)")
-            }
-            #expect(row.pause.wholeMatch(of: /3\.[0-9]+(\.[0-9]+)?/) != nil)
+    private func release(_ text: String) throws -> KubernetesVersion { try #require(KubernetesVersion(text)) }
+
+    @Test func everyKnownReleaseHasItsOwnRow() {
+        #expect(ReleaseTable.rows.map(\.minor) == SupportedVersions.known.map(\.minor))
+        for row in ReleaseTable.rows where row.minor >= 33 {
+            #expect(row.awsCloudController?.hasPrefix("1.\(row.minor).") == true)
+            #expect(row.companions.crictl?.minor == row.minor)
         }
     }
 
-    /// What each kubelet needs of its runtime, and what must never be given out.
-    @Test func theRowsKeepTheRules() throws {
-        var before: Companions?
-        for minor in ReleaseTable.minors {
-            let row = try ReleaseTable.companions(of: KubernetesVersion(major: 1, minor: minor, patch: 0))
-            let containerd = try #require(KubernetesVersion(row.containerd))
-            if minor <= 25 { #expect(!containerd.isAtLeast(2, 0), "1.\(minor) speaks CRI v1alpha2, which containerd 2 does not") }
-            if minor >= 26 { #expect(containerd.isAtLeast(1, 7), "1.\(minor) speaks CRI v1 only") }
-            let etcd = try #require(KubernetesVersion(row.etcd))
-            if etcd.minor == 5 { #expect(etcd.patch >= 26, "older ones turn promoted learners back into learners under 3.6") }
-            #expect(etcd.isAtLeast(3, 6) == (minor >= 34))
-            if let before, let old = KubernetesVersion(before.etcd), let oldRuntime = KubernetesVersion(before.containerd) {
-                #expect(etcd.minor == old.minor || etcd.minor == old.minor + 1, "an etcd is upgraded by one minor at a time")
-                #expect(containerd >= oldRuntime)
-            }
-            before = row
+    @Test func consecutiveRowsCanBeUpgraded() {
+        let rows = ReleaseTable.rows.filter { $0.minor >= 33 }.map(\.companions)
+        for (old, new) in zip(rows, rows.dropFirst()) {
+            #expect((0...1).contains(new.etcd.minor - old.etcd.minor), "etcd is upgraded by one minor release at a time")
+            #expect(old.etcd.minor != 5 || old.etcd.patch >= 26, "older ones turn promoted learners back into learners under 3.6")
+            #expect(new.containerd >= old.containerd)
         }
     }
 
-    /// What people read is what the code does.
     @Test func theDocumentationHasTheSameTable() throws {
         let file = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../../../docs/assets.md")
             .standardized
-        let rows = try String(contentsOf: file, encoding: .utf8).split(separator: "\n").filter { $0.hasPrefix("| 1.") }
-        #expect(
-            try rows
-                == ReleaseTable.minors.map { minor in
-                    let row = try ReleaseTable.companions(of: KubernetesVersion(major: 1, minor: minor, patch: 0))
-                    return "| 1.\(minor) | \(row.etcd) | \(row.containerd) | \(row.runc) | \(row.cniPlugins) | \(row.pause) |"
-                })
-    }
-
-    @Test func theSupportedReleasesAreInIt() throws {
-        for (major, minor) in SupportedVersions.minors {
-            _ = try ReleaseTable.companions(of: KubernetesVersion(major: major, minor: minor, patch: 0))
+        let lines = try String(contentsOf: file, encoding: .utf8).split(separator: "\n").filter { $0.hasPrefix("| 1.") }
+        let expected = ReleaseTable.rows.map { row in
+            let versions = row.companions
+            return
+                "| 1.\(row.minor) | \(versions.etcd) | \(versions.containerd) | \(versions.runc) | \(versions.cniPlugins) | \(row.pause) |"
         }
+        #expect(lines.map(String.init) == expected)
     }
 
-    @Test(arguments: ["1.19.16", "1.37.0", "2.20.0"]) func otherReleasesAreRefused(_ text: String) throws {
-        let version = try #require(KubernetesVersion(text))
-        let error = #expect(throws: SlipwayError.self) { try ReleaseTable.companions(of: version) }
-        #expect(error?.code == .usage && error?.hint?.contains("1.20 to 1.36") == true)
+    @Test(arguments: ["1.19.16", "1.21.0", "1.32.4", "2.20.0", "2.40.0"]) func unsupportedReleasesAreRefused(_ text: String) throws {
+        let version = try release(text)
+        #expect(#expect(throws: SlipwayError.self) { try ReleaseTable.row(for: version) }?.code == .usage)
+        #expect(SupportedVersions.status(of: version) == nil)
+    }
+
+    @Test func aNewerReleaseGetsTheNewestRow() throws {
+        #expect(try ReleaseTable.row(for: release("1.99.0")) == ReleaseTable.rows.last)
+        #expect(try ["1.36.0", "1.37.9", "1.38.0"].map { try SupportedVersions.status(of: release($0)) } == [.tested, .checked, .unknown])
+        #expect(try SupportedVersions.canUpgrade(from: release("1.36.3"), to: release("1.40.0")))
+        #expect(try SupportedVersions.canUpgrade(from: release("1.38.3"), to: release("1.40.0")))
+        #expect(try !SupportedVersions.canUpgrade(from: release("1.20.2"), to: release("1.40.0")))
+    }
+
+    @Test func aPinWinsOverTheMirrorAndThatOverTheTable() throws {
+        let version = try release("1.34.3")
+        var spec = Fixtures.cluster().spec
+        spec.assets.source = AssetsSpec.official
+        #expect(try spec.companions(for: version)?.containerd.description == "2.3.7")
+        spec.assets.source = "/mirror"
+        #expect(try spec.companions(for: version)?.containerd.description == "2.3.8", "a cluster from before mirrors listed versions")
+        var listed = MirrorVersions()
+        (listed.containerd, listed.runc) = (try release("2.1.9"), try release("1.1.5"))
+        spec.assets.record(listed, for: version)
+        spec.components = ComponentsSpec()
+        spec.components?.runc = ComponentSpec(version: try release("1.5.2"))
+        let companions = try #require(try spec.companions(for: version))
+        #expect([companions.etcd, companions.containerd, companions.runc].map(\.description) == ["3.6.16", "2.1.9", "1.5.2"])
     }
 }

@@ -4,4 +4,4 @@ metadata:
   name: demo
 spec:
   cloud: {provider: local}
-  kubernetesVersion: v1.37.1
+  kubernetesVersion: v1.38.1

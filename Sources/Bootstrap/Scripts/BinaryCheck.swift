@@ -1,0 +1,26 @@
+public import ClusterModel
+import Templates
+
+/// Runs a node's new binaries with their rendered flags and `--version`. Each one parses its flags and exits, so this finds a flag that
+/// a release has dropped, or a binary that doesn't run on this machine, while the old services still run.
+public enum BinaryCheck {
+    /// The script's exit status if a binary fails. It has then printed the binary's name, and the reason on a second line.
+    public static let rejected: Int32 = 65
+
+    /// - Parameter staged: the binaries that are at their `stagedPath`. They are removed if the check fails.
+    public static func script(for input: NodeContentInput, staged: [NodeBinary]) throws -> String {
+        var renderer = try NodeRenderer(input)
+        try renderer.addComponents()
+        let binaries = NodeBinaries(for: input.role, input.version, companions: input.companions, ecr: false).all
+        let checks = binaries.compactMap { binary -> [String]? in
+            // Etcd is started through a script, so the binary isn't always the first word.
+            let command = renderer.commands.lazy.map { $0.arguments.drop { $0 != binary.path } }.first { !$0.isEmpty }
+            guard command != nil || ["containerd", "runc"].contains(binary.name) else { return nil }
+            return [staged.contains(binary) ? binary.stagedPath : binary.path] + (command?.dropFirst() ?? [])
+        }
+        return NodeTemplates.binaryCheckScript + "staged=\(staged.map(\.stagedPath).joined(separator: " ").shellQuoted)\n"
+            + checks.map { "check \($0.shellWords)\n" }.joined()
+    }
+
+    public static func isCheck(_ script: String) -> Bool { script.hasPrefix(NodeTemplates.binaryCheckScript) }
+}

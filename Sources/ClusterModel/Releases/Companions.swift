@@ -1,0 +1,42 @@
+/// The version of etcd, containerd or another component. It has the same three numbers as a Kubernetes release.
+public typealias ComponentVersion = KubernetesVersion
+
+/// The versions of the programs that run beside Kubernetes on a node.
+public struct Companions: Sendable, Hashable {
+    public var etcd: ComponentVersion
+    public var containerd: ComponentVersion
+    public var runc: ComponentVersion
+    public var cniPlugins: ComponentVersion
+    /// Nil if the asset source has none. Slipway installs it for users, and never runs it.
+    public var crictl: ComponentVersion?
+
+    /// These versions, replaced by the ones that a mirror holds.
+    public func applying(_ mirror: MirrorVersions?) -> Companions {
+        guard let mirror else { return self }
+        return Companions(
+            etcd: mirror.etcd ?? etcd, containerd: mirror.containerd ?? containerd, runc: mirror.runc ?? runc,
+            cniPlugins: mirror.cniPlugins ?? cniPlugins, crictl: mirror.crictl)
+    }
+
+    /// These versions, replaced by the ones that a spec pins.
+    public func applying(_ pins: ComponentsSpec?) -> Companions {
+        Companions(
+            etcd: pins?.etcd?.version ?? etcd, containerd: pins?.containerd?.version ?? containerd, runc: pins?.runc?.version ?? runc,
+            cniPlugins: pins?.cniPlugins?.version ?? cniPlugins, crictl: crictl)
+    }
+}
+
+extension ClusterSpec {
+    /// The versions for a machine that runs `release`. A pin wins over the mirror's version, and that over Slipway's table.
+    /// - Returns: nil for a release that uses the machine's own packages.
+    /// - Throws: `.usage` for a release that Slipway doesn't support.
+    public func companions(for release: KubernetesVersion) throws -> Companions? {
+        guard !release.usesSystemPackages else { return nil }
+        return try ReleaseTable.row(for: release).companions.applying(assets.versions(for: release)).applying(components)
+    }
+}
+
+extension KubernetesVersion {
+    /// Whether etcd, containerd, runc and the CNI plugins are packages of the machine's distribution instead of assets.
+    public var usesSystemPackages: Bool { !isAtLeast(1, 33) }
+}

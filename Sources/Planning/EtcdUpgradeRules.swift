@@ -1,0 +1,38 @@
+import Bootstrap
+public import ClusterModel
+
+/// The changes of etcd's version that its data survives. A pin, another mirror or a Kubernetes upgrade can each change that version.
+public enum EtcdUpgradeRules {
+    /// Members that were promoted from learners become learners again under 3.6 if they come from an older release than this.
+    private static let oldestBefore36 = ComponentVersion(major: 3, minor: 5, patch: 26)
+
+    /// - Throws: `.refused` for an older minor release, or for a newer one that etcd can't go to directly.
+    public static func check(from running: ComponentVersion, to wanted: ComponentVersion, on machine: String, of cluster: String) throws {
+        let problem: (cause: String, pin: String)
+        if (wanted.major, wanted.minor) < (running.major, running.minor) {
+            problem = ("etcd can't go back to an older minor release", "\(running)")
+        } else if wanted.major != running.major || wanted.minor > running.minor + 1 {
+            problem = ("etcd can't skip a minor release", "\(running.major).\(running.minor + 1).PATCH")
+        } else if running < oldestBefore36, running.minor == oldestBefore36.minor, wanted.minor > running.minor {
+            problem = ("etcd must run \(oldestBefore36) or later before it goes to 3.6", "\(oldestBefore36)")
+        } else {
+            return
+        }
+        throw SlipwayError(
+            .refused, at: Address(.etcd, machine), doing: "changing etcd from \(running) to \(wanted)", cause: problem.cause,
+            hint: "slipway set cluster \(cluster) components.etcd.version=\(problem.pin), then slipway update cluster \(cluster) --yes")
+    }
+
+    /// Checks each member against the version for its own Kubernetes release, and that against the version for the spec's.
+    static func check(_ input: PlanningInput) throws {
+        let spec = input.desired.spec
+        for entry in input.state.machines.values.filter({ $0.role == .controlPlane }).sorted(by: { $0.name < $1.name }) {
+            guard var current = NodeBinaries.etcdVersion(in: input.observation.hosts[entry.name]?.facts?.companions ?? []) else { continue }
+            for release in [entry.version, spec.kubernetesVersion].compactMap(\.self) {
+                guard let next = try spec.companions(for: release)?.etcd else { continue }
+                try check(from: current, to: next, on: entry.name, of: input.state.name)
+                current = next
+            }
+        }
+    }
+}

@@ -1,0 +1,37 @@
+import ClusterModel
+
+/// The Kubernetes release and the pinned components.
+extension SpecRules {
+    /// The oldest minor releases that Slipway can render files for.
+    private static let oldestComponents = ["etcd": (3, 5), "containerd": (1, 7), "runc": (1, 1), "cniPlugins": (1, 0)]
+
+    mutating func checkVersions() {
+        if let version = spec.kubernetesVersion { error(.kubernetesVersion, problem(with: version)) }
+        for (name, path) in ComponentsSpec.all {
+            guard let pinned = spec.components?[keyPath: path]?.version else { continue }
+            let field = FieldPath.components.field(name).field("version")
+            if let release = spec.kubernetesVersion, release.usesSystemPackages {
+                error(field, "Kubernetes \(release) uses the machine's own package of \(name)", "leave the version out")
+            } else if let (major, minor) = Self.oldestComponents[name], !pinned.isAtLeast(major, minor) {
+                error(field, "\(name) \(pinned) is too old", "use \(major).\(minor).0 or later")
+            }
+        }
+    }
+
+    private func problem(with version: KubernetesVersion) -> SpecTextProblem? {
+        switch SupportedVersions.status(of: version) {
+        case .tested, .checked: return nil
+        case .unknown:
+            guard spec.allowUntestedVersion != true else { return nil }
+            return SpecTextProblem(
+                "Kubernetes \(version) is newer than \(SupportedVersions.newestKnown.title), the newest release that this Slipway knows",
+                "update Slipway, or set spec.allowUntestedVersion: true to try it anyway")
+        case nil:
+            let isOlder = SupportedVersions.known.allSatisfy { version < $0.version }
+            let supported = SupportedVersions.known.map(\.title).joined(separator: ", ")
+            return SpecTextProblem(
+                "Kubernetes \(version) is \(isOlder ? "older than the oldest supported release" : "not supported")",
+                "supported: \(supported); for example, \(SupportedVersions.example)")
+        }
+    }
+}

@@ -1,0 +1,158 @@
+import ClusterModel
+import Engine
+import Foundation
+import Planning
+import SimulatedCloud
+import TestSupport
+import Testing
+
+@testable import Operations
+
+/// Pins, the versions that a mirror lists, and releases that Slipway hasn't tested.
+@Suite struct ComponentVersionTests {
+    private static let providers: [CloudProvider] = [.local, .simulatedHosts]
+    private static let tested = SupportedVersions.example
+    private static let checked = KubernetesVersion(major: 1, minor: 37, patch: 0)
+    private static let unknown = KubernetesVersion(major: 1, minor: 38, patch: 0)
+
+    private static func cluster(_ provider: CloudProvider = .local, _ change: (inout ClusterSpec) -> Void = { _ in }) -> Cluster {
+        var cluster = Fixtures.cluster()
+        cluster.spec.cloud.provider = provider
+        cluster.spec.kubernetesVersion = tested
+        cluster.spec.assets.source = AssetsSpec.official
+        cluster.spec.addons = [AddonSpec(name: AddonSpec.dns)]
+        change(&cluster.spec)
+        return cluster
+    }
+
+    private static let created = Dictionary(
+        uniqueKeysWithValues: providers.map { ($0, CreatedCluster(cluster($0), provider: $0, versions: [tested, checked, unknown])) })
+
+    private func withCluster(on provider: CloudProvider = .local, _ body: (Bench) async throws -> Void) async throws {
+        try await #require(Self.created[provider]).copy(body)
+    }
+
+    private func pinning(etcd: String) -> Cluster {
+        Self.cluster {
+            $0.components = ComponentsSpec()
+            $0.components?.etcd = ComponentSpec(version: ComponentVersion(etcd))
+        }
+    }
+
+    private func note(_ bench: Bench, of machine: String = Bench.controlPlaneNode) -> String {
+        bench.world.with { $0.machines[machine]?.files["/opt/slipway/bin/.version"]?.text ?? "" }
+    }
+
+    private func upgrade(_ bench: Bench, to version: KubernetesVersion? = nil) async throws -> [OperationResult] {
+        try await UpgradeCluster(bench.context)("demo", options: UpgradeCluster.Options(version: version), yes: true) { _ in }
+    }
+
+    private func expectSettled(_ bench: Bench) async throws {
+        #expect(try await bench.validate() == [:])
+        #expect(try await bench.update().plan.isEmpty)
+    }
+
+    // MARK: Pins
+
+    @Test func anUpdateInstallsAPinnedVersion() async throws {
+        try await withCluster { bench in
+            try await bench.update(pinning(etcd: "3.6.99"))
+            #expect(note(bench).contains("etcd 3.6.99\n"))
+            try await expectSettled(bench)
+        }
+    }
+
+    @Test(arguments: ["3.5.35", "3.8.0", "4.0.0"]) func etcdNeitherGoesBackNorSkipsAMinorRelease(version: String) async throws {
+        try await withCluster { bench in
+            bench.world.changes.clear()
+            let error = try await expectError(.refused) { try await bench.update(pinning(etcd: version)) }
+            #expect(error.hint?.contains("components.etcd.version=") == true && bench.world.changes.all.isEmpty)
+        }
+    }
+
+    /// The planner can't see the version on a stopped machine.
+    @Test func aStoppedMachineKeepsItsNewerEtcd() async throws {
+        try await withCluster { bench in
+            try await bench.world.stopMachine(try await bench.state().identity, name: Bench.controlPlaneNode)
+            await #expect(throws: RunFailure.self) { try await bench.update(pinning(etcd: "3.5.35")) }
+            #expect(note(bench).contains("etcd 3.6."))
+        }
+    }
+
+    @Test func etcdNeedsALatePatchBefore36() throws {
+        let (early, late) = (try #require(ComponentVersion("3.5.25")), try #require(ComponentVersion("3.5.26")))
+        let wanted = try #require(ComponentVersion("3.6.16"))
+        #expect(throws: SlipwayError.self) { try EtcdUpgradeRules.check(from: early, to: wanted, on: "m", of: "demo") }
+        try EtcdUpgradeRules.check(from: late, to: wanted, on: "m", of: "demo")
+    }
+
+    // MARK: Mirrors
+
+    @Test func aClusterRunsWhatItsMirrorListsAndKeepsThatWhileTheMirrorIsAway() async throws {
+        try await withCluster { bench in
+            var listed = MirrorVersions(images: ["registry.k8s.io/coredns/coredns": "v1.8.4"])
+            listed.containerd = ComponentVersion("2.1.9")
+            bench.world.with { $0.mirrorVersions = listed }
+            let spec = Self.cluster { $0.assets.source = "/mirror" }
+            try await bench.update(spec)
+            #expect(note(bench).contains("containerd 2.1.9\n") && !note(bench).contains("crictl"))
+            #expect(bench.world.with { $0.machines[Bench.worker]?.images }?.contains("registry.k8s.io/coredns/coredns:v1.8.4") == true)
+            try await expectSettled(bench)
+
+            let world = bench.world
+            var context = bench.context
+            context.infrastructure = { _ in
+                Infrastructure(
+                    cloud: world, hosts: world, assets: { _, _ in SimulatedAssets(versions: []) }, connect: { world.connect($0) })
+            }
+            #expect(try await UpdateCluster(context)("demo", spec: spec, yes: true) { _ in }.plan.isEmpty)
+        }
+    }
+
+    // MARK: Newer releases
+
+    @Test func theDefaultIsTheNewestTestedRelease() async throws {
+        try await Bench.with(world: SimulatedWorld(isIsolated: true, versions: [Self.tested, Self.checked, Self.unknown])) { bench in
+            try await bench.create(Self.cluster { $0.kubernetesVersion = nil }, yes: false)
+            #expect(try await bench.state().desired.spec.kubernetesVersion == Self.tested)
+        }
+        try await Bench.with(world: SimulatedWorld(isIsolated: true, versions: [Self.unknown])) { bench in
+            let error = try await expectError(.invalidSpec) { try await bench.create(Self.cluster { $0.kubernetesVersion = nil }) }
+            #expect("\(error.cause) \(error.hint ?? "")".contains("spec.allowUntestedVersion"))
+        }
+    }
+
+    @Test func aCheckedReleaseMustBeNamedAndAnUnknownOneAllowed() async throws {
+        try await withCluster { bench in
+            #expect(try await upgrade(bench).isEmpty)
+            #expect(bench.events.all.contains { $0.message.hasSuffix("add --to 1.37.0") })
+            let results = try await upgrade(bench, to: Self.checked)
+            #expect(results.last?.plan.warnings.contains { $0.contains("has never booted it") } == true)
+
+            let error = try await expectError(.refused) { _ = try await upgrade(bench, to: Self.unknown) }
+            #expect(error.hint?.contains("spec.allowUntestedVersion=true") == true)
+            var allowed = try await bench.state().desired
+            allowed.spec.allowUntestedVersion = true
+            _ = try await ReplaceSpec(bench.context)(allowed)
+            _ = try await upgrade(bench)
+            #expect(try await bench.state().desired.spec.kubernetesVersion == Self.unknown)
+            try await expectSettled(bench)
+        }
+    }
+
+    @Test(arguments: providers, ["kube-apiserver", "kubelet"])
+    func aRejectedFlagStopsNothingAndTheAdviceLeadsBack(provider: CloudProvider, binary: String) async throws {
+        try await withCluster(on: provider) { bench in
+            let before = bench.world.with { $0.machines.mapValues(\.services) }
+            bench.world.with { $0.incompatibleBinaries = ["\(Self.checked)/\(binary)"] }
+            let failure = await #expect(throws: RunFailure.self) { _ = try await upgrade(bench, to: Self.checked) }
+            let error = try #require(failure?.report.errors.first)
+            #expect(error.code == .refused && error.cause.hasPrefix("\(binary) 1.37.0") && error.cause.contains("unknown flag"))
+            #expect(error.hint?.hasSuffix("kubernetesVersion=\(Self.tested)") == true)
+            #expect(bench.world.with { $0.machines.mapValues(\.services) } == before)
+
+            try await bench.update(Self.cluster(provider))
+            try await expectSettled(bench)
+        }
+    }
+}
