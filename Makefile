@@ -8,7 +8,7 @@ PREFIX ?= /usr/local
 help: ## show this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-11s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-demo: ## create a cluster, try it out, delete it (as root)
+demo: ## create a cluster, validate it, resize its workers under load, delete it (as root)
 	@scripts/demo
 
 build: ## install what is needed and build slipway (.build/debug/slipway)
@@ -39,7 +39,7 @@ test: ## set up and test everything, unit to end to end (as root)
 test-long: ## the tests that take too long for every day (as root)
 	@scripts/test --long
 
-test-current: ## the same stories on the newest Kubernetes whose mirror is in the cache (as root; RELEASE=1.36.3 for another)
+test-current: ## only the stories of a cluster's life, in their long form (as root; RELEASE=1.33.4 for another Kubernetes)
 	@scripts/test --current $(RELEASE)
 
 bench: ## measure beside floors and peers in one run; prints ratios (as root; scripts/bench PART for a part)

@@ -55,6 +55,13 @@ start_job() {
   job_began[$name]=$(now)
 }
 
+# The last line of a log. In a build's log, the last one that counts steps: the compiler's remarks come in between.
+progress() {
+  local lines
+  lines=$(tr '\r' '\n' <"$1" | grep -v '^ *$') || true
+  grep -E '^\[[0-9]+/[0-9]+\] ' <<<"$lines" | tail -n 1 | grep . || tail -n 1 <<<"${lines:-still working}"
+}
+
 # Waits for a job's end; says twice a minute how far it is. Returns its status.
 await_job() {
   local name=$1 pid=${job_pid[$1]} log=${job_log[$1]} status=0 next=$((SECONDS + 30))
@@ -62,7 +69,7 @@ await_job() {
     sleep 0.2
     ((SECONDS < next)) && continue
     next=$((SECONDS + 30))
-    say "$name: $(tail -c 400 "$log" | tr '\r' '\n' | grep -v '^ *$' | tail -n 1 | cut -c 1-55)"
+    say "$name: $(progress "$log" | cut -c 1-55)"
   done
   wait "$pid" || status=$?
   unset "job_pid[$name]"
@@ -136,4 +143,16 @@ python_env() {
   local digest
   digest=$({ cat "$root/scripts/requirements${1:+-$1}.txt" && /usr/bin/python3 --version; } | sha256sum)
   printf '%s/python/%s' "$cache" "${digest:0:12}"
+}
+
+# conda_create PREFIX PACKAGE...: without dependencies, because these programs need the C library at most.
+conda_create() {
+  micromamba create --quiet --yes --no-rc --override-channels --channel conda-forge --no-deps --prefix "$@"
+}
+
+# Waits for the job `assets`, says which Kubernetes it chose and why, and sets `mirror` to its path.
+await_assets() {
+  await_job assets || return
+  say "$(tail -n 2 "${job_log[assets]}" | head -n 1)"
+  mirror=$(tail -n 1 "${job_log[assets]}")
 }

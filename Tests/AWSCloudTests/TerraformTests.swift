@@ -9,7 +9,7 @@ import Testing
 @testable import AWSAPI
 @testable import AWSCloud
 
-/// Runs Terraform itself with its AWS provider, which it may not ask anybody for: a folder has it.
+/// Runs Terraform or OpenTofu with its AWS provider, which it may not ask anybody for: a folder has it.
 @Suite(
     "A network by Terraform",
     .enabled(if: S3Server.python != nil && Terraform.plugins != nil, "SLIPWAY_BENCH_TERRAFORM_PLUGINS names no folder"))
@@ -49,6 +49,9 @@ struct Terraform {
     /// As `terraform providers mirror` fills it.
     static let plugins = ProcessInfo.processInfo.environment["SLIPWAY_BENCH_TERRAFORM_PLUGINS"].flatMap { $0.isEmpty ? nil : $0 }
 
+    /// `make test-long` uses OpenTofu unless it is given Terraform's provider.
+    private static let program = ProcessInfo.processInfo.environment["SLIPWAY_TEST_TERRAFORM"] ?? "terraform"
+
     private let folder = "\(NSTemporaryDirectory())/slipway-terraform-\(UUID().uuidString)"
     private let environment: [Environment.Key: String]
 
@@ -70,7 +73,7 @@ struct Terraform {
         let quiet = ["fmt", "validate", "output"].contains(command) ? [] : ["-input=false"]
         let colorless = command == "fmt" ? [] : ["-no-color"]
         let result = try await run(
-            .name("terraform"), arguments: .init([command] + colorless + quiet + options), environment: .custom(environment),
+            .name(Self.program), arguments: .init([command] + colorless + quiet + options), environment: .custom(environment),
             workingDirectory: .init(folder), output: .string(limit: 1 << 22), error: .string(limit: 1 << 20))
         guard result.terminationStatus.isSuccess else {
             throw Problem(description: "terraform \(command): \(result.standardOutput)\(result.standardError)")

@@ -212,8 +212,15 @@ struct EndToEndTests {
             try check(
                 resolver.contains("nameserver 10.96.0.10\n") && resolver.contains("search default.svc.cluster.local "),
                 "a pod asks for names by: \(resolver)")
+            let answers = try await standing.inPod(
+                of: WebSite.image, pull: "Never", "sh", "-c",
+                "for name in web mistyped; do /bin/busybox nslookup -type=A $name.default.svc.cluster.local; done; "
+                    + "/bin/busybox nslookup -type=A outside.example")
+            try check(answers.contains("Name:\tweb.default.svc.cluster.local"), "the Service has no name: \(answers)")
+            try check(answers.ranges(of: "NXDOMAIN").count == 2, "unknown names are not reported as unknown: \(answers)")
             try await standing.update(spec + "  addons: []\n")
-            // Its pods go a moment later than what made them.
+            let pods = try await standing.kubectl("get", "pods", "--namespace", "kube-system", "-o", "name")
+            try check(pods.isEmpty, "the add-on has left pods behind: \(pods)")
             _ = try await until("nothing of it is left") {
                 try await standing.kubectl("get", "all,configmaps,clusterroles", "-A", "-l", "slipway.dev/addon", "-o", "name").isEmpty
                     ? true : nil
@@ -339,13 +346,18 @@ struct EndToEndTests {
             try await standing.update(wanted.replacing("name: shop", with: "name: store"))
             try check(try await standing.kubectl(uids) == before, "they are others after their list has another name")
             try await standing.update(spec)
-            // The kubelet of 1.20.2 takes up to a minute to report the end of a pod.
-            let deletions = "jsonpath={range .items[*]}{.kind} {.metadata.deletionTimestamp}{\"\\n\"}{end}"
-            _ = try await until("nothing is left but pods that end") { () async throws -> Bool? in
-                let left = try await standing.kubectl("get", "--namespace", "shop", "all", "-o", deletions).split(separator: "\n")
-                return left.allSatisfy { $0.hasPrefix("Pod 2") } ? true : nil
-            }
+            let left = try await standing.kubectl("get", "--namespace", "shop", "deployments,jobs,pods", "-o", "name")
+            try check(left.isEmpty, "the manifest has left behind: \(left)")
             _ = try await standing.kubectl("delete", "namespace/shop", "crd/carts.shop.example", "--wait=false")
+        }
+    }
+
+    @Test("Helm's starter chart is installed by Helm itself, and by Slipway as a manifest")
+    func aHelmChartIsInstalled() async throws {
+        try await onBench { bench in
+            let standing = try await bench.standing()
+            try await WebSite(standing: standing).deploy()
+            try await HelmChart(standing: standing).installBothWays()
         }
     }
 

@@ -113,6 +113,7 @@ private struct HostsVerbs {
 
     /// The client asks at the control plane's host: its rules stay while its services stop, and no pod moves in that time.
     private func upgrade() async throws {
+        try await refuseIncompatibleRelease()
         let next = try await RelabelledMirror.make(bench)
         let before = try await cluster.machines().map(\.name).sorted()
         try await traffic.expectNoFailure(through: .cp1) {
@@ -127,6 +128,16 @@ private struct HostsVerbs {
         let wanted = before.map { _ in "v\(next.version)" }.joined(separator: " ")
         #expect(kubelets == wanted)
         try await expectValid()
+    }
+
+    private func refuseIncompatibleRelease() async throws {
+        let next = try await RelabelledMirror.make(bench, rejecting: .kubelet)
+        let processes = "systemctl show --property=MainPID kubelet kube-apiserver etcd containerd; ls /opt/slipway/bin"
+        let before = try await world.on(.cp1, processes)
+        try await cluster.slipway("upgrade", "cluster", name, "--to", next.version, "--assets", next.folder, "--yes").expect(77)
+            .expectErrors(contain: "unknown flag: --cert-dir")
+        #expect(try await world.on(.cp1, processes) == before)
+        try await change("kubernetesVersion=\(try unwrap(Setup.release, "the mirror has no stable.txt"))")
     }
 
     /// The client asks through the pasted rules of nftables, and the host that leaves is the one that got a package.

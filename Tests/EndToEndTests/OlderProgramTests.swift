@@ -16,7 +16,7 @@ struct OlderProgramTests {
             let store = bench.store("state")
             let create = [
                 "create", "cluster", Self.name, "--cloud", "local", "--zones", "local-a", "--control-plane-count", "1", "--node-count", "1",
-                "--assets", bench.mirror, "--yes",
+                "--assets", Setup.legacyMirror, "--yes",
             ]
             try await bench.run(older, create, environment: store.environment).expect(0)
             _ = bench.uids

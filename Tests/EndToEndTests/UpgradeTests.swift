@@ -21,20 +21,20 @@ struct UpgradeTests {
 
     /// - Parameter measuresPool: whether a pool is rolled under load, too, before the rest. The clients then need a pool of their own.
     private func upgrade(_ bench: Bench, measuresPool: Bool) async throws {
-        let releases = try await Releases(bench)
+        let releases = try await UpgradePath(bench)
         let store = bench.store("state")
         let clients = measuresPool ? "other" : "nodes"
         let pools: [String] =
             measuresPool
             ? ["{name: nodes, zones: [local-a, local-b], count: 2}", "{name: other, zones: [local-a], count: 1}"]
             : ["{name: nodes, zones: [local-a], count: 1}"]
-        let create = ["create", "cluster", Self.name, "-f", try releases.specFile(bench, pools: pools), "--yes"]
+        let create = ["create", "cluster", Self.name, "-f", try specFile(bench, version: releases.old, pools: pools), "--yes"]
         try await bench.run(bench.binary, create, environment: store.environment).expect(0)
         _ = bench.uids
         let traffic = Traffic(store, cluster: Self.name, clients: clients)
         try await traffic.deploy()
         let before = try await store.machines(Self.name).map(\.name)
-        let changes = ["spec.kubernetesVersion=\(releases.newest)", "spec.assets.source=\(releases.new)"]
+        let changes = ["spec.kubernetesVersion=\(releases.new)", "spec.assets.source=\(releases.mirror)"]
         try await bench.run(bench.binary, ["set", "cluster", Self.name] + changes, environment: store.environment).expect(0)
         try await store.slipway("rolling-update", "cluster", Self.name, "--pool", "nodes", "--yes").expect(77).expectErrors(
             contain: "no worker may be ahead of the control plane")
@@ -55,7 +55,7 @@ struct UpgradeTests {
         }
         _ = try RollReport.expectNoFailure(all, in: RollReport.window(of: rolls), bench)
         bench.say(
-            "\(releases.newest): \(rolls.map { text($0.seconds) }.joined(separator: " and ")); the API was away for \(text(gap)) at most"
+            "\(releases.old) to \(releases.new): \(rolls.map { text($0.seconds) }.joined(separator: " and ")); the API was away for \(text(gap)) at most"
         )
         try check(gap < RollingControlPlaneTests.longestGap, "the API was away for \(gap) s")
         try check(fewest >= Traffic.replicas - 1, "only \(fewest) pods were available")
@@ -69,44 +69,38 @@ struct UpgradeTests {
         let after = try await store.machines(Self.name).map(\.name)
         try check(Set(after).isDisjoint(with: before) && after.count == before.count, "the machines are \(after), and were \(before)")
         let kubelets = try await store.kubectl(Self.name, "get", "nodes", "-o", "jsonpath={.items[*].status.nodeInfo.kubeletVersion}")
-        try check(Set(kubelets.split(separator: " ")) == ["v\(releases.newest)"], "the kubelets are \(kubelets)")
+        try check(Set(kubelets.split(separator: " ")) == ["v\(releases.new)"], "the kubelets are \(kubelets)")
         try await store.expectSettled(Self.name)
+        if releases.mirror == bench.mirror { try await expectIncompatibleReleaseIsRefused(store, staying: releases.new) }
         let host = try await HostMachines(Self.name, of: store)
         try await store.slipway("delete", "cluster", Self.name, "--yes", "--delete-backups").expect(0)
         try await EndToEndTests.expectNothing(host, bench)
     }
-}
 
-/// Two releases, one after the other.
-private struct Releases {
-    var old: String
-    var new: String
-    var newest: String
-    var controlPlane = 1
-
-    init(_ bench: Bench) async throws {
-        new = bench.mirror
-        if let given = Setup.environment["SLIPWAY_TEST_OLDER_MIRROR"], !given.isEmpty {
-            old = given
-            controlPlane = 3
-        } else {
-            old = bench.mirror
-            new = try await RelabelledMirror.make(bench).folder
-        }
-        newest = try String(contentsOfFile: "\(new)/stable.txt", encoding: .utf8).trimmingCharacters(in: ["v", "\n"])
+    /// The new control plane machine is removed again, and the advice in the error leads back to a settled cluster.
+    private func expectIncompatibleReleaseIsRefused(_ store: Store, staying version: String) async throws {
+        let next = try await RelabelledMirror.make(store.bench, rejecting: .scheduler)
+        let before = try await store.machines(Self.name)
+        try await store.slipway("upgrade", "cluster", Self.name, "--to", next.version, "--assets", next.folder, "--yes").expect(77)
+            .expectErrors(contain: "unknown flag: --authentication-kubeconfig", "kubernetesVersion=\(version)")
+        try check(try await store.machines(Self.name) == before, "the machines have changed")
+        try await store.slipway("set", "cluster", Self.name, "kubernetesVersion=\(version)").expect(0)
+        try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
+        try await store.expectSettled(Self.name)
     }
 
-    func specFile(_ bench: Bench, pools: [String]) throws -> String {
+    private func specFile(_ bench: Bench, version: String, pools: [String]) throws -> String {
         let path = "\(bench.folder)/up.yaml"
         let text = """
             apiVersion: slipway.dev/v1alpha1
             kind: Cluster
             metadata: {name: up}
             spec:
+              kubernetesVersion: \(version)
               cloud: {provider: local}
-              controlPlane: {zones: [local-a, local-b, local-c], count: \(controlPlane)}
+              controlPlane: {zones: [local-a, local-b, local-c], count: 1}
               pools: [\(pools.joined(separator: ", "))]
-              assets: {source: "\(old)"}
+              assets: {source: "\(bench.mirror)"}
 
             """
         try Data(text.utf8).write(to: URL(filePath: path))

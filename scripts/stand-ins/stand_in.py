@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -I
-"""Does a part of the work of three programs that no package of the distribution has, in their place: cluster DNS (CoreDNS), the
+"""Does a part of the work of three programs where no package has them: cluster DNS (CoreDNS), the
 provisioner of volumes on local machines (local-path-provisioner) and an ingress controller. It is started as they are, with their
 rights, and is as ready as they are. For the demo and the tests alone.
 """
@@ -8,6 +8,7 @@ import http.client
 import http.server
 import json
 import os
+import signal
 import socketserver
 import ssl
 import struct
@@ -83,7 +84,7 @@ class Health(http.server.BaseHTTPRequestHandler):
 
 # ---- names -----------------------------------------------------------------
 
-NO_ERROR, NO_SUCH_NAME, REFUSED = 0, 3, 5
+NO_ERROR, NO_SUCH_NAME = 0, 3
 
 
 def addresses(labels):
@@ -111,7 +112,7 @@ def answer(message):
         labels.append(message[end + 1 : end + 1 + length].decode().lower())
         end += 1 + length
     kind = struct.unpack("!H", message[end + 1 : end + 3])[0]
-    found, status = [], REFUSED
+    found, status = [], NO_SUCH_NAME
     if labels[-2:] == ["cluster", "local"]:
         known = addresses(labels[:-3]) if labels[-3:-2] == ["svc"] and len(labels) > 4 else None
         status = NO_SUCH_NAME if known is None else NO_ERROR
@@ -312,6 +313,8 @@ def ingress():
 
 
 if __name__ == "__main__":
+    # Process 1 ignores a signal that it has no handler for.
+    signal.signal(signal.SIGTERM, lambda *_: os._exit(0))
     if sys.argv[0].endswith("coredns"):
         names()
     elif sys.argv[0].endswith("local-path-provisioner"):

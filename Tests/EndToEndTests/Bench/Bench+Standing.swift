@@ -1,4 +1,5 @@
 import Foundation
+import Synchronization
 
 /// The cluster that most tests share. Each test begins by asking for it, and gets it healthy whatever the one before did.
 struct Standing: Sendable {
@@ -57,17 +58,18 @@ extension Bench {
     func standing() async throws -> Standing {
         let store = standingStore
         let name = Standing.name
-        if !FileManager.default.fileExists(atPath: "\(store.folder(of: name))/state.json") {
-            try await store.create(name).expect(0)
-        }
-        if try await !store.validate(name).isHealthy {
-            say("mending cluster \(name)")
-            if try await store.slipway("update", "cluster", name, "--yes").status != 0 {
-                // What the test before left is beyond repair: the next one is not to suffer for it.
-                try await store.slipway("delete", "cluster", name, "--yes").expect(0)
+        do {
+            if !FileManager.default.fileExists(atPath: "\(store.folder(of: name))/state.json") {
                 try await store.create(name).expect(0)
             }
-            try await store.expectHealthy(name, wait: "8m")
+            if try await !store.validate(name).isHealthy {
+                say("repairing cluster \(name)")
+                try await store.slipway("update", "cluster", name, "--yes", limit: .seconds(240)).expect(0)
+                try await store.expectHealthy(name, wait: "4m")
+            }
+        } catch {
+            breakage.withLock { $0 = "the shared cluster could not be created or repaired" }
+            throw error
         }
         return Standing(store: store, machines: try await store.machines(name))
     }

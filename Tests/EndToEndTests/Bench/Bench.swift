@@ -12,6 +12,7 @@ final class Bench: Sendable {
 
     let folder: String
     let binary: String
+    /// The mirror without the images of add-ons, so that a cluster gets only the add-ons that its test asks for.
     let mirror: String
     let artifacts: String
     let before: HostSnapshot
@@ -22,6 +23,9 @@ final class Bench: Sendable {
     private let seenUIDs = Mutex<Set<String>>([])
     /// How often Slipway was killed while it worked on machines, by verb.
     private let kills = Mutex<[String: Int]>([:])
+
+    /// Why the remaining tests of the suite can't use its clusters; nil while they can.
+    let breakage = Mutex<String?>(nil)
 
     var localRoot: String { "\(folder)/local" }
     var kubeconfig: String { "\(folder)/kubeconfig" }
@@ -45,7 +49,7 @@ final class Bench: Sendable {
         self.before = before
         folder = "\(Self.base)/run-\(getpid())"
         binary = Setup.environment["SLIPWAY_TEST_BINARY"] ?? ""
-        mirror = Setup.environment["SLIPWAY_TEST_MIRROR"] ?? ""
+        mirror = "\(folder)/mirror"
         artifacts = (Setup.environment["SLIPWAY_TEST_ARTIFACTS"] ?? "/var/tmp/slipway-e2e-artifacts") + "/\(name)"
         try? FileManager.default.removeItem(atPath: artifacts)
         for path in [folder, "\(folder)/outputs", "\(folder)/home"] {
@@ -53,7 +57,21 @@ final class Bench: Sendable {
                 atPath: path, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
         }
         lock = try unwrap(Self.lock(folder), "\(folder) is in use")
+        try Self.link(Setup.mirror, at: mirror, without: ["slipway", "linux", "amd64", "images"])
         try Data(Self.othersKubeconfig.utf8).write(to: URL(filePath: "\(folder)/kubeconfig"))
+    }
+
+    /// Fills a folder with links to everything in `source` except the given path.
+    private static func link(_ source: String, at folder: String, without path: ArraySlice<String>) throws {
+        let files = FileManager.default
+        try files.createDirectory(atPath: folder, withIntermediateDirectories: true)
+        for name in try files.contentsOfDirectory(atPath: source) {
+            if name != path.first {
+                try files.createSymbolicLink(atPath: "\(folder)/\(name)", withDestinationPath: "\(source)/\(name)")
+            } else if path.count > 1 {
+                try link("\(source)/\(name)", at: "\(folder)/\(name)", without: path.dropFirst())
+            }
+        }
     }
 
     /// A store of clusters; each has a name of its own under the run's folder.

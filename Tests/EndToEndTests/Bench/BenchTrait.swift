@@ -1,4 +1,5 @@
 import Foundation
+import Synchronization
 import Testing
 
 /// Gives the suite its bench and takes it away afterwards, whatever happened.
@@ -29,12 +30,15 @@ func onBench(_ name: String = #function, _ body: (Bench) async throws -> Void) a
     let bench = try unwrap(BenchTrait.bench, "the suite has no bench")
     let title = name.replacing("()", with: "")
     let start = ContinuousClock.now
+    if let breakage = bench.breakage.withLock({ $0 }) { throw Failure("not run, because \(breakage)") }
     bench.say("== \(title)")
     do {
         try await body(bench)
         bench.say("== \(title): done in \(text(seconds(since: start)))")
     } catch {
         bench.say("== \(title): FAILED after \(text(seconds(since: start)))")
+        // The tests of a suite share their clusters, and each of the others would wait just as long.
+        if ContinuousClock.now - start >= patience { bench.breakage.withLock { $0 = "\(title) timed out on the shared cluster" } }
         await bench.collect(title)
         throw error
     }

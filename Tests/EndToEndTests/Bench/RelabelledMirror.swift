@@ -1,25 +1,54 @@
-/// A later release where there is only one: its programs a second time, under the next patch number. All else of an upgrade is real.
+import ClusterModel
+
+/// Mirrors with a release that no package has.
 enum RelabelledMirror {
+    /// Links everything of mirror $1 into $2, and adds its programs under the next patch number. $3 rejects all flags.
     private static let script = """
         set -eu
         old=$(cat "$1/stable.txt")
         new=${old%.*}.$((${old##*.} + 1))
         mkdir -p "$2/$new/bin/linux/amd64"
-        ln -s "$1/slipway" "$2/slipway"
+        for entry in "$1"/*/; do ln -s "$entry" "$2/"; done
+        [ ! -e "$1/$old/components.json" ] || cp "$1/$old/components.json" "$2/$new"
         echo "$new" >"$2/stable.txt"
         cd "$2/$new/bin/linux/amd64"
-        for file in "$1/$old"/bin/linux/amd64/*; do
-            case $file in *.sha256) continue ;; esac
-            LC_ALL=C sed "s/$(echo "$old" | sed 's/[.]/[.]/g')/$new/g" "$file" >"${file##*/}"
-            sha256sum "${file##*/}" | cut -d ' ' -f 1 >"${file##*/}.sha256"
+        for name in kube-apiserver kube-controller-manager kube-scheduler kubelet kube-proxy; do
+            file=$1/$old/bin/linux/amd64/$name
+            case $3 in
+            '') LC_ALL=C sed "s/$(echo "$old" | sed 's/[.]/[.]/g')/$new/g" "$file" >"$name" ;;
+            "$name") printf '#!/bin/sh\\necho "Error: unknown flag: ${1%%%%=*}" >&2\\nexit 1\\n' >"$name" ;;
+            *) ln -s "$file" "$name" ;;
+            esac
+            sha256sum "$name" | cut -d ' ' -f 1 >"$name.sha256"
         done
         printf %s "${new#v}"
         """
 
+    /// The mirror's programs again, as the next patch release. All else of an upgrade is real.
+    /// - Parameter rejecting: a program of that release that knows none of its flags.
     /// - Returns: its folder, and its release without the `v`.
-    static func make(_ bench: Bench) async throws -> (folder: String, version: String) {
-        let folder = "\(bench.folder)/relabelled"
-        let made = try await bench.run("sh", ["-c", script, "sh", bench.mirror, folder]).expect(0)
+    static func make(_ bench: Bench, rejecting: KubernetesBinary? = nil) async throws -> (folder: String, version: String) {
+        let folder = "\(bench.folder)/\(rejecting == nil ? "relabelled" : "incompatible")"
+        let made = try await bench.run("sh", ["-c", script, "sh", bench.mirror, folder, rejecting?.rawValue ?? ""]).expect(0)
         return (folder, made.output)
+    }
+}
+
+/// An upgrade that the tests can run: from one real minor release to the next, or to a relabelled copy if the mirror has only one.
+struct UpgradePath {
+    let old: String
+    let new: String
+    /// The mirror that has `new`.
+    let mirror: String
+
+    init(_ bench: Bench) async throws {
+        let newest = "\(try unwrap(Setup.release, "the mirror has no stable.txt"))"
+        if let previous = Setup.previousRelease {
+            (old, new, mirror) = ("\(previous)", newest, bench.mirror)
+        } else {
+            old = newest
+            (mirror, new) = try await RelabelledMirror.make(bench)
+            bench.say("the mirror has only Kubernetes \(old): upgrading to a copy of it")
+        }
     }
 }

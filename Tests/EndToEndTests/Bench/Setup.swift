@@ -1,3 +1,4 @@
+import ClusterModel
 import Foundation
 import Glibc
 
@@ -20,14 +21,23 @@ enum Setup {
         return nil
     }()
 
-    /// The minor release of Kubernetes that the mirror has.
-    private static let minor: Int = {
-        let text = try? String(contentsOfFile: "\(environment["SLIPWAY_TEST_MIRROR"] ?? "")/stable.txt", encoding: .utf8)
-        return text.flatMap { $0.split(separator: ".").dropFirst().first }.flatMap { Int($0) } ?? 20
-    }()
+    static let mirror = environment["SLIPWAY_TEST_MIRROR"] ?? ""
+
+    /// The newest release of Kubernetes that the mirror has.
+    static let release = release(in: "stable.txt")
+    /// Its newest release of the minor before that. A mirror of 1.20 has none.
+    static let previousRelease = release.flatMap { release(in: "stable-1.\($0.minor - 1).txt") }
+
+    private static func release(in file: String) -> KubernetesVersion? {
+        let text = try? String(contentsOfFile: "\(mirror)/\(file)", encoding: .utf8)
+        return text.flatMap { KubernetesVersion($0.trimmingCharacters(in: .whitespacesAndNewlines)) }
+    }
+
+    /// A mirror of Kubernetes 1.20, for the long tests.
+    static let legacyMirror = environment["SLIPWAY_TEST_LEGACY_MIRROR"] ?? mirror
 
     /// The API version of disruption budgets.
-    static var budgetVersion: String { minor >= 21 ? "policy/v1" : "policy/v1beta1" }
+    static var budgetVersion: String { release?.isAtLeast(1, 21) == true ? "policy/v1" : "policy/v1beta1" }
 
     /// A program on PATH.
     static func find(_ program: String) -> String? {

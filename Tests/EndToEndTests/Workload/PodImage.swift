@@ -27,13 +27,24 @@ enum PodImage {
         try files.removeItem(atPath: root)
     }
 
-    /// A mirror like the one in use that also has images of the add-ons `dns` and `storage`.
-    static func mirrorWithAddons(_ bench: Bench) async throws -> String {
+    /// A mirror that has the images of the add-ons `dns` and `storage`: real ones where `base` has them, and stand-ins otherwise.
+    static func mirrorWithAddons(_ bench: Bench, base: String = Setup.mirror) async throws -> String {
         let folder = "\(bench.folder)/mirror-with-addons"
         if !FileManager.default.fileExists(atPath: folder) {
             let path = "\(URL(filePath: bench.binary).deletingLastPathComponent().path):\(Setup.environment["PATH"] ?? "")"
-            try await bench.run("\(scripts)/stand-ins/make", [bench.mirror, folder], environment: ["PATH": path]).expect(0)
+            let made = try await bench.run("\(scripts)/stand-ins/make", [base, folder], environment: ["PATH": path]).expect(0)
+            for line in made.output.split(separator: "\n") { bench.say(String(line)) }
         }
         return folder
+    }
+
+    /// Traefik, or a stand-in where there is no package of it.
+    static func ingressController(_ bench: Bench) async throws -> (archive: String, manifest: String) {
+        let folder = "\(bench.folder)/ingress"
+        bench.say(try await bench.run("\(scripts)/ingress", [folder]).expect(0).output.trimmingCharacters(in: .newlines))
+        let manifest = URL(filePath: "\(folder)/ingress.yaml")
+        try Data(try String(contentsOf: manifest, encoding: .utf8).replacing("policy/v1\n", with: "\(Setup.budgetVersion)\n").utf8)
+            .write(to: manifest)
+        return ("\(folder)/ingress.tar", manifest.path)
     }
 }

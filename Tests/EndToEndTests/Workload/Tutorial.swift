@@ -23,11 +23,12 @@ struct Tutorial: Sendable {
         try await standing.on(worker, "ctr -n k8s.io images import /var/lib/containerd/images.tar >/dev/null")
         try files.removeItem(atPath: archive)
 
+        let controller = try await PodImage.ingressController(bench)
+        try await standing.store.slipway("load", "image", Standing.name, controller.archive, "--yes").expect(0)
         let spec = try await standing.store.slipway("get", "spec", Standing.name).expect(0).output
-        let controller = Manual.root.appendingPathComponent("scripts/stand-ins/ingress.yaml").path
         try await standing.update(
             spec.replacing(bench.mirror, with: try await PodImage.mirrorWithAddons(bench)).replacing("  addons: []\n", with: "")
-                + "  addons: [{name: dns}, {name: storage}]\n  manifests: [{name: ingress, files: [\(controller)]}]\n")
+                + "  addons: [{name: dns}, {name: storage}]\n  manifests: [{name: ingress, files: [\(controller.manifest)]}]\n")
 
         let web = URL(filePath: "\(folder)/examples/notes/deploy/3-web.yaml")
         let text = try String(contentsOf: web, encoding: .utf8)
