@@ -36,7 +36,7 @@ struct UserDataTests {
 
     @Test func `A plain Debian gets what it lacks, once, and nothing starts by itself`() async throws {
         try await Image.with(.worker) { image in
-            try image.bring(["tar", "sha256sum", "ip", "mount", "ps", "ping", "modprobe"])
+            try image.bring(["tar", "sha256sum", "ip", "mount", "ps", "ping", "modprobe", "getent"])
             #expect(try await image.boot() == 0)
             #expect(
                 try image.calls() == [

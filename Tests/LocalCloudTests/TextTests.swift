@@ -29,7 +29,7 @@ import Testing
 
     @Test(arguments: MachineRole.allCases) func theImageBringsWhatMachinesAreCheckedFor(_ role: MachineRole) {
         // No Debian is without these.
-        let wanted = Set(RequiredTools.all(for: role).map(\.package)).subtracting(["coreutils", "tar"])
+        let wanted = Set(RequiredTools.all(for: role).map(\.package)).subtracting(["coreutils", "libc-bin", "tar"])
         #expect(wanted.subtracting(LocalImage.packages) == [])
     }
 
