@@ -127,7 +127,7 @@ struct HostRefusalTests {
                 mkdir -p \(damaged)
                 mount -t tmpfs tmpfs \(damaged)
                 cp -rs "\(bench.mirror)/." \(damaged)
-                kubelet=$(echo \(damaged)/v*/bin/linux/*/kubelet)
+                kubelet=$(echo \(damaged)/"$(cat \(damaged)/stable.txt)"/bin/linux/*/kubelet)
                 rm "$kubelet"
                 echo "something else" >"$kubelet"
                 """
