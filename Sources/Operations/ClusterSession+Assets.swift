@@ -12,9 +12,9 @@ extension ClusterSession {
             for machine in plan.newMachines where machine.role.isOfNodes {
                 guard let version = machine.version ?? spec.kubernetesVersion else { continue }
                 let source = try infrastructure.assets(spec.assets.source, try await cloud.architecture(of: machine.instanceType))
-                for binary in try NodeBinaries(for: machine.role, version, of: spec).all {
-                    bytes += try await source.binary(binary).size
-                }
+                // The first request for a binary also computes its checksum, which takes seconds for all of them.
+                let binaries = try NodeBinaries(for: machine.role, version, of: spec).all
+                bytes += try await binaries.concurrentMap { try await source.binary($0).size }.reduce(0, +)
                 for image in spec.addonImages(on: machine.role) { bytes += try await source.image(image).size }
             }
         } catch {
