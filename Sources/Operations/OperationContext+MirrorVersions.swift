@@ -1,4 +1,5 @@
 import ClusterModel
+import SpecFormat
 
 extension OperationContext {
     /// The spec with the component versions that its asset source now holds for its Kubernetes release.
@@ -10,11 +11,22 @@ extension OperationContext {
         var assets = cluster.spec.assets
         // Machines keep the versions of their own release, also when the source changes with an upgrade.
         if let stored = state?.desired { assets.keepVersions(of: stored.spec) }
-        do {
-            let source = try infrastructure(cluster.spec.cloud.place).assets(assets.source, .host)
-            assets.record(try await RunContext.waiting { try await source.versions(for: release) }, for: release)
-        } catch let error as SlipwayError where error.code == .unreachable {
-            // The recorded versions stay.
+        var releases = [release]
+        // An upgrade first updates the machines on their current release, and must do the same there as an update would.
+        if let stored = state?.desired.spec, let current = stored.kubernetesVersion, current != release,
+            stored.assets.source == assets.source
+        {
+            releases.append(current)
+        }
+        for release in releases {
+            do {
+                let source = try infrastructure(cluster.spec.cloud.place).assets(assets.source, .host)
+                let listed = try await RunContext.waiting { try await source.versions(for: release) }
+                try listed?.checkSupported(for: release, in: source.name, pins: cluster.spec.components)
+                assets.record(listed, for: release)
+            } catch let error as SlipwayError where error.code == .unreachable {
+                // The recorded versions stay.
+            }
         }
         // Only together with another change: otherwise the first update after an upgrade would have something to do.
         if let state, assets != state.desired.spec.assets {
@@ -25,5 +37,18 @@ extension OperationContext {
         var cluster = cluster
         cluster.spec.assets = assets
         return cluster
+    }
+}
+
+extension MirrorVersions {
+    /// A mirror must meet the same minimum versions as a pin, except where a pin replaces its version.
+    fileprivate func checkSupported(for release: KubernetesVersion, in source: String, pins: ComponentsSpec?) throws {
+        let listed = ["etcd": etcd, "containerd": containerd, "runc": runc, "cniPlugins": cniPlugins]
+        for (name, pin) in ComponentsSpec.all where pins?[keyPath: pin]?.version == nil {
+            guard let version = listed[name] ?? nil, let oldest = ComponentsSpec.oldestVersion(of: name), version < oldest else { continue }
+            throw SlipwayError(
+                .failed, doing: "reading \(release.tag)/components.json of \(source)", cause: "\(name) \(version) is too old",
+                hint: "add \(name) \(oldest) or later to the mirror, and list it in that file")
+        }
     }
 }

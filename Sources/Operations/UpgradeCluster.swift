@@ -39,25 +39,29 @@ public struct UpgradeCluster: Sendable {
         var results: [OperationResult] = []
         for version in try await path(name, options) {
             let state = try await context.recoveredState(of: name)
-            context.say("Kubernetes \(state.desired.spec.kubernetesVersion.map { "\($0)" } ?? "") -> \(version)")
+            let stored = state.desired.spec.kubernetesVersion ?? version
+            let continues = stored == version && state.isBetweenReleases
+            context.say(continues ? "continuing the upgrade to Kubernetes \(version)" : "Kubernetes \(stored) -> \(version)")
             try await refuseRemoved(state, version, allowed: options.breaksClients)
-            if yes {
-                let backup = try await BackupCluster(context)(name)
-                context.say("backup \(backup.id) has everything as it was: slipway restore cluster \(name) --backup \(backup.id)")
-            }
             let run = PlanRun(
                 operation: "upgrade",
                 planners: [
                     { open, desired, before in
-                        // What the roll would lose, or that it has no room, is said before the release is stored.
-                        if yes, before == nil {
+                        if before == nil {
                             let roll: Plan?
                             do {
                                 roll = try await open.plan(desired, drain: options.drain) { try Planner.roll($0, .differing) }
                             } catch let error as SlipwayError where error.code != .invalidSpec {
                                 roll = nil
                             }
-                            if let roll { try await open.refuseLosses(roll, accepting: nil) }
+                            if yes {
+                                // What the roll would lose, or that it has no room, is said before the release is stored.
+                                if let roll { try await open.refuseLosses(roll, accepting: nil) }
+                                try await backUp(name, isBetweenReleases: continues)
+                            } else if let roll {
+                                // A preview shows only one plan, and the update alone would hide the replacements.
+                                return roll
+                            }
                         }
                         return try await open.plan(desired, intent: .update, drain: options.drain)
                     },
@@ -80,6 +84,18 @@ public struct UpgradeCluster: Sendable {
             guard yes else { break }
         }
         return results
+    }
+
+    /// Runs under the cluster's lock, so that an upgrade that can't start writes nothing.
+    private func backUp(_ name: String, isBetweenReleases: Bool) async throws {
+        var context = context
+        // A recovery is already done, and another one would wait for this lock.
+        context.recovery = nil
+        let backup = try await BackupCluster(context)(name)
+        context.say(
+            isBetweenReleases
+                ? "backup \(backup.id) has the cluster as it is now, between two releases"
+                : "backup \(backup.id) has everything as it was: slipway restore cluster \(name) --backup \(backup.id)")
     }
 
     /// The releases on the way, each to be reached whole.
@@ -109,12 +125,13 @@ public struct UpgradeCluster: Sendable {
             }
             var path = isMixed && wanted != now ? [now] : []
             for minor in stride(from: now.minor + 1, to: wanted.minor, by: 1) {
-                guard status(ofMinor: minor) != nil, let step = try await newest(ofMinor: minor) else {
-                    throw refusal(
-                        name,
-                        "an upgrade from \(now) to \(wanted) has to pass through 1.\(minor), "
-                            + "which \(source.name) does not have or Slipway does not support"
-                    )
+                let passage = "an upgrade from \(now) to \(wanted) has to pass through 1.\(minor)"
+                guard status(ofMinor: minor) != nil else { throw refusal(name, "\(passage), which Slipway does not support") }
+                guard let step = try await newest(ofMinor: minor) else {
+                    throw SlipwayError(
+                        .refused, at: Address(.cluster, name), doing: "planning the upgrade",
+                        cause: "\(passage), which \(source.name) does not have",
+                        hint: "add that release to the mirror, or name another source with --assets")
                 }
                 path.append(step)
             }

@@ -273,7 +273,7 @@ struct Converge {
                 builder.add(
                     host, .machine(.installBinaries(version: version)), after: [connected],
                     reason: facts?.binaries == version
-                        ? Reason("binaries", old: facts?.companions?.joined(separator: ", "), new: companions.joined(separator: ", "))
+                        ? Reason(binaries: facts?.companions ?? [], changingTo: companions)
                         : Reason("kubernetesVersion", old: unseen ? "not known" : facts?.binaries.map { "\($0)" }, new: "\(version)")))
         }
         if differs || !damaged.isEmpty || renewal != nil {
@@ -524,5 +524,15 @@ struct Converge {
     mutating func admit(_ design: MachineDesign, _ wanted: NodeDesign, after: [String], reason: Reason) {
         builder.add(
             Address(.node, design.name), .cluster(.admitNode(design: wanted)), after: after + (prepared[design.name] ?? []), reason: reason)
+    }
+}
+
+extension Reason {
+    /// Names only the components whose versions differ.
+    fileprivate init(binaries old: [String], changingTo new: [String]) {
+        let (removed, added) = (old.filter { !new.contains($0) }, new.filter { !old.contains($0) })
+        self.init(
+            "binaries", old: removed.isEmpty ? nil : removed.joined(separator: ", "),
+            new: added.isEmpty ? nil : added.joined(separator: ", "))
     }
 }

@@ -64,7 +64,7 @@ struct UpgradeTests {
         try await store.expectHealthy(Self.name)
 
         let rest = try await store.slipway("upgrade", "cluster", Self.name, "--yes", "--delete-unmanaged-pods")
-        try rest.expect(0).expectErrors(contain: "has everything as it was")
+        try rest.expect(0).expectErrors(contain: "has the cluster as it is now, between two releases")
         try check(!rest.errors.contains("not checked"), "an API server was not asked for removed APIs: \(rest.errors)")
         let after = try await store.machines(Self.name).map(\.name)
         try check(Set(after).isDisjoint(with: before) && after.count == before.count, "the machines are \(after), and were \(before)")

@@ -56,7 +56,8 @@ import Testing
 
     @Test func anUpdateInstallsAPinnedVersion() async throws {
         try await withCluster { bench in
-            try await bench.update(pinning(etcd: "3.6.99"))
+            let plan = try await bench.update(pinning(etcd: "3.6.99")).plan
+            #expect(plan.steps.first { $0.action.name == .installBinaries }?.reason.new == "etcd 3.6.99")
             #expect(note(bench).contains("etcd 3.6.99\n"))
             try await expectSettled(bench)
         }
@@ -106,6 +107,35 @@ import Testing
                     cloud: world, hosts: world, assets: { _, _ in SimulatedAssets(versions: []) }, connect: { world.connect($0) })
             }
             #expect(try await UpdateCluster(context)("demo", spec: spec, yes: true) { _ in }.plan.isEmpty)
+        }
+    }
+
+    @Test func aMirrorMustMeetTheMinimumVersions() async throws {
+        try await withCluster { bench in
+            var listed = MirrorVersions()
+            listed.runc = ComponentVersion("1.0.0")
+            bench.world.with { $0.mirrorVersions = listed }
+            let error = try await expectError(.failed) { try await bench.update(Self.cluster { $0.assets.source = "/mirror" }) }
+            #expect(error.cause == "runc 1.0.0 is too old")
+        }
+    }
+
+    /// A pin is removed after the mirror has caught up with it. The upgrade must not go back to what the mirror listed before.
+    @Test func anUpgradeLeavesTheComponentsThatAnUpdateWouldLeave() async throws {
+        try await withCluster { bench in
+            var pinned = pinning(etcd: "3.6.99")
+            pinned.spec.assets.source = "/mirror"
+            bench.world.with { $0.mirrorVersions = MirrorVersions() }
+            try await bench.update(pinned)
+            var listed = MirrorVersions()
+            listed.etcd = ComponentVersion("3.6.99")
+            bench.world.with { $0.mirrorVersions = listed }
+            var unpinned = try await bench.state().desired
+            unpinned.spec.components = nil
+            _ = try await ReplaceSpec(bench.context)(unpinned)
+
+            let steps = try await upgrade(bench, to: Self.checked).flatMap(\.plan.steps)
+            #expect(!steps.contains { $0.action.name == .installBinaries && $0.address.name == Bench.controlPlaneNode })
         }
     }
 

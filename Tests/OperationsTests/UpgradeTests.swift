@@ -2,6 +2,7 @@ import ClusterModel
 import Foundation
 import Planning
 import SimulatedCloud
+import StateStore
 import TestSupport
 import Testing
 
@@ -39,10 +40,34 @@ import Testing
         }
     }
 
+    @Test func anUpdateSaysThatTheOnlyControlPlaneNodeWillBeReplaced() async throws {
+        try await Self.one.copy { bench in
+            var newer = Self.cluster(controlPlane: 1)
+            newer.spec.kubernetesVersion = Self.new
+            let warnings = try await bench.update(newer).plan.warnings
+            #expect(warnings.contains { $0.hasPrefix(Bench.controlPlaneNode) && $0.contains("takes new machines") })
+
+            _ = try await upgrade(bench)
+            let messages = bench.events.all.map(\.message)
+            #expect(messages.contains("continuing the upgrade to Kubernetes 1.36.3"))
+            #expect(!messages.contains { $0.contains("everything as it was") })
+        }
+    }
+
+    @Test func anUpgradeThatCannotTakeTheLockWritesNoBackup() async throws {
+        try await Self.one.copy { bench in
+            let other = try await bench.store.lock("demo", as: .current(operation: "test", version: "0"), timeout: .zero, waiting: { _ in })
+            try await expectError(.tryAgain) { _ = try await upgrade(bench) }
+            await other.release()
+            #expect(!bench.events.all.contains { $0.message.hasPrefix("backup ") })
+        }
+    }
+
     @Test(arguments: [1, 3]) func everyMachineIsReplacedControlPlaneNodesFirst(controlPlane: Int) async throws {
         try await (controlPlane == 1 ? Self.one : Self.three).copy { bench in
             let preview = try await upgrade(bench, yes: false)
             #expect(preview.count == 1 && preview[0].report == nil && releases(bench) == ["1.35.6"])
+            #expect(preview[0].plan.steps.contains { $0.action.name == .deleteMachine }, "the preview shows the replacements")
             bench.world.changes.clear()
             let results = try await upgrade(bench)
             #expect(releases(bench) == ["1.36.3"])

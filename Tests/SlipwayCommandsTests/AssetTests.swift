@@ -105,6 +105,8 @@ import Testing
             (["get", "assets", "--kubernetes-version", "1.20"], 64, "three numbers"),
             (["get", "assets", "--kubernetes-version", "1.19.1", "--all"], 64, "doesn't support this release"),
             (["get", "assets", "--arch", "mips"], 64, "amd64"),
+            (["get", "assets", "--kubernetes-version", "1.34.3", "--component", "runc"], 64, "write NAME=VERSION"),
+            (["get", "assets", "--kubernetes-version", "1.34.3", "--component", "runc=1.0.0"], 64, "use 1.1.0 or later"),
             (["get", "assets", "--assets", "ftp://x.example"], 64, "only http, https and file"),
             (["get", "assets", "--kubernetes-version", "1.20.77", "--fetch"], 69, "404 Not Found"),
             (["get", "assets", "--kubernetes-version", "1.20.2", "--assets", "/nonexistent", "--fetch"], 69, "No such file"),

@@ -112,7 +112,13 @@ struct RollForecast {
 
     private mutating func describeControlPlane(_ roster: ControlPlaneRoster, input: PlanningInput) {
         let spec = input.desired.spec.controlPlane
-        describeOutdated(roster.outdated, strategy: spec.strategy, isOnly: roster.kept.count == 1, cluster: input.state.name)
+        // Whatever the strategy, another release comes with a new machine wherever one can be made.
+        let isReplaced = roster.outdated.contains { outdated in
+            input.state.machines[outdated.name].map { $0.version != nil && !Outdated.canChangeInPlace($0, spec, input.desired.spec) }
+                == true
+        }
+        describeOutdated(
+            roster.outdated, strategy: isReplaced ? .replace : spec.strategy, isOnly: roster.kept.count == 1, cluster: input.state.name)
         if let first = roster.swaps.first {
             notes.append(
                 "control plane: \(roster.swaps.count) of \(roster.kept.count) machines replaced, one after the other; \(first.old.reason); "

@@ -4,6 +4,7 @@ import Assets
 import Bootstrap
 import ClusterModel
 import Foundation
+import SpecFormat
 
 struct GetAssets: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -128,6 +129,10 @@ struct GetAssets: AsyncParsableCommand {
                     hint:
                         "write NAME=VERSION, for example runc=1.4.3; the names are \(ComponentsSpec.all.map(\.name).joined(separator: ", "))"
                 )
+            }
+            if let oldest = ComponentsSpec.oldestVersion(of: field.name), version < oldest {
+                throw SlipwayError(
+                    .usage, doing: "reading --component", cause: "\(field.name) \(version) is too old", hint: "use \(oldest) or later")
             }
             pins[keyPath: field.path] = ComponentSpec(version: version)
         }

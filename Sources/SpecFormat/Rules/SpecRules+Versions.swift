@@ -1,19 +1,23 @@
-import ClusterModel
+public import ClusterModel
+
+extension ComponentsSpec {
+    /// The oldest version of a component that Slipway can render files for.
+    public static func oldestVersion(of name: String) -> ComponentVersion? {
+        ["etcd": "3.5.0", "containerd": "1.7.0", "runc": "1.1.0", "cniPlugins": "1.0.0"][name].flatMap { ComponentVersion($0) }
+    }
+}
 
 /// The Kubernetes release and the pinned components.
 extension SpecRules {
-    /// The oldest minor releases that Slipway can render files for.
-    private static let oldestComponents = ["etcd": (3, 5), "containerd": (1, 7), "runc": (1, 1), "cniPlugins": (1, 0)]
-
     mutating func checkVersions() {
         if let version = spec.kubernetesVersion { error(.kubernetesVersion, problem(with: version)) }
         for (name, path) in ComponentsSpec.all {
             guard let pinned = spec.components?[keyPath: path]?.version else { continue }
             let field = FieldPath.components.field(name).field("version")
-            if let release = spec.kubernetesVersion, release.usesSystemPackages {
+            if let release = spec.kubernetesVersion, release.usesSystemPackages, SupportedVersions.status(of: release) != nil {
                 error(field, "Kubernetes \(release) uses the machine's own package of \(name)", "leave the version out")
-            } else if let (major, minor) = Self.oldestComponents[name], !pinned.isAtLeast(major, minor) {
-                error(field, "\(name) \(pinned) is too old", "use \(major).\(minor).0 or later")
+            } else if let oldest = ComponentsSpec.oldestVersion(of: name), pinned < oldest {
+                error(field, "\(name) \(pinned) is too old", "use \(oldest) or later")
             }
         }
     }
