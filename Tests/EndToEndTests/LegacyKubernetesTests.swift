@@ -6,10 +6,11 @@ import Testing
 struct LegacyKubernetesTests {
     private static let name = "legacy"
 
-    /// Kubelet 1.20 never releases a terminating pod if it restarts after the pod's ConfigMap was deleted.
+    /// Kubelet 1.20 never releases a terminating pod if it restarts after a Secret that the pod mounts was deleted. It can't mount
+    /// the volume again, so it forgets to unmount it, and then waits for that unmount.
     private static let workload = """
         apiVersion: v1
-        kind: ConfigMap
+        kind: Secret
         metadata: {name: settings}
         ---
         apiVersion: v1
@@ -23,7 +24,7 @@ struct LegacyKubernetesTests {
               imagePullPolicy: Never
               command: [/bin/busybox, sleep, "100000"]
               volumeMounts: [{name: settings, mountPath: /settings}]
-          volumes: [{name: settings, configMap: {name: settings}}]
+          volumes: [{name: settings, secret: {secretName: settings}}]
 
         """
 
@@ -40,7 +41,7 @@ struct LegacyKubernetesTests {
             try await store.slipway("load", "image", name, archive, "--yes").expect(0)
             try await store.kubectl(name, "apply", "-f", "-", input: Self.workload)
             try await store.kubectl(name, "wait", "--for=condition=Ready", "pod/stuck", "--timeout=300s")
-            try await store.kubectl(name, "delete", "configmap/settings", "pod/stuck", "--wait=false")
+            try await store.kubectl(name, "delete", "secret/settings", "pod/stuck", "--wait=false")
             try await store.on(try await store.machines(name).worker.name, of: name, "systemctl restart kubelet")
 
             try await store.slipway("set", "cluster", name, "spec.pools[0].instanceType=local.medium").expect(0)
