@@ -62,13 +62,13 @@ progress() {
   grep -E '^\[[0-9]+/[0-9]+\] ' <<<"$lines" | tail -n 1 | grep . || tail -n 1 <<<"${lines:-still working}"
 }
 
-# Waits for a job's end; says twice a minute how far it is. Returns its status.
+# Waits for a job's end; says once a minute how far it is. Returns its status.
 await_job() {
   local name=$1 pid=${job_pid[$1]} log=${job_log[$1]} status=0 next=$((SECONDS + 30))
   while kill -0 "$pid" 2>/dev/null; do
     sleep 0.2
     ((SECONDS < next)) && continue
-    next=$((SECONDS + 30))
+    next=$((SECONDS + 60))
     say "$name: $(progress "$log" | cut -c 1-55)"
   done
   wait "$pid" || status=$?
