@@ -122,11 +122,12 @@ struct HostRefusalTests {
             try missing.expect(69).expectErrors(contain: "\(bench.folder)/none/stable.txt: No such file", "make assets")
             try expectNothing(bench)
 
+            // The mirror's folders are links into the cache. Without -L, the test would damage the cache through them.
             let damaged = "\(bench.folder)/damaged"
             let host = """
                 mkdir -p \(damaged)
                 mount -t tmpfs tmpfs \(damaged)
-                cp -rs "\(bench.mirror)/." \(damaged)
+                cp -rsL "\(bench.mirror)/." \(damaged)
                 kubelet=$(echo \(damaged)/"$(cat \(damaged)/stable.txt)"/bin/linux/*/kubelet)
                 rm "$kubelet"
                 echo "something else" >"$kubelet"
