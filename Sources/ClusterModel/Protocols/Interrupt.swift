@@ -41,14 +41,20 @@ public final class Interrupt: Sendable {
         let (news, end) = AsyncStream<Void>.makeStream()
         guard let wait = add(end) else { throw CancellationError() }
         defer { remove(wait) }
-        async let value = {
-            defer { end.finish() }
-            return try await work()
-        }()
-        for await _ in news {}
-        // Whoever leaves here cancels the work and waits for its end.
-        if isRequested { throw CancellationError() }
-        return try await value
+        // Not `async let`: before Swift 6.4, the runtime reads a child task after signaling its completion (swiftlang/swift#89883).
+        // The parent here wakes up at that very moment, and could free the task first.
+        return try await withoutActuallyEscaping(work) { work in
+            try await withThrowingTaskGroup(of: Value.self) { group in
+                group.addTask {
+                    defer { end.finish() }
+                    return try await work()
+                }
+                for await _ in news {}
+                // Throwing cancels the work and waits for it to end.
+                guard !isRequested, let value = try await group.next() else { throw CancellationError() }
+                return value
+            }
+        }
     }
 
     /// Nil when the request was made already.
