@@ -35,7 +35,14 @@ final class MemoryObjects: ObjectStore {
     /// Others ignore the conditions of a write.
     private let obeysConditions: Bool
 
-    init(tellsTime: Bool = true, obeysConditions: Bool = true, now: @escaping @Sendable () -> Date = { Date() }) {
+    /// The form in which the service expects an ETag that it has sent.
+    private let expected: @Sendable (String) -> String
+
+    init(
+        tellsTime: Bool = true, obeysConditions: Bool = true, now: @escaping @Sendable () -> Date = { Date() },
+        expected: @escaping @Sendable (String) -> String = { $0 }
+    ) {
+        self.expected = expected
         self.tellsTime = tellsTime
         self.obeysConditions = obeysConditions
         self.now = now
@@ -88,7 +95,7 @@ final class MemoryObjects: ObjectStore {
                 switch condition {
                 case .none: true
                 case .absent: contents.objects[key] == nil
-                case .matches(let etag): contents.objects[key]?.etag == etag
+                case .matches(let etag): contents.objects[key].map { expected($0.etag) } == etag
                 }
             guard isTrue || !obeysConditions else { return .conditionFailed }
             contents.puts += 1

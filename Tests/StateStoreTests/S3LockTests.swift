@@ -212,6 +212,23 @@ import Testing
         }
     }
 
+    @Test func aServiceThatWantsETagsWithoutQuotesWorks() async throws {
+        try await S3Fixture.with(objects: MemoryObjects(expected: { $0.replacing("\"", with: "") })) { fixture in
+            for _ in 1...2 {
+                let session = try await fixture.lock()
+                try await session.lease.renew()
+                await session.release()
+            }
+        }
+    }
+
+    @Test func aServiceThatAcceptsNoETagIsRefused() async throws {
+        try await S3Fixture.with(objects: MemoryObjects(expected: { _ in "never" })) { fixture in
+            let error = try await expectError(.refused) { _ = try await fixture.lock() }
+            #expect(error.cause.contains("If-Match"))
+        }
+    }
+
     @Test func aServiceThatIgnoresConditionsIsRefused() async throws {
         try await S3Fixture.with(objects: MemoryObjects(obeysConditions: false)) { fixture in
             let error = try await expectError(.refused) { _ = try await fixture.lock() }

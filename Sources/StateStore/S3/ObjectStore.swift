@@ -54,8 +54,11 @@ extension ObjectStore {
         switch try await put(key, bytes, if: condition) {
         case .stored(let etag): return etag
         case .conditionFailed:
-            guard let found = try await get(key), found.bytes == bytes else { return nil }
-            return found.etag
+            guard let found = try await get(key) else { return nil }
+            if found.bytes == bytes { return found.etag }
+            // Some services send ETags in quotes and accept them only without.
+            guard case .matches(let etag) = condition, etag == found.etag, etag.hasPrefix("\"") else { return nil }
+            return try await putOwn(key, bytes, if: .matches(etag: etag.filter { $0 != "\"" }))
         }
     }
 

@@ -53,7 +53,8 @@ extension S3StateStore {
 
     /// One try.
     private func attempt(_ keys: ClusterKeys, cluster: String, as owner: LockInfo) async throws -> Attempt {
-        // Whoever is beaten to it sees by whom the next time.
+        var refusals = Refusals(cluster: cluster)
+        // After a lost race, the next read shows the winner.
         while true {
             try Task.checkCancellation()
             guard let found = try await objects.get(keys.lock) else {
@@ -68,7 +69,10 @@ extension S3StateStore {
             }
             let mine = LockDocument(holder: owner, lease: lease).renewed(context)
             let sentAt = clock()
-            guard let etag = try await objects.putOwn(keys.lock, mine.bytes(), if: .matches(etag: found.etag)) else { continue }
+            guard let etag = try await objects.putOwn(keys.lock, mine.bytes(), if: .matches(etag: found.etag)) else {
+                try refusals.note(found.etag)
+                continue
+            }
             return .taken(
                 Lease(
                     mine, etag: etag, sentAt: sentAt, cluster: cluster, objects: objects, key: keys.lock, clock: clock, context: context))
@@ -111,6 +115,7 @@ extension S3StateStore {
         func failure(_ code: SlipwayError.Code, _ cause: String, _ hint: String? = nil) -> SlipwayError {
             SlipwayError(code, at: Address(.state, cluster), doing: "removing the lock", cause: cause, hint: hint)
         }
+        var refusals = Refusals(cluster: cluster)
         while true {
             guard let found = try await objects.get(keys.lock) else { throw failure(.notFound, "there is no lock") }
             let document = try LockDocument(found.bytes, cluster: cluster, key: url(keys.lock))
@@ -124,8 +129,26 @@ extension S3StateStore {
             free.status = .free
             let remover = LockInfo.current(operation: "unlock cluster \(cluster)", version: SlipwayVersion.text, context: context)
             free.removedBy = "'slipway unlock' of \(remover.who), process \(remover.pid)"
-            guard try await objects.putOwn(keys.lock, free.bytes(), if: .matches(etag: found.etag)) != nil else { continue }
+            guard try await objects.putOwn(keys.lock, free.bytes(), if: .matches(etag: found.etag)) != nil else {
+                try refusals.note(found.etag)
+                continue
+            }
             return BrokenLock(holder: document.holder, mayActFor: left > .zero ? left : nil)
         }
+    }
+}
+
+/// Ends the retries of a conditional write once it is clear that no other process is the reason for the refusals.
+private struct Refusals {
+    let cluster: String
+    var counts: [String: Int] = [:]
+
+    mutating func note(_ etag: String) throws {
+        counts[etag, default: 0] += 1
+        guard counts[etag, default: 0] >= 5 else { return }
+        throw SlipwayError(
+            .refused, at: Address(.state, cluster), doing: "writing the lock",
+            cause: "this service rejects If-Match with the object's current ETag, so Slipway can't update anything safely",
+            hint: "keep the state in a bucket of a service with conditional writes, or in a folder")
     }
 }
