@@ -44,7 +44,9 @@ struct Observer: Sendable {
             let access = try await api.access(state.refreshed(by: seen.cloud))
             async let pods = access.pods(namespace: nil)
             async let budgets = access.disruptionBudgets()
-            let volumes = try await access.boundVolumes(among: seen.cluster.nodes)
+            // Deleting a Node is the usual way to free the pods of a hung machine, whose disk still holds its volumes.
+            let unregistered = Set(state.machines.values.filter(\.isNode).map(\.name)).subtracting(seen.cluster.nodes.map(\.name))
+            let volumes = try await access.boundVolumes(among: seen.cluster.nodes + unregistered.sorted().map { NodeObservation(name: $0) })
             whole.cluster.workload = ClusterObservation.Workload(
                 pods: try await pods, budgets: try await budgets, boundVolumes: volumes.isEmpty ? nil : volumes)
         } catch {

@@ -11,11 +11,16 @@ struct VolumeObject: Decodable, Sendable {
 
         var claimRef: Claim?
         var nodeAffinity: Affinity?
+        var persistentVolumeReclaimPolicy: String?
     }
 
     /// A node fits that fulfils all of one term.
     struct Selector: Decodable, Sendable { var nodeSelectorTerms: [Term] }
-    struct Term: Decodable, Sendable { var matchExpressions: [Expression]? }
+    struct Term: Decodable, Sendable {
+        var matchExpressions: [Expression]?
+        /// Kubernetes supports only `metadata.name` here.
+        var matchFields: [Expression]?
+    }
     struct Expression: Decodable, Sendable {
         var key: String
         var `operator`: String
@@ -29,33 +34,43 @@ struct VolumeObject: Decodable, Sendable {
 }
 
 extension VolumeObject {
-    private static let machineLabel = "kubernetes.io/hostname"
-
-    /// Nil when no claim has it, or every node can have it.
+    /// Nil if no claim has it, or every node can reach it.
     func bound(among nodes: [NodeObservation]) -> BoundVolume? {
-        // One whose claim was deleted still names it.
-        guard status?.phase != "Released", let claim = spec.claimRef, let terms = spec.nodeAffinity?.required?.nodeSelectorTerms
+        // A released volume still names its claim. Its data matters only if the owner chose to retain it.
+        guard status?.phase != "Released" || spec.persistentVolumeReclaimPolicy == "Retain", let claim = spec.claimRef,
+            let terms = spec.nodeAffinity?.required?.nodeSelectorTerms
         else { return nil }
         return BoundVolume(
             namespace: claim.namespace ?? "", claim: claim.name ?? "",
-            nodes: nodes.filter { node in terms.contains { $0.fits(node.labels) } }.map(\.name).sorted(),
-            isOfMachine: terms.contains { $0.matchExpressions?.contains { $0.key == Self.machineLabel } == true })
+            nodes: nodes.filter { node in terms.contains { $0.fits(node) } }.map(\.name).sorted(),
+            isOfMachine: terms.contains { $0.expressions.contains(where: \.namesMachines) })
     }
 }
 
 extension VolumeObject.Term {
-    fileprivate func fits(_ labels: [String: String]) -> Bool {
-        (matchExpressions ?? []).allSatisfy { expression in
-            let value = labels[expression.key]
-            let isListed = value.map { (expression.values ?? []).contains($0) } ?? false
+    fileprivate var expressions: [VolumeObject.Expression] { (matchExpressions ?? []) + (matchFields ?? []) }
+
+    fileprivate func fits(_ node: NodeObservation) -> Bool {
+        expressions.allSatisfy { expression in
+            let value = node.labels[expression.key]
+            // A machine whose Node was deleted has no labels left, and its disk is found by its name.
+            let isListed = (value ?? (expression.namesMachines ? node.name : nil)).map { (expression.values ?? []).contains($0) } ?? false
             return switch expression.operator {
             case "In": isListed
             case "NotIn": !isListed
             case "Exists": value != nil
             case "DoesNotExist": value == nil
-            // Whoever compares numbers is not second-guessed.
+            // Numeric comparisons are assumed to match.
             default: true
             }
         }
+    }
+}
+
+extension VolumeObject.Expression {
+    /// Each storage driver has its own key for a node. An unknown key counts as one, because the opposite mistake would lose data.
+    fileprivate var namesMachines: Bool {
+        let name = key.split(separator: "/").last ?? ""
+        return !name.contains("zone") && !name.contains("region") && name != "os" && name != "arch"
     }
 }

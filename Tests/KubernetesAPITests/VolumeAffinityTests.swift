@@ -1,0 +1,35 @@
+import ClusterModel
+import Foundation
+import Testing
+
+@testable import KubernetesAPI
+
+@Suite struct VolumeAffinityTests {
+    private func volume(key: String, in list: String = "matchExpressions", phase: String = "Bound", policy: String = "Delete") throws
+        -> BoundVolume?
+    {
+        let json = """
+            {"status": {"phase": "\(phase)"}, "spec": {"claimRef": {"namespace": "db", "name": "data"},
+             "persistentVolumeReclaimPolicy": "\(policy)",
+             "nodeAffinity": {"required": {"nodeSelectorTerms": [{"\(list)": [{"key": "\(key)", "operator": "In", "values": ["one"]}]}]}}}}
+            """
+        // Without labels, like machines whose Node objects were deleted.
+        let nodes = [NodeObservation(name: "one"), NodeObservation(name: "two")]
+        return try JSONDecoder().decode(VolumeObject.self, from: Data(json.utf8)).bound(among: nodes)
+    }
+
+    private let onDisk = BoundVolume(namespace: "db", claim: "data", nodes: ["one"], isOfMachine: true)
+
+    @Test(arguments: ["kubernetes.io/hostname", "topology.topolvm.io/node", "openebs.io/nodename"])
+    func anyKeyCanNameAMachine(_ key: String) throws { #expect(try volume(key: key) == onDisk) }
+
+    @Test func aFieldCanNameAMachine() throws { #expect(try volume(key: "metadata.name", in: "matchFields") == onDisk) }
+
+    @Test(arguments: ["topology.kubernetes.io/zone", "topology.ebs.csi.aws.com/zone", "topology.kubernetes.io/region", "kubernetes.io/os"])
+    func aZoneIsNoMachine(_ key: String) throws { #expect(try volume(key: key)?.isOfMachine == false) }
+
+    @Test func aReleasedVolumeCountsOnlyIfItIsRetained() throws {
+        #expect(try volume(key: "kubernetes.io/hostname", phase: "Released") == nil)
+        #expect(try volume(key: "kubernetes.io/hostname", phase: "Released", policy: "Retain") == onDisk)
+    }
+}
