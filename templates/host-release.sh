@@ -64,12 +64,42 @@ remove_cgroups() {
     find /sys/fs/cgroup/kubepods* /sys/fs/cgroup/*/kubepods* -depth -type d -exec rmdir {} + 2>/dev/null || :
 }
 
+# is_node_entry FOLDER NAME: whether a node's programs create an entry of this name in that folder.
+is_node_entry() {
+    case $1/$2 in
+    */containerd/io.containerd.* | */containerd/tmpmounts | */containerd/containerd.sock* | /run/containerd/runc | /run/containerd/s) ;;
+    */kubelet/pods | */kubelet/plugins | */kubelet/plugins_registry | */kubelet/pod-resources | */kubelet/device-plugins) ;;
+    */kubelet/pki | */kubelet/checkpoints | */kubelet/*_state | */kubelet/image_manager | */kubelet/config.json | */kubelet/.slipway-*) ;;
+    */etcd/member | /var/lib/cni/networks | /var/lib/cni/results | /var/log/pods/*_*_* | /var/log/containers/*_*_*.log) ;;
+    /opt/slipway/bin* | /opt/slipway/libexec | /opt/slipway/keeper* | /etc/kubernetes/* | /var/lib/slipway/etcd-*/*.db*) ;;
+    *) return 1 ;;
+    esac
+}
+
+# clean_disk FOLDER: for a folder that its owner has put on another disk, which may hold their own files, too. Names what it leaves.
+clean_disk() {
+    find "$1/" -mindepth 1 -maxdepth 1 ! -name lost+found | grep -vxF -f "$before/linked" | while IFS= read -r entry; do
+        if is_node_entry "$1" "${entry##*/}"; then rm -rf --one-file-system "$entry"; else echo "new file $entry"; fi
+    done
+}
+
+# Namespaces of containerd, other than Kubernetes', that hold images or containers. Docker's image store is one.
+foreign_namespaces() {
+    for namespace in $(timeout 10 ctr --connect-timeout 2s namespaces list --quiet 2>/dev/null); do
+        [ "$namespace" != k8s.io ] || continue
+        for kind in images containers; do
+            if [ -n "$(timeout 10 ctr --namespace "$namespace" "$kind" list --quiet 2>/dev/null)" ]; then
+                echo "$namespace"
+                break
+            fi
+        done
+    done
+}
+
 restore_files() {
     for path in $PATHS; do
         if [ -d "$path" ] && { [ -L "$path" ] || mountpoint -q "$path"; }; then
-            # Its owner has put the folder on another disk.
-            find "$path/" -mindepth 1 -maxdepth 1 ! -name lost+found | grep -vxF -f "$before/linked" |
-                xargs --no-run-if-empty --delimiter '\n' rm -rf --one-file-system
+            clean_disk "$path"
         else
             rm -rf --one-file-system "$path"
         fi
@@ -117,6 +147,11 @@ differences() {
 if [ -d "$before" ]; then
     if systemctl is-active --quiet docker.service; then
         echo "Docker was installed after the claim, and runs its containers in the containerd that is about to be removed: stop it" >&2
+        exit 77
+    fi
+    if systemctl is-active --quiet containerd.service && foreign=$(foreign_namespaces | xargs) && [ -n "$foreign" ]; then
+        echo "containerd is about to be removed, and has images or containers in the namespaces $foreign:" \
+            "save what you need, and empty them with ctr --namespace" >&2
         exit 77
     fi
     stop_node

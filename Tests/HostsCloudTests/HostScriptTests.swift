@@ -11,6 +11,30 @@ import Testing
         return body.joined(separator: "\n") + "\n}\n"
     }
 
+    @Test func theOwnersFilesOnALinkedDiskStayAndAreNamed() async throws {
+        let script = HostTemplates.releaseScript
+        let output = try await shell(
+            """
+            \(function("is_node_entry", of: script))\(function("clean_disk", of: script))
+            before=$(mktemp -d) && cd "$before" && trap 'rm -rf "$before"' EXIT && : >linked
+            mkdir -p data/io.containerd.content.v1.content/blobs data/tmpmounts 'data/my photos' data/volumes
+            ln -s data containerd
+            clean_disk "$before/containerd" | sed "s#$before##" | sort
+            ls data
+            """)
+        #expect(output == "new file /containerd/my photos\nnew file /containerd/volumes\nmy photos\nvolumes\n")
+    }
+
+    @Test func onlyNamespacesWithOthersImagesOrContainersAreForeign() async throws {
+        let output = try await shell(
+            """
+            \(function("foreign_namespaces", of: HostTemplates.releaseScript))
+            timeout() { case "$*" in *namespaces*) echo default k8s.io moby ;; *"k8s.io images"* | *"moby images"*) echo web:1 ;; esac; }
+            foreign_namespaces
+            """)
+        #expect(output == "moby\n")
+    }
+
     /// A table, its chain, the chain's policy and rules, and whether that drops the packets of pods.
     private static let chains: [(String, String, String, Bool)] = [
         ("inet filter", "input", "accept;", false),
