@@ -82,13 +82,14 @@ extension AWSInventory {
         let names = Dictionary(
             instances.compactMap { instance in instance.instanceId.flatMap { id in instance.machineName.map { (id, $0) } } },
             uniquingKeysWith: { first, _ in first })
+        let stopped = Set(instances.filter { $0.status == .stopped }.compactMap(\.instanceId))
         // One that leads to a machine from some of its cluster's subnets only is none.
         let tables = machineTables
         var seen: [String: [String]] = [:]
         for route in tables.flatMap(\.routes) {
-            // A route to an instance that is gone leads nowhere: EC2 calls it a blackhole.
+            // EC2 calls a route a blackhole if its instance is gone, but also while it is only stopped.
             guard let range = route.destinationCidrBlock, let instance = route.instanceId, let name = names[instance],
-                route.state != "blackhole"
+                route.state != "blackhole" || stopped.contains(instance)
             else { continue }
             seen[range, default: []].append(name)
         }

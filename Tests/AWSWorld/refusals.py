@@ -94,10 +94,11 @@ def users_of_group(backend, group):
 
 
 def route_state(route):
-    """A route whose target is gone is a blackhole."""
+    """A route whose target is gone or stopped is a blackhole."""
     instance = route.instance or (route.interface.instance if route.interface else None)
     gone = route.instance is not None and instance.state == "terminated" or route.interface is not None and (
         instance is None or instance.state == "terminated")
+    gone = gone or instance is not None and instance.state == "stopped"
     if route.gateway is not None and route.gateway.id.startswith("igw-"):
         gone = route.gateway.vpc is None
     if route.nat_gateway is not None:
