@@ -6,6 +6,14 @@ import Testing
 @testable import Planning
 
 @Suite struct KeeperRulesTests {
+    @Test func machinesThatTheAutoscalerGivesUpStillCountAsAStorm() {
+        var scene = Scene(workers: 10)
+        scene.look.maxima["nodes"] = 12
+        scene.set(.hung, "w1", "w2", "w3", "w4")
+        scene.look.wishes = [KeeperRepair(kind: .shrink, pool: "nodes", machines: ["w1", "w2", "w3", "w4"])]
+        #expect(scene.phase(after: 1200) == "held")
+    }
+
     /// A keeper and what it sees, without any operation.
     private struct Scene {
         var look: KeeperLook

@@ -89,7 +89,12 @@ public struct KeeperRules: Sendable {
     /// Many faults at once have one cause, which new machines would meet as well.
     private var ofStorm: KeeperVerdict? {
         // A cloud takes spot machines back many at a time, and that says nothing against new ones.
-        let faulty = self.faulty.filter { !$0.isSpot || $0.condition != .gone }
+        // Machines that the autoscaler wants removed count until their removal has begun, or it could end a storm by deleting them.
+        let begun = Set(history.unfinished.filter { $0.kind == .shrink }.flatMap(\.machines))
+        let faulty = look.machines.filter { machine in
+            machine.role == .worker && machine.condition != .healthy && !machine.isNew && !begun.contains(machine.name)
+                && (machine.condition != .gone || !(machine.isSpot || look.leaving.contains(machine.name)))
+        }
         if faulty.count >= 2, faulty.count * 2 > look.counts.values.reduce(0, +) {
             return .held("more than half of the workers fail at once: \(text(faulty)); see: \(validate)")
         }
