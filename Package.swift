@@ -100,10 +100,11 @@ let package = Package(
         target(
             "Operations",
             [
-                "Engine", "Drivers", "Planning", "SimulatedCloud", "PKI", "StateStore", "SpecFormat", "Bootstrap", "Addons", "ClusterModel",
-                crypto, cryptoExtras,
+                "Engine", "Drivers", "Planning", "PlanAudit", "SimulatedCloud", "PKI", "StateStore", "SpecFormat", "Bootstrap", "Addons",
+                "ClusterModel", crypto, cryptoExtras,
             ]),
         target("Engine", ["ClusterModel"]),
+        target("PlanAudit", ["ClusterModel"]),
         target("Drivers", ["Planning", "Bootstrap", "Addons", "PKI", "ClusterModel"]),
         target("Planning", ["Bootstrap", "Addons", "ClusterModel"]),
         target("SimulatedCloud", ["Bootstrap", "Addons", "StateStore", "HostFiles", "ClusterModel", crypto]),
@@ -161,6 +162,7 @@ let package = Package(
         tests("LocalCloud", ["Bootstrap", "HostFiles", subprocess]),
         tests("HostsCloud", ["Bootstrap", "Templates", subprocess, systemPackage]),
         tests("Planning", ["Engine"]),
+        tests("PlanAudit", []),
         tests("Engine", []),
         tests("Drivers", ["Bootstrap", "PKI", "SimulatedCloud"]),
         tests("SimulatedCloud", []),

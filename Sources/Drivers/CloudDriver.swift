@@ -96,7 +96,7 @@ public struct CloudDriver: Driver {
         let record = try await cloud.ensureNetwork(
             NetworkRequest(
                 cluster: state.identity, cidr: cidr, podCIDR: podCIDR, serviceCIDR: serviceCIDR, tags: tags,
-                spec: state.desired.spec))
+                spec: state.networkSpec(state.desired.spec)))
         if state.network != record { try await context.record(.network(record)) }
         return .changed
     }

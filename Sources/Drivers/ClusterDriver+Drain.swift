@@ -79,6 +79,7 @@ extension ClusterDriver {
             let targets = TargetWait(isUnbalanced ? cloud : nil)
             try await targets.untilDraining(name, state: state, context: context)
             let moved = options.awaitsPods == true ? try await podsToMove(from: name, cluster: cluster, context: context) : []
+            if options.awaitsPodsOnReturn == true { await returning.note(try await readyPods(on: name, cluster: cluster), of: name) }
             let outcome = try await drained(name, options, state: state, cluster: cluster, context: context)
             try await waitForPods(moved, state: state, cluster: cluster, context: context)
             try await waitForVolumes(toLeave: name, cluster: cluster, context: context)
@@ -121,12 +122,19 @@ extension ClusterDriver {
                 case .wait: break
                 case .evict(let due):
                     for (pod, answer) in try await evict(due, cluster: cluster) { drain.answered(pod, answer, now: context.run.now()) }
+                case .delete(let pods):
+                    for pod in pods { context.progress("\(pod.title) can't be evicted: deleting it, because of --force-drain") }
+                    _ = try await pods.concurrentMap { pod in
+                        try await PatientAccess(access: cluster, run: context.run).delete(pod.reference)
+                    }
                 case .forceDelete(let stuck): try await forceDelete(stuck, cluster: cluster, context: context)
                 case .giveUp(let left): throw try await gaveUp(left, options: options, state: state, cluster: cluster)
                 case .stop(let pod, let reason):
                     throw SlipwayError(
                         .refused, doing: "draining the node", cause: "the pod \(pod.title) can never be evicted: \(reason)",
-                        hint: "two PodDisruptionBudgets may cover it: leave one, then run the same command again")
+                        hint:
+                            "two PodDisruptionBudgets may cover it: leave one, then run the same command again; --force-drain deletes such pods instead"
+                    )
                 case .refuse(let refused):
                     throw SlipwayError(
                         .refused, doing: "draining the node",
@@ -208,7 +216,7 @@ extension ClusterDriver {
             .refused, doing: "draining the node", cause: "not within \(options.timeout): " + parts.joined(separator: "; "),
             hint: (left.contains(where: \.isBroken)
                 ? "fix or remove what the API names there" : "make room for its replacement or change the budget")
-                + ", then run the same command again; the node takes pods as before")
+                + ", then run the same command again; the node takes pods as before; --force-drain deletes such pods instead")
     }
 
     // MARK: Health
@@ -223,6 +231,7 @@ extension ClusterDriver {
             let found = try await problems(name)
             passes = found.isEmpty ? passes + 1 : 0
             if passes == 2 {
+                try await waitForPods(await returning.pods[name] ?? [], state: state, cluster: cluster, context: context)
                 if state.machines[name]?.isUpgrading == true { try await finishUpgrade(of: name, state: state, context: context) }
                 return .changed
             }

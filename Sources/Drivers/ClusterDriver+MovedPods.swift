@@ -20,6 +20,14 @@ struct MovedPods: Codable, Sendable, Equatable {
     }
 }
 
+/// By node, the pods that were evicted for a change in place. They are waited for once the node is back.
+actor ReturningPods {
+    private(set) var pods: [String: [MovedPods]] = [:]
+
+    /// A drain that is retried finds fewer pods than its first attempt did.
+    func note(_ moved: [MovedPods], of node: String) { pods[node, default: []] += moved }
+}
+
 /// Before the next machine goes, the pods of this one run again: else each machine of a roll would take some with it.
 extension ClusterDriver {
     /// Those on the node that can run elsewhere, by their controllers, and those that an earlier run has moved from it. All are noted on
@@ -28,7 +36,7 @@ extension ClusterDriver {
         guard let found = try await find(node, cluster) else { return [] }
         let noted = found.annotations[MovedPods.annotation].flatMap { try? JSONDecoder().decode([MovedPods].self, from: Data($0.utf8)) }
         var moved = Dictionary((noted ?? []).map { ($0.path, $0) }, uniquingKeysWith: { first, _ in first })
-        for pods in try await podsToMove(from: node, cluster: cluster) where pods.ready > moved[pods.path]?.ready ?? 0 {
+        for pods in try await readyPods(on: node, cluster: cluster) where pods.ready > moved[pods.path]?.ready ?? 0 {
             moved[pods.path] = pods
         }
         let all = moved.values.sorted { $0.title < $1.title }
@@ -40,7 +48,8 @@ extension ClusterDriver {
         return all
     }
 
-    private func podsToMove(from node: String, cluster: any ClusterAccess) async throws -> [MovedPods] {
+    /// The ready pods on the node that can run elsewhere, by their controllers.
+    func readyPods(on node: String, cluster: any ClusterAccess) async throws -> [MovedPods] {
         let pods = try await cluster.pods(onNode: node).filter { $0.isReady && !$0.isEnding }
         let claims = pods.contains { $0.claims?.isEmpty == false } ? try await claimsBound(to: node, cluster: cluster) : []
         var moved: [String: MovedPods] = [:]
@@ -85,7 +94,8 @@ extension ClusterDriver {
                 cause: lacking.problem + (await reason(lacking.pods, waiting: unready?.first, cluster: cluster))
             ).explainingCrash(among: unready ?? [], state: state, cluster: cluster)
             error.hint =
-                "fix that, then run the same command again; the node takes pods as before" + (error.hint.map { "; see \($0)" } ?? "")
+                "fix that, then run the same command again; the node takes pods as before; --skip-pod-wait continues without them"
+                + (error.hint.map { "; see \($0)" } ?? "")
             throw error
         }
     }

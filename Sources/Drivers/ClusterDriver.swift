@@ -14,6 +14,7 @@ public struct ClusterDriver: Driver {
     let runID: String
     /// Two nodes that are cordoned at once must not count on each other.
     let cordons = SerialQueue()
+    let returning = ReturningPods()
     /// What is wrong with the control plane and one machine.
     let problems: @Sendable (_ machine: String) async throws -> [String]
 

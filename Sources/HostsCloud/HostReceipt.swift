@@ -42,7 +42,9 @@ struct NetworkTags: Codable, Sendable, Equatable {
 
     private static func isBehind(_ value: String, _ other: String, key: String) -> Bool {
         if key == Tag.etcdMark, let mark = EtcdMark(tag: value), let other = EtcdMark(tag: other) { return mark.isBehind(other) }
-        if key.hasPrefix(Tag.highWaterPrefix), let ordinal = Int(value), let other = Int(other) { return ordinal < other }
+        if key.hasPrefix(Tag.highWaterPrefix) || key == Tag.appliedSerial, let ordinal = Int(value), let other = Int(other) {
+            return ordinal < other
+        }
         return false
     }
 }

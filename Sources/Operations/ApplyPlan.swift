@@ -26,16 +26,14 @@ public struct ApplyPlan: Sendable {
         _ file: PlanFile, opensToWorld: Bool = false, yes: Bool, preview: @Sendable (Plan) -> Void
     ) async throws -> OperationResult {
         let name = file.plan.cluster.name
-        var run = PlanRun(
-            operation: "apply", planners: [{ open, _, before in try await same(file, by: open, before: before) }],
+        let run = PlanRun(
+            command: .apply(planDigest: try file.digest), planners: [{ open, _, before in try await same(file, by: open, before: before) }],
             desired: { state in
                 guard state.lineage == file.lineage else {
                     throw refusal(of: file, "the plan was created for another cluster of that name")
                 }
                 return file.desired
-            }, begins: .planBegun(try file.digest), opensToWorld: opensToWorld, acceptingLosses: "slipway plan cluster \(name) --out FILE")
-        // Nobody has looked at a plan for other zones.
-        run.triesOtherZones = false
+            }, drain: file.drain ?? DrainOverrides(), consents: opensToWorld ? [.openToWorld] : [])
         return try await context.execute(run, on: name, yes: yes, preview: preview).told
     }
 

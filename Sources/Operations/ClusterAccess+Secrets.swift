@@ -15,3 +15,14 @@ extension ClusterAccess {
         } while !next.isEmpty
     }
 }
+
+extension ClusterAccess {
+    /// API servers publish the authorities that they trust for aggregated APIs, and only ever add to that list. They write it afresh
+    /// once it is deleted.
+    func forgetPublishedAuthorities() async throws {
+        try await delete([
+            "apiVersion": "v1", "kind": "ConfigMap",
+            "metadata": ["name": "extension-apiserver-authentication", "namespace": "kube-system"],
+        ])
+    }
+}

@@ -27,9 +27,12 @@ extension ClusterSession {
 
     /// Before anything is made or stopped: the binaries and images that new and upgraded machines need match their checksums.
     /// - Throws: what the asset source throws, or `CancellationError` when the person interrupts; nothing was changed then.
-    func checkAssets(for plan: Plan) async throws {
+    /// - Parameter desired: the spec that the plan leads to, if it isn't stored yet.
+    func checkAssets(for plan: Plan, towards desired: Cluster? = nil) async throws {
+        var known = await session.state
+        if let desired { known?.apply(.desired(desired)) }
         var machines: [MachineDesign] = plan.newMachines
-        if let known = await session.state, plan.steps.contains(where: { $0.action.name == .installBinaries }) {
+        if let known, plan.steps.contains(where: { $0.action.name == .installBinaries }) {
             let hosts = try await lastObservation().hosts
             machines += plan.suppliedMachines(of: known, seen: Set(hosts.filter { $0.value.facts != nil }.keys))
         }
@@ -37,12 +40,12 @@ extension ClusterSession {
             guard case .cluster(.applyAddon(_, let version)) = step.action else { return nil }
             return version
         }
-        guard !machines.isEmpty || !addons.isEmpty, !context.interrupt.isRequested else { return }
+        guard let state = known, !machines.isEmpty || !addons.isEmpty, !context.interrupt.isRequested else { return }
         let versions = plan.steps.compactMap { step -> KubernetesVersion? in
             guard case .machine(.installBinaries(let version)) = step.action else { return nil }
             return version
         }
-        let state = try await session.known()
+
         let spec = state.desired.spec
         // By what they are built for: who needs programs, and what images there have to be.
         var roles: [Architecture: Set<MachineRole>] = [:]

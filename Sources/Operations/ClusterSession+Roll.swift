@@ -1,5 +1,6 @@
 import ClusterModel
 import Engine
+import PlanAudit
 import Planning
 
 extension ClusterSession {
@@ -29,9 +30,10 @@ extension ClusterSession {
 
     /// Applies a plan. When steps fail, nodes that it left marked take pods as before, and with `removes` new machines that
     /// never served are taken away again.
-    func runReleasing(_ plan: Plan, operation: String, removes: Bool = false) async throws -> RunReport {
+    func runCleaningUpOnFailure(_ audited: AuditedPlan, operation: String, removes: Bool) async throws -> RunReport {
+        let plan = audited.plan
         do {
-            return try await run(plan, operation: operation)
+            return try await run(audited, operation: operation)
         } catch let failure as RunFailure {
             guard !context.interrupt.isRequested, plan.steps.contains(where: { $0.action.name == .drainNode }) else { throw failure }
             // Otherwise the machine's release would keep the spec from going back to the one that works.
@@ -42,7 +44,7 @@ extension ClusterSession {
                 }
                 if !cleanup.isEmpty {
                     context.say("taking back what the failed run left on nodes")
-                    _ = try await run(cleanup, operation: "\(operation)-give-up")
+                    _ = try await run(audit(cleanup, permissions: .removeMachines), operation: "\(operation)-give-up")
                 }
             } catch {
                 let cause = SlipwayError(wrapping: error, doing: "taking back").description
@@ -66,7 +68,11 @@ extension Plan {
             default: false
             }
         }
-        return Set(begun.map(\.address.name)).sorted().filter { report.outcomes[Step.id(Address(.node, $0), .admitNode)] == nil }
+        // The step may have failed after it had opened the node.
+        let admitted = input.observation.cluster.nodes.filter { $0.isReady && !$0.taints.contains(NodeDesign.startupTaint) }.map(\.name)
+        return Set(begun.map(\.address.name)).subtracting(admitted).sorted().filter {
+            report.outcomes[Step.id(Address(.node, $0), .admitNode)] == nil
+        }
     }
 }
 

@@ -4,6 +4,7 @@ import Drivers
 import Engine
 import Foundation
 import PKI
+import PlanAudit
 import Planning
 import StateStore
 
@@ -11,18 +12,25 @@ import StateStore
 struct ClusterSession: Sendable {
     let context: OperationContext
     let session: any StateSession
-    private let clients: ClusterClients
+    let clients: ClusterClients
     var infrastructure: Infrastructure { clients.infrastructure }
     var secretsCache: SecretsCache { clients.secretsCache }
     private var digests: NodeDigests { context.digests }
-    private let lastSeen = LastSeen()
+    let memory = Memory()
     let fullZones = FullZones()
 
-    /// What the last plan was made from.
-    private actor LastSeen {
+    /// What the session has found out so far.
+    actor Memory {
+        /// What the last plan was made from.
         var observation: Observation?
+        private(set) var isAdmitted = false
+        private(set) var isUpgradePrepared = false
         private var firstState: ClusterState?
         func note(_ observation: Observation) { self.observation = observation }
+
+        fileprivate func noteAdmitted() { isAdmitted = true }
+
+        func noteUpgradePrepared() { isUpgradePrepared = true }
 
         /// The state that the first plan was made from.
         func first(or state: ClusterState) -> ClusterState {
@@ -62,20 +70,44 @@ struct ClusterSession: Sendable {
         let state = try await session.known()
         let observation = try await clients.observe(state)
         try await Whereabouts.check(state, seen: observation.cloud, by: cloud, doing: "looking at the cluster")
-        try StepsBack.check(state, secrets: try await secretsCache.existing()?.mark, seen: observation)
-        await lastSeen.note(observation)
+        try await Admission(context).check(state, secrets: try await secretsCache.existing()?.mark, seen: observation, in: cloud)
+        await memory.noteAdmitted()
+        await memory.note(observation)
         return observation
+    }
+
+    /// Observes only the cloud, for a delete.
+    /// - Parameters:
+    ///   - state: nil for a cluster that was found by its tags.
+    ///   - isNamedByUID: whether the user has confirmed the cluster. Then an older copy of the store may delete it unless it is protected.
+    func observeForDelete(_ cluster: ClusterIdentity, state: ClusterState?, isNamedByUID: Bool) async throws -> CloudObservation {
+        let seen = try await cloud.observe(cluster)
+        if let state {
+            try await Admission(context).checkStore(state, seen: seen)
+            let isProtected = seen.network?.tags[Tag.deletionProtection].map { $0 != "false" } ?? false
+            do {
+                if !isNamedByUID || isProtected {
+                    try await Admission(context).checkAge(state, secrets: nil, seen: Observation(cloud: seen))
+                }
+            } catch var error as SlipwayError where error.code == .refused && !isProtected {
+                let deletion = LostCluster.deletion(of: state.name, on: .byDefault, uid: state.uid)
+                error.hint = (error.hint ?? "") + "; or, to give up the cluster with all that it has now: \(deletion)"
+                throw error
+            }
+        }
+        await memory.noteAdmitted()
+        return seen
     }
 
     private func addingWorkload(to seen: Observation) async throws -> Observation {
         let observation = try await clients.addingWorkload(to: seen, state: try await session.known())
-        await lastSeen.note(observation)
+        await memory.note(observation)
         return observation
     }
 
     /// The observation that the last plan was made from, or a first one.
     func lastObservation() async throws -> Observation {
-        if let observation = await lastSeen.observation { return observation }
+        if let observation = await memory.observation { return observation }
         return try await observe()
     }
 
@@ -97,7 +129,7 @@ struct ClusterSession: Sendable {
         content.issuer = try await issuerFacts(state, desired: desired)
         let full = await fullZones.byPool
         // Between two plans of one command a pool may lack machines, and is not meant to be smaller for that.
-        let sized = desired.sized(by: await lastSeen.first(or: state))
+        let sized = desired.sized(by: await memory.first(or: state))
         let made = try await planned(from: observation) { facts in
             var input = PlanningInput(
                 desired: sized, state: state, observation: facts, hasSecrets: version != nil, content: content,
@@ -122,6 +154,12 @@ struct ClusterSession: Sendable {
         }
     }
 
+    /// Audits a plan against the observation that it was made from.
+    func audit(_ plan: Plan, towards desired: Cluster? = nil, permissions: Permissions) async throws -> AuditedPlan {
+        try AuditedPlan(
+            plan, state: try await session.known(), desired: desired, observation: try await lastObservation(), permissions: permissions)
+    }
+
     func clusterAccess(_ state: ClusterState) async throws -> any ClusterAccess { try await clients.api.access(state) }
 
     /// Pods, budgets and volumes decide which machines go and what is said of that, never whether there is something to do or to say.
@@ -140,7 +178,8 @@ struct ClusterSession: Sendable {
     }
 
     /// What is wrong with the control plane and with one machine. Other machines may be on their way in or out.
-    private func problems(_ machine: String) async throws -> [String] {
+    /// - Parameter ignored: machines that were already broken when the plan was made, and that it removes.
+    private func problems(_ machine: String, ignoring ignored: Set<String>) async throws -> [String] {
         let state = try await session.known()
         let content = try ContentDesign(
             desired: state.desired, state: state, secretsVersion: try await secretsCache.existing()?.versionID, digests: digests)
@@ -151,7 +190,7 @@ struct ClusterSession: Sendable {
         // What is wrong with the machine that it replaces may be the reason for the roll.
         // A worker needs the API alone: one sick control plane node of three must not keep it from being replaced.
         let entry = state.machines[machine]
-        let counted: Set<String> = entry?.role == .worker ? [machine] : concerned.filter { $0 != entry?.replaces }
+        let counted: Set<String> = entry?.role == .worker ? [machine] : concerned.subtracting(ignored).filter { $0 != entry?.replaces }
         return report.conditions.filter { !Self.conditionsForLater.contains($0.name) }.flatMap(\.problems).filter { problem in
             let parts = problem.address.split(separator: "/").map(String.init)
             return parts.count > 1 && (parts[1] == state.name || counted.contains(parts[1]))
@@ -175,15 +214,20 @@ struct ClusterSession: Sendable {
         try await session.remove()
     }
 
-    /// Applies a plan, with every event in the run's log.
+    /// Applies a plan, with every event in the run's log. This is the only place that runs the engine on a real cluster.
     /// - Parameter journal: nil for the state store's own.
-    func run(_ plan: Plan, operation: String, journal: (any RunJournal)? = nil) async throws -> RunReport {
+    func run(_ audited: AuditedPlan, operation: String, journal: (any RunJournal)? = nil) async throws -> RunReport {
+        let plan = audited.plan
+        let (isAdmitted, isUpgradePrepared) = await (memory.isAdmitted, memory.isUpgradePrepared)
+        guard isAdmitted, audited.newRelease == nil || isUpgradePrepared else {
+            throw SlipwayError(.bug, doing: "applying the plan", cause: "the checks that come before it were skipped")
+        }
         let journal: any RunJournal =
             if let journal { journal } else { SessionJournal(session: session, initial: try await session.known()) }
         try await checkAssets(for: plan)
         context.announce(plan)
         // From here on the state says where machines are reached: a start in this run may change it again.
-        if let seen = await lastSeen.observation?.cloud {
+        if let seen = await memory.observation?.cloud {
             for change in await journal.state().drift(in: seen) { try await journal.record(change) }
             // Machines that are not seen may have been made elsewhere. A cloud that cannot say what it is makes others all the same.
             let state = await journal.state()
@@ -191,12 +235,16 @@ struct ClusterSession: Sendable {
                 try await journal.record(.account(account))
             }
             try await protectTags(state, seen: seen)
+            // The kits are rewritten whenever the spec differs from the one that was applied last.
+            if !plan.targets(of: .keepRecoveryKit).isEmpty { try await Admission(context).noteAppliedSpec(state, seen: seen, in: cloud) }
         }
+        let broken =
+            await memory.observation?.brokenMachines(of: await journal.state()).intersection(plan.targets(of: .deleteMachine)) ?? []
         let runID = RunID.text(operation, at: context.run.now())
         let log = try await session.runLog(runID)
         let drivers = clients.drivers(
             for: plan, store: context.store.location, storeID: try await context.store.id(), runID: runID, backup: context.backup,
-            digests: digests, problems: { try await problems($0) }, forget: { try await forget() })
+            digests: digests, problems: { try await problems($0, ignoring: broken) }, forget: { try await forget() })
         let questions = context.approve.map { approve in
             { @Sendable [questions = plan.questions] (step: Step) async -> Bool in
                 guard let question = questions[step.id] else { return true }
@@ -204,7 +252,8 @@ struct ClusterSession: Sendable {
             }
         }
         let engine = Engine(
-            drivers: drivers, journal: journal, run: context.run, limits: EngineLimits(parallelism: context.parallelism, plan: plan),
+            drivers: DisruptionGate(for: plan, api: clients.api, cloud: cloud).wrapping(drivers), journal: journal, run: context.run,
+            limits: EngineLimits(parallelism: context.parallelism, plan: plan),
             interrupt: context.interrupt, approve: questions,
             emit: { event in
                 var event = event
@@ -214,12 +263,12 @@ struct ClusterSession: Sendable {
                 context.emit(event)
             })
         do {
-            let report = try await GuardedCloud.$isApplying.withValue(true) { try await engine.run(plan) }
+            let report = try await Plan.$running.withValue(plan) { try await engine.run(plan) }
             await log.close()
             return report
         } catch {
             await log.close()
-            // Who has lost the lock was interrupted by that, and is to hear of it.
+            // If a lost lock caused the interrupt, report that instead.
             if (error as? SlipwayError)?.code == .tryAgain { try await session.ensureHeld(for: .zero) }
             throw error
         }

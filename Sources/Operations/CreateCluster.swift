@@ -19,7 +19,7 @@ public struct CreateCluster: Sendable {
 
     private func create(_ wanted: Cluster, yes: Bool, preview: @Sendable (Plan) -> Void) async throws -> OperationResult {
         let result: OperationResult? = try await context.locked(wanted.name, "create") { session in
-            let (stored, previewed) = (await session.state?.desired, try await isOnlyPreviewed(session))
+            let (stored, previewed) = (await session.state?.desired, try await context.isOnlyPreviewed(await session.state))
             let cluster = try await RunContext.waiting { try await resolved(wanted, stored: previewed ? nil : stored, yes: yes) }
             if previewed, let stored, try await forget(stored, for: cluster, in: session) { return nil }
             let isNew = await session.state == nil
@@ -33,20 +33,12 @@ public struct CreateCluster: Sendable {
             if isNew { try await ImageShelf(cluster.name, in: context.store).check(cluster) }
             try await store(cluster, in: session)
             let run = PlanRun(
-                operation: "create", planners: [{ open, desired, _ in try await open.plan(desired, intent: .create) }],
-                checksCloud: !isNew, acceptingLosses: "slipway update cluster \(cluster.name) --yes")
+                command: .create(isNew: isNew), planners: [{ open, desired, _ in try await open.plan(desired, intent: .create) }])
             return try await context.execute(run, in: session, yes: yes, preview: preview).told
         }
         // Nil: nothing is stored any more.
         if let result { return result }
         return try await create(wanted, yes: yes, preview: preview)
-    }
-
-    /// What only a preview has stored is no cluster yet: whoever has changed the file since gets what it says now. It stays once somebody has
-    /// changed it in the store, or a run has begun: that makes the secrets before anything else.
-    private func isOnlyPreviewed(_ session: any StateSession) async throws -> Bool {
-        guard let state = await session.state, state.serial == 0, state.machines.isEmpty, state.network == nil else { return false }
-        return try await context.store.sealedSecrets(state.name) == nil
     }
 
     /// - Returns: whether the previewed spec differs, and was forgotten.
@@ -186,8 +178,8 @@ public struct CreateCluster: Sendable {
                 do {
                     if try await !source.has(image) { lacking = image }
                 } catch  where !yes {
-                    // A preview may be asked for where the source is out of reach.
-                    lacking = image
+                    // A preview may be unable to reach the source. It keeps the add-on, because a later update builds what it stores.
+                    break
                 }
             }
             guard let lacking else {
@@ -201,5 +193,14 @@ public struct CreateCluster: Sendable {
             context.say("the cluster gets no \(names): \(source.name) lacks \(without.map(\.image).joined(separator: ", "))")
         }
         return addons.isEmpty ? nil : addons
+    }
+}
+
+extension OperationContext {
+    /// Whether only a preview has stored this cluster, so that another may take its place. That ends when the user edits the stored
+    /// spec or a run begins, which creates the secrets first.
+    func isOnlyPreviewed(_ state: ClusterState?) async throws -> Bool {
+        guard let state, state.serial == 0, state.machines.isEmpty, state.network == nil else { return false }
+        return try await store.sealedSecrets(state.name) == nil
     }
 }

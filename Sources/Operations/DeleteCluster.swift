@@ -1,6 +1,7 @@
 public import ClusterModel
 import Drivers
 import Engine
+import PlanAudit
 import Planning
 import StateStore
 
@@ -11,53 +12,108 @@ public struct DeleteCluster: Sendable {
     public init(_ context: OperationContext) { self.context = context }
 
     /// - Parameters:
-    ///   - lostAt: where to look for a cluster whose state was lost.
-    ///   - uid: that of such a cluster, as nothing but its name and its tags speak for it.
+    ///   - lostAt: where to look for a cluster that the store doesn't have.
+    ///   - isPlaceGiven: whether the user named that place. Then the stored cluster has to be on the same cloud.
+    ///   - uid: the cluster to delete. If the stored cluster has another uid, it is left alone.
     ///   - forgetsMachines: whether machines may be forgotten that cannot be seen from here and were made elsewhere.
     /// - Throws: `.notFound` when neither the store nor the cloud knows it; `.refused` under deletion protection, when the tags show
     ///   that it is another store's, or when its machines are looked for in the wrong place.
     public func callAsFunction(
-        _ name: String, lostAt: CloudPlace, uid: String? = nil, forgetsMachines: Bool = false, yes: Bool, deletingVolumes: Bool = false,
+        _ name: String, lostAt: CloudPlace, isPlaceGiven: Bool = false, uid: String? = nil, forgetsMachines: Bool = false, yes: Bool,
+        deletingVolumes: Bool = false,
         deletingBackups: Bool = false, preview: @Sendable (Plan) -> Void
     ) async throws -> OperationResult {
         try await context.locked(name, "delete") { session in
-            let state = await session.state
-            var place = state?.place ?? lostAt
-            place.inventory?.forgetsSilentHosts = forgetsMachines
-            let cloud = try context.infrastructure(place).cloud
-            let identity = if let state { state.identity } else { try await lost(name, in: cloud, uid: uid, yes: yes) }
-            let seen = try await cloud.observe(identity)
-            if let state, !forgetsMachines {
-                try await Whereabouts.check(state, seen: seen, by: cloud, doing: "planning the delete", forgetting: true)
+            let stored = await session.state
+            let state = uid == nil || stored?.uid == uid ? stored : nil
+            if let state, isPlaceGiven, state.place.provider != lostAt.provider {
+                throw SlipwayError(
+                    .refused, at: Address(.cluster, name), doing: "deleting the cluster",
+                    cause: "the stored cluster is on \(state.place.provider.rawValue), not on \(lostAt.provider.rawValue)",
+                    hint: "leave out --cloud and -f if you mean that one; name any other with --uid")
             }
-            var plan = try Planner.delete(
-                identity, state: state, observation: seen, volumes: try await cloud.volumes(identity), deletingVolumes: deletingVolumes,
-                on: cloud.provider)
-            plan.warnings += try await cloud.remarks(onDeleting: identity)
-            preview(plan)
-            guard yes, !plan.isEmpty else { return OperationResult(plan: plan, report: nil) }
-            // Without a state there is nothing to write down: the tags say again what is left after a kill.
-            let journal: any RunJournal =
-                if let state { SessionJournal(session: session, initial: state) } else {
-                    TransientJournal(identity, provider: cloud.provider)
-                }
+            var place = state?.place ?? (isPlaceGiven ? nil : stored?.place) ?? lostAt
+            place.inventory?.forgetsSilentHosts = forgetsMachines
             return try await ClusterSession.open(context, session, place: place) { open in
+                let cloud = open.cloud
+                let identity: ClusterIdentity
+                do {
+                    identity = if let state { state.identity } else { try await lost(name, in: cloud, uid: uid, yes: yes) }
+                } catch var error as SlipwayError where error.code == .notFound {
+                    if deletingBackups, let result = try await removeBackups(ofDeleted: name, uid: uid, yes: yes) { return result }
+                    if let stored, let uid {
+                        (error.cause, error.hint) = (
+                            "no cluster has the uid \(uid)", "the stored cluster has the uid \(stored.uid) and was left alone"
+                        )
+                    }
+                    throw error
+                }
+                let seen = try await open.observeForDelete(identity, state: state, isNamedByUID: uid != nil)
+                if let state, !forgetsMachines {
+                    try await Whereabouts.check(state, seen: seen, by: cloud, doing: "planning the delete", forgetting: true)
+                }
+                var plan = try Planner.delete(
+                    identity, state: state, observation: seen, volumes: try await cloud.volumes(identity), deletingVolumes: deletingVolumes,
+                    on: cloud.provider)
+                plan.warnings += try await cloud.remarks(onDeleting: identity)
+                if deletingBackups {
+                    let ids = try await BackupShelf(name, in: context.store).records(uid: identity.uid).map(\.id)
+                    if !ids.isEmpty { plan.warnings.append("these backups are deleted, too: \(ids.joined(separator: ", "))") }
+                }
+                let audited = try AuditedPlan(
+                    plan, state: state, observation: Observation(cloud: seen), permissions: CommandKind.delete.permissions)
+                preview(plan)
+                guard yes, !plan.isEmpty else { return OperationResult(plan: plan, report: nil) }
                 let sent = try state.flatMap { state in
                     try SentBackups(state.desired.spec.backups?.store, of: state.identity, state.desired.spec, context)
                 }
-                if let state, let sent, !deletingBackups { try await keep(sent, of: state) }
-                let report = try await open.run(plan, operation: "delete", journal: journal)
-                // Secrets and backups of a state that was lost serve nobody any more, and a new cluster of the name would not be theirs.
-                if state == nil { try await open.forget() }
-                // A cluster that is made again from a backup needs its images.
-                if try await !keepsBackups(of: identity, removing: deletingBackups) {
+                if let state, !deletingBackups {
+                    if let sent { try await keep(sent, of: state) }
+                    // With --uid, this may be an older copy of the store, whose secrets don't open later backups.
+                    if try await !Admission(context).hasOlderSpec(state, seen: seen), !state.deleting, seen.network != nil {
+                        try await BackupShelf(name, in: context.store).refreshSecrets(of: identity, from: context.store)
+                    }
+                }
+                // Without a state there is nothing to record: after a kill, the tags show what is left.
+                let journal: any RunJournal =
+                    if let state { SessionJournal(session: session, initial: state) } else {
+                        TransientJournal(identity, provider: cloud.provider)
+                    }
+                let report = try await open.run(audited, operation: CommandKind.delete.name, journal: journal)
+                // What is left of a lost state must not become part of a new cluster of the same name.
+                if stored == nil { try await open.forget() }
+                // A cluster that is restored from a backup needs its images, and so does the stored one if it stays.
+                if try await !keepsBackups(of: identity, removing: deletingBackups), stored?.uid == state?.uid {
                     try await ImageShelf(name, in: context.store).removeAll()
                 }
-                // Last: a bucket that does not answer leaves nothing else undone.
+                // Last, so that an unreachable bucket leaves nothing else undone.
                 if deletingBackups { try await sent?.removeAll() }
                 return OperationResult(plan: plan, report: report)
             }
         }
+    }
+
+    /// Removes the backups that an earlier delete kept.
+    /// - Returns: nil if there are none.
+    private func removeBackups(ofDeleted name: String, uid: String?, yes: Bool) async throws -> OperationResult? {
+        let shelf = BackupShelf(name, in: context.store)
+        let records = try await shelf.records(uid: uid)
+        guard let cluster = records.last?.cluster else { return nil }
+        // The cluster may have been looked for on the wrong cloud, and its backups may be the only way to recover it.
+        for record in records {
+            let cloud = try context.infrastructure(record.desired.spec.place).cloud
+            guard try await !cloud.clusters().contains(where: { $0.identity == record.cluster }) else { return nil }
+        }
+        let ids = records.map(\.id).joined(separator: ", ")
+        if yes {
+            for record in records { try await SentBackups(record.sent, of: record.cluster, record.desired.spec, context)?.removeAll() }
+            try await shelf.remove(records)
+            if try await context.store.readState(name) == nil, try await shelf.records(uid: nil).isEmpty {
+                try await ImageShelf(name, in: context.store).removeAll()
+            }
+        }
+        context.say("the cluster is already deleted; " + (yes ? "removed its backups: \(ids)" : "--yes removes its backups: \(ids)"))
+        return OperationResult(plan: Plan(intent: .delete, cluster: cluster, steps: []), report: nil)
     }
 
     /// Only the cluster's secrets open what its control plane sent away by itself, and they go with its state: they are kept beside it.
@@ -68,7 +124,8 @@ public struct DeleteCluster: Sendable {
         for (id, size) in try await sent.list() where !known.contains(id) {
             let record = BackupRecord(
                 formatVersion: BackupRecord.sentFormatVersion, id: id, cluster: state.identity, lineage: state.lineage, machine: "",
-                size: size, partSize: BackupShelf.partSize, sha256: "", desired: state.desired, highWater: state.highWater, sent: sent.url)
+                size: size, partSize: BackupShelf.partSize, sha256: "", desired: state.specOfData, highWater: state.highWater,
+                sent: sent.url)
             try await shelf.save(record, secrets: sealed)
         }
     }

@@ -7,15 +7,13 @@ struct GuardedCloud: Cloud {
     /// Nil where the lock cannot be lost.
     var fence: Fence?
 
-    @TaskLocal static var isApplying = false
-
     /// A request to a cloud's API.
     private static let request = Duration.seconds(30)
     /// Until a machine has come up or gone down.
     private static let machine = Duration.seconds(300)
 
     private func looking<Value: Sendable>(_ look: @Sendable () async throws -> Value) async throws -> Value {
-        guard !Self.isApplying else { return try await look() }
+        guard Plan.running == nil else { return try await look() }
         return try await RunContext.waiting(look)
     }
 

@@ -61,7 +61,10 @@ public struct MoveState: Sendable {
         let state = try await session.known()
         let secrets = try await session.secrets()
         try await check(state, at: target)
-        if state.movingTo == nil { try await session.record(.moving(to: destination.location)) }
+        if state.movingTo == nil {
+            try await admit(state)
+            try await session.record(.moving(to: destination.location))
+        }
         let images = ImageShelf(state.name, in: context.store)
         try await images.copy(to: ImageShelf(state.name, in: destination))
         let backups = try await backups(of: state.name)
@@ -69,6 +72,9 @@ public struct MoveState: Sendable {
         if await target.state == nil {
             var arriving = try await session.known()
             arriving.movingTo = nil
+            var notes = try await ClusterNotes.read(for: state, in: context.store)
+            (notes.movedFrom, notes.movedAt) = (context.store.location, context.run.now())
+            try await ClusterNotes.update(for: state, in: destination) { $0 = notes }
             try await target.create(arriving)
         }
         var use: KeyUse?
@@ -84,8 +90,18 @@ public struct MoveState: Sendable {
         // The state last: as long as it is here, the same command removes what is left.
         try await context.store.backups.remove(backups)
         try await images.removeAll()
+        try await KeeperFiles(state.name, in: context.store).removeNotes()
         try await session.remove()
         return use
+    }
+
+    /// A move makes the destination the cluster's store, so an older or abandoned copy must not begin one.
+    private func admit(_ state: ClusterState) async throws {
+        // If the cloud can't be reached, the move stops at the tags and says so.
+        guard state.network != nil, let cloud = try? context.infrastructure(state.place).cloud,
+            let seen = try? await cloud.observe(state.identity)
+        else { return }
+        try await Admission(context).check(state, seen: Observation(cloud: seen), in: cloud)
     }
 
     /// Files of the backups that the store has, each record behind what it speaks of. Copies that machines sent to a bucket stay where the

@@ -8,7 +8,7 @@ public struct ReconcileCluster: Sendable {
 
     public init(_ context: OperationContext) { self.context = context }
 
-    /// Without `yes` it shows what can be planned now: the first plan that has something to do, as later ones depend on it.
+    /// Without `yes` it shows one plan that has every machine which the command would disrupt.
     public func callAsFunction(
         _ name: String, options: RollCluster.Options = RollCluster.Options(), yes: Bool, preview: @Sendable (Plan) -> Void
     ) async throws -> [OperationResult] {
@@ -16,9 +16,9 @@ public struct ReconcileCluster: Sendable {
             { try Planner.repair($0) }, { try Planner.converge($0, intent: .update) }, { try Planner.roll($0, options.selection) },
         ]
         let run = PlanRun(
-            operation: "reconcile",
+            command: .reconcile,
             planners: planners.map { planner in { open, desired, _ in try await open.plan(desired, drain: options.drain, planner) } },
-            removesOnFailure: options.removesOnFailure)
+            drain: options.drain, consents: options.consents, laterRoll: .lastPhase)
         return try await context.execute(run, on: name, yes: yes, preview: preview)
     }
 }

@@ -14,6 +14,8 @@ public struct RollCluster: Sendable {
         public var drain: DrainOverrides
         /// Whether a new machine that never served is taken away again when the roll fails.
         public var removesOnFailure: Bool
+        /// Whether a new release may be installed while clients use APIs that it has removed.
+        public var breaksClients = false
 
         public init(
             selection: RollSelection = .differing, drain: DrainOverrides = DrainOverrides(), removesOnFailure: Bool = false
@@ -21,6 +23,10 @@ public struct RollCluster: Sendable {
             self.selection = selection
             self.drain = drain
             self.removesOnFailure = removesOnFailure
+        }
+
+        var consents: Set<PlanRun.Consent> {
+            Set((removesOnFailure ? [.removeFailedMachines] : []) + (breaksClients ? [.breakClients] : []))
         }
     }
 
@@ -33,10 +39,13 @@ public struct RollCluster: Sendable {
     ) async throws -> OperationResult {
         var changed: Set<String> = []
         let run = PlanRun(
-            operation: "rolling-update",
+            command: .roll(options.selection),
             planners: [
                 { open, desired, before in
-                    if let before { changed.formUnion(before.changedInPlace) }
+                    if let before {
+                        changed.formUnion(
+                            before.isDeferred(by: .controlPlaneResize) ? before.targets(of: .resizeMachine) : before.changedInPlace)
+                    }
                     return try await open.plan(desired, drain: options.drain) { [changed] input in
                         // An earlier part may have dealt with the one that was chosen.
                         if before != nil, case .machine(let name) = options.selection,
@@ -47,8 +56,8 @@ public struct RollCluster: Sendable {
                         return try Planner.roll(input, options.selection)
                     }
                 }
-            ], desired: { (spec ?? $0.desired).resolved(as: $0.desired) }, opensToWorld: opensToWorld,
-            rollsAll: options.selection == .all, removesOnFailure: options.removesOnFailure)
+            ], desired: { (spec ?? $0.desired).resolved(as: $0.desired) }, drain: options.drain,
+            consents: options.consents.union(opensToWorld ? [.openToWorld] : []))
         return try await context.execute(run, on: name, spec: spec, yes: yes, preview: preview).told
     }
 }

@@ -24,11 +24,12 @@ public struct RotateCluster: Sendable {
         return try await context.locked(name, "rotate") { session in
             var secrets = try await begin(kinds, in: session)
             guard yes else { return try await update(with: secrets, in: session, drain: drain, yes: false, preview: preview) }
-            // Its roll replaces every machine: what that would lose is said before anything is exchanged.
-            if let rotation = secrets.rotation, rotation.stage == .introduced,
-                !rotation.kinds.isDisjoint(with: [.authorities, .serviceAccountKey])
-            {
-                try await refuseLosses(drain, in: session)
+            if secrets.rotation?.stage == .introduced {
+                let state = try await session.known()
+                try await ClusterSession.open(context, session, place: state.place) { open in
+                    _ = try await Phases(run: delivery(of: secrets, drain: drain, yes: false), open: open, desired: state.desired)
+                        .checkLaterRoll()
+                }
             }
             var results: [OperationResult] = []
             while secrets.rotation != nil {
@@ -54,14 +55,6 @@ public struct RotateCluster: Sendable {
                 .unreachable, at: Address(.machine, node.name), doing: "rotating keys",
                 cause: "its node serves, and nobody can bring it the new ones: \(reason)",
                 hint: "fix the login, then run the same command again")
-        }
-    }
-
-    private func refuseLosses(_ drain: DrainOverrides, in session: any StateSession) async throws {
-        let desired = try await session.known().desired
-        try await ClusterSession.open(context, session, place: session.known().place) { open in
-            let roll = try? await open.plan(desired, drain: drain) { try Planner.roll($0, .all) }
-            if let roll { try await open.refuseLosses(roll, accepting: nil) }
         }
     }
 
@@ -143,7 +136,7 @@ public struct RotateCluster: Sendable {
         if rotation.stage == .ended, rotation.kinds.contains(.authorities) { try await forgetPublished(secrets, in: session) }
         guard restartsPods else { return results }
         let roll = PlanRun(
-            operation: "rotate-roll",
+            command: .rotateMachines,
             planners: [
                 { open, desired, before in
                     let plan = try await open.plan(desired, drain: drain) { try Planner.roll($0, .all) }
@@ -151,17 +144,18 @@ public struct RotateCluster: Sendable {
                     if !isRolling, before == nil { try await restartPods(leftBy: plan, drain, by: open) }
                     return plan
                 }
-            ], rollsAll: true)
-        return results + (try await context.execute(roll, in: session, yes: true, preview: preview))
+            ], drain: drain)
+        results += try await context.execute(roll, in: session, yes: true, preview: preview)
+        // The interrupted roll may have been a rolling-update --all, which rewrites no Secrets.
+        if isRolling, rotation.kinds.contains(.encryptionKey) {
+            try await asking(try await session.known(), secrets) { try await $0.rewriteSecrets() }
+        }
+        return results
     }
 
-    /// API servers publish what they trust for aggregated APIs, and only ever add to it: what is gone they write again.
     private func forgetPublished(_ secrets: ClusterSecrets, in session: any StateSession) async throws {
         try await asking(try await session.known(), secrets) { api in
-            try await api.delete([
-                "apiVersion": "v1", "kind": "ConfigMap",
-                "metadata": ["name": "extension-apiserver-authentication", "namespace": "kube-system"],
-            ])
+            try await api.forgetPublishedAuthorities()
         }
     }
 
@@ -186,8 +180,14 @@ public struct RotateCluster: Sendable {
     private func update(
         with secrets: ClusterSecrets, in session: any StateSession, drain: DrainOverrides, yes: Bool, preview: @Sendable (Plan) -> Void
     ) async throws -> [OperationResult] {
+        try await context.execute(delivery(of: secrets, drain: drain, yes: yes), in: session, yes: yes) { plan in
+            if !plan.isEmpty || plan.forecast != nil { preview(plan) }
+        }.filter { !$0.plan.isEmpty }
+    }
+
+    private func delivery(of secrets: ClusterSecrets, drain: DrainOverrides, yes: Bool) -> PlanRun {
         var run = PlanRun(
-            operation: "rotate",
+            command: .rotateKeys,
             planners: [
                 { open, desired, _ in
                     await open.secretsCache.assume(secrets)
@@ -196,11 +196,19 @@ public struct RotateCluster: Sendable {
                     // An older copy of the store is known by it also where no machine lets its key in any more: from this stage on. Before the
                     // first one there may be no network yet.
                     if yes, secrets.rotation?.stage == .ended {
-                        try await open.cloud.tagNetwork(try await session.known().identity, tags: [Tag.secrets: "\(secrets.mark)"])
+                        try await open.cloud.tagNetwork(try await open.session.known().identity, tags: [Tag.secrets: "\(secrets.mark)"])
                     }
                     return plan
                 }
-            ])
+            ], drain: drain)
+        if let rotation = secrets.rotation, rotation.stage != .ended, !rotation.kinds.isDisjoint(with: [.authorities, .serviceAccountKey]) {
+            run.laterRoll = .separateRun(.rotateMachines) { open, desired, _ in
+                // The first stage abandons any earlier roll of all machines.
+                try await open.plan(desired, drain: drain) {
+                    try Planner.roll($0, rotation.stage == .introduced ? .upTo($0.state.highWater) : .all)
+                }
+            }
+        }
         if secrets.hasLeftEndedCAs(now: context.run.now()) {
             run.planners.insert(
                 { open, desired, _ in
@@ -208,7 +216,7 @@ public struct RotateCluster: Sendable {
                     return try await open.plan(desired) { try Planner.rest($0) }
                 }, at: 0)
         }
-        return try await context.execute(run, in: session, yes: yes) { if !$0.isEmpty { preview($0) } }.filter { !$0.plan.isEmpty }
+        return run
     }
 
     private static let tokens = "/api/v1/secrets?fieldSelector=type=kubernetes.io/service-account-token"

@@ -20,7 +20,7 @@ public struct RotateKey: Sendable {
 
     private func rotate(_ name: String) async throws -> String? {
         try await context.locked(name, "rotate the key of") { session in
-            guard await session.state != nil, let secrets = try await session.secrets() else { return nil }
+            guard let state = await session.state, let secrets = try await session.secrets() else { return nil }
             let use = try await session.saveSecrets(secrets)
             guard try await session.secrets() == secrets else {
                 throw SlipwayError(
@@ -28,6 +28,7 @@ public struct RotateKey: Sendable {
                     cause: "the secrets do not open with the new key",
                     hint: "the old key opens the copy in the store's backups")
             }
+            try await BackupShelf(name, in: context.store).refreshSecrets(of: state.identity, from: context.store)
             return use.id
         }
     }

@@ -11,8 +11,8 @@ public struct StartCluster: Sendable {
     /// - Throws: `.notFound`; `.failed` for a cluster that was never made; what planning and the run throw.
     public func callAsFunction(_ name: String, yes: Bool, preview: @Sendable (Plan) -> Void) async throws -> OperationResult {
         let run = PlanRun(
-            operation: "start", planners: [{ open, desired, _ in try await open.plan(desired) { try Planner.start($0) } }],
-            desired: StartCluster.stored, storesSpec: false, acceptingLosses: "slipway update cluster \(name) --yes")
+            command: .start, planners: [{ open, desired, _ in try await open.plan(desired) { try Planner.start($0) } }],
+            desired: StartCluster.stored)
         return try await context.execute(run, on: name, yes: yes, preview: preview).told
     }
 

@@ -10,11 +10,10 @@ public struct StopCluster: Sendable {
 
     /// - Throws: `.notFound`; what planning and the run throw.
     public func callAsFunction(_ name: String, yes: Bool, preview: @Sendable (Plan) -> Void) async throws -> OperationResult {
-        // What the cloud could make does not matter to machines that stop.
+
         let run = PlanRun(
-            operation: "stop",
-            planners: [{ open, _, _ in try Planner.stop(try await open.session.known(), observation: try await open.observe()) }],
-            checksCloud: false)
+            command: .stop,
+            planners: [{ open, _, _ in try Planner.stop(try await open.session.known(), observation: try await open.observe()) }])
         return try await context.execute(run, on: name, yes: yes, preview: preview).told
     }
 }

@@ -18,8 +18,7 @@ public struct UpdateCluster: Sendable {
         preview: @Sendable (Plan) -> Void
     ) async throws -> OperationResult {
         var run = PlanRun.update(drain: drain) { (spec ?? $0.desired).resolved(as: $0.desired) }
-        run.opensToWorld = opensToWorld
-        run.finishesRestore = true
+        if opensToWorld { run.consents.insert(.openToWorld) }
         return try await context.execute(run, on: name, spec: spec, yes: yes, preview: preview).told
     }
 }
@@ -30,7 +29,7 @@ extension PlanRun {
     ///   what others have changed meanwhile.
     static func update(drain: DrainOverrides = DrainOverrides(), towards desired: @escaping (ClusterState) throws -> Cluster) -> PlanRun {
         PlanRun(
-            operation: "update",
+            command: .update,
             planners: [
                 { open, desired, _ in
                     var plan = try await open.plan(desired, intent: .update, drain: drain)
@@ -41,6 +40,6 @@ extension PlanRun {
                     return plan
                 }
             ],
-            desired: desired)
+            desired: desired, drain: drain)
     }
 }

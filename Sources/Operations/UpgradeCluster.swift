@@ -30,41 +30,25 @@ public struct UpgradeCluster: Sendable {
         }
     }
 
-    /// Without `yes` it shows the first plan that has something to do.
+    /// Without `yes` it shows the roll to the first release on the way, and names the later ones.
     /// - Throws: `.refused` for a release that cannot be reached from here, and for one that would break clients; what planning and runs
     ///   throw.
     public func callAsFunction(
         _ name: String, options: Options = Options(), yes: Bool, preview: @Sendable (Plan) -> Void
     ) async throws -> [OperationResult] {
         var results: [OperationResult] = []
-        for version in try await path(name, options) {
+        let versions = try await path(name, options)
+        for (index, version) in versions.enumerated() {
             let state = try await context.recoveredState(of: name)
             let stored = state.desired.spec.kubernetesVersion ?? version
-            let continues = stored == version && state.isBetweenReleases
-            context.say(continues ? "continuing the upgrade to Kubernetes \(version)" : "Kubernetes \(stored) -> \(version)")
-            try await refuseRemoved(state, version, allowed: options.breaksClients)
-            let run = PlanRun(
-                operation: "upgrade",
+            context.say(
+                stored == version
+                    ? "continuing the upgrade to Kubernetes \(version)" : "Kubernetes \(state.releaseBeforeUpgrade ?? stored) -> \(version)"
+            )
+            var run = PlanRun(
+                command: .upgrade,
                 planners: [
-                    { open, desired, before in
-                        if before == nil {
-                            let roll: Plan?
-                            do {
-                                roll = try await open.plan(desired, drain: options.drain) { try Planner.roll($0, .differing) }
-                            } catch let error as SlipwayError where error.code != .invalidSpec {
-                                roll = nil
-                            }
-                            if yes {
-                                // What the roll would lose, or that it has no room, is said before the release is stored.
-                                if let roll { try await open.refuseLosses(roll, accepting: nil) }
-                                try await backUp(name, isBetweenReleases: continues)
-                            } else if let roll {
-                                // A preview shows only one plan, and the update alone would hide the replacements.
-                                return roll
-                            }
-                        }
-                        return try await open.plan(desired, intent: .update, drain: options.drain)
-                    },
+                    { open, desired, _ in try await open.plan(desired, intent: .update, drain: options.drain) },
                     { open, desired, _ in try await open.plan(desired, drain: options.drain) { try Planner.roll($0, .differing) } },
                 ],
                 desired: { [seen = state.desired.spec.kubernetesVersion] state in
@@ -78,7 +62,8 @@ public struct UpgradeCluster: Sendable {
                     desired.spec.kubernetesVersion = version
                     if let assets = options.assets { desired.spec.assets.source = assets }
                     return desired
-                })
+                }, drain: options.drain, consents: options.breaksClients ? [.breakClients] : [], laterRoll: .lastPhase)
+            run.unplanned = versions.dropFirst(index + 1).map { "the upgrade to \($0) rolls every machine again, including the new ones" }
             results += try await context.execute(run, on: name, yes: yes, preview: preview)
             // What comes next depends on what comes of this.
             guard yes else { break }
@@ -86,26 +71,17 @@ public struct UpgradeCluster: Sendable {
         return results
     }
 
-    /// Runs under the cluster's lock, so that an upgrade that can't start writes nothing.
-    private func backUp(_ name: String, isBetweenReleases: Bool) async throws {
-        var context = context
-        // A recovery is already done, and another one would wait for this lock.
-        context.recovery = nil
-        let backup = try await BackupCluster(context)(name)
-        context.say(
-            isBetweenReleases
-                ? "backup \(backup.id) has the cluster as it is now, between two releases"
-                : "backup \(backup.id) has everything as it was: slipway restore cluster \(name) --backup \(backup.id)")
-    }
-
     /// The releases on the way, each to be reached whole.
     private func path(_ name: String, _ options: Options) async throws -> [KubernetesVersion] {
         let state = try await context.recoveredState(of: name)
-        guard let now = state.desired.spec.kubernetesVersion else {
+        // With --to, a release that the spec names but no machine has is no reason to go there first.
+        let running = options.version == nil ? nil : state.releaseBeforeUpgrade
+        guard let now = running ?? state.desired.spec.kubernetesVersion else {
             throw SlipwayError(.bug, doing: "planning the upgrade", cause: "the Kubernetes version was not resolved")
         }
-        // One that was begun is finished first.
-        let isMixed = state.isBetweenReleases
+        // An upgrade that has begun is finished first.
+        let target = try await ClusterNotes.read(for: state, in: context.store).upgradeTarget
+        let isMixed = running == nil && (state.isBetweenReleases || target == now)
         let source = try context.infrastructure(state.place).assets(
             options.assets ?? state.desired.spec.assets.source, .host)
         func newest(ofMinor minor: Int) async throws -> KubernetesVersion? {
@@ -158,31 +134,4 @@ public struct UpgradeCluster: Sendable {
         )
     }
 
-    /// Nothing is touched while somebody uses what the release no longer has.
-    private func refuseRemoved(_ state: ClusterState, _ version: KubernetesVersion, allowed: Bool) async throws {
-        guard !allowed, state.etcd.isInitialised, let secrets = try await context.store.readSecrets(state.name) else { return }
-        let infrastructure = try context.infrastructure(state.place)
-        let clients = ClusterClients(infrastructure, secrets: secrets, run: context.run)
-        let found = try await clients.closing {
-            let located = state.refreshed(by: try await infrastructure.cloud.observe(state.identity))
-            let controlPlane = located.machines.values.filter { $0.role == .controlPlane && $0.address != nil }
-            var found: Set<RemovedAPI> = []
-            // Each server knows of its own clients only. A broken one is no reason to stop: the upgrade replaces it.
-            for machine in controlPlane.sorted(by: { $0.name < $1.name }) {
-                do {
-                    let metrics = try await RunContext.waiting { try await clients.deprecatedAPIMetrics(of: machine, state: located) }
-                    found.formUnion(RemovedAPI.inUse(metrics, upTo: version.minor))
-                } catch let error as SlipwayError {
-                    context.say("clients of \(machine.name) were not checked for removed APIs: \(error.cause)")
-                }
-            }
-            return found.sorted()
-        }
-        guard !found.isEmpty else { return }
-        throw SlipwayError(
-            .refused, at: Address(.cluster, state.name), doing: "planning the upgrade",
-            cause: "clients use what Kubernetes \(version) no longer has: \(found.map(\.description).joined(separator: ", "))",
-            hint: "the audit log (slipway ssh) names them; bring them up to date, restart the API servers, which remember it, or take the "
-                + "risk with --break-clients")
-    }
 }

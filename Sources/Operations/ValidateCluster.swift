@@ -31,17 +31,17 @@ public struct ValidateCluster: Sendable {
             ).with(
                 endOfCAs: CertificateRenewal.end(
                     ofCAs: try await clients.secretsCache.existing()?.caExpiry, of: name, now: context.run.now()))
-            let whole = try await older(than: observation, name).map(report.led) ?? report
+            let whole = try await older(than: observation, name, in: clients.infrastructure.cloud).map(report.led) ?? report
             return whole.with(keeper, isExpected: state.desired.spec.keeper != nil, now: asked)
         }
     }
 
     /// Why the store has an older copy of the cluster; nil when it has not. Read again: a run may have gone on since the state was read.
-    private func older(than observation: Observation, _ name: String) async throws -> SlipwayError? {
+    private func older(than observation: Observation, _ name: String, in cloud: any Cloud) async throws -> SlipwayError? {
         guard let state = try await context.store.readState(name) else { return nil }
         let secrets = try await context.store.readSecrets(name).map { try ClusterSecrets(decoding: $0) }
         do {
-            try StepsBack.check(state, secrets: secrets?.mark, seen: observation)
+            try await Admission(context).check(state, secrets: secrets?.mark, seen: observation, in: cloud)
             return nil
         } catch let error as SlipwayError {
             return error

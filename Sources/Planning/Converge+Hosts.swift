@@ -2,11 +2,6 @@ import ClusterModel
 
 /// What only hosts that people already have need of a plan.
 extension Converge {
-    /// Nobody can replace a silent host but its owner, and waiting for it would hold up all else. So it is left as it is.
-    static func isLeftAlone(_ machine: MachineSituation) -> Bool {
-        machine.record?.isSilent == true && machine.design.role == .worker && machine.entry?.isNew != true
-    }
-
     static func warning(onSilent machine: MachineSituation) -> String {
         "\(machine.design.name) does not answer and is left as it is (\(machine.unreachable ?? "nobody asked it")); "
             + "if \(machine.design.host.map { "\($0.address)" } ?? "it") is gone for good, remove its line from the spec"

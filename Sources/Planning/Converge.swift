@@ -49,8 +49,8 @@ struct Converge {
         self.version = version
         controlPlane = fleet.controlPlane.map { MachineSituation($0, input: input) }
         let allWorkers = fleet.workers.map { MachineSituation($0, input: input) }
-        workers = allWorkers.filter { !Self.isLeftAlone($0) }
-        warnings = allWorkers.filter(Self.isLeftAlone).map(Self.warning(onSilent:))
+        workers = allWorkers.filter { !$0.isSilentHost }
+        warnings = allWorkers.filter(\.isSilentHost).map(Self.warning(onSilent:))
         situations = Dictionary((controlPlane + workers).map { ($0.design.name, $0) }, uniquingKeysWith: { first, _ in first })
         control = fleet.controlPlaneRoster
         mark = ControlPlaneRules.mark(input)
@@ -159,7 +159,7 @@ struct Converge {
     }
 
     mutating func planNetwork() throws {
-        let spec = input.desired.spec
+        let spec = input.state.networkSpec(input.desired.spec)
         let observed = input.observation.cloud.network
         let differences =
             try spec.networkParts().map {
@@ -199,25 +199,32 @@ struct Converge {
                 cause: "its pod range \(design.podCIDR) is routed to \(other), which exists and has pods in that range",
                 hint: "replace it: slipway rolling-update cluster \(name) --machine \(design.name) --yes")
         }
-        if input.observation.cloud.routes["\(design.podCIDR)"] != design.name {
+        let lacksRoute = input.observation.cloud.routes["\(design.podCIDR)"] != design.name
+        // The route comes first where it can, because kubelet starts at boot and must find its pods reachable. EC2 refuses a route to a
+        // stopped instance.
+        let startsFirst = machine.needsStart && !input.desired.spec.cloud.provider.traits.sharesHost
+        if startsFirst { planStart(machine) }
+        if lacksRoute {
             routes[design.name] = builder.add(
                 Address(.route, design.name), .cloud(.setRoute(podCIDR: design.podCIDR, machine: design.name)),
                 after: ground + (prepared[design.name] ?? []), reason: Reason("pod range", new: "\(design.podCIDR)"))
         }
-        if machine.needsStart {
-            // The route comes first: kubelet starts at boot and must find its pods reachable.
-            var before = ground + [routes[design.name]].compactMap { $0 }
-            if let old = machine.entry?.instanceType, old != design.instanceType {
-                before.append(
-                    builder.add(
-                        Address(.machine, design.name), .cloud(.resizeMachine(instanceType: design.instanceType)), after: ground,
-                        reason: Reason("instanceType", old: old, new: design.instanceType)))
-            }
-            prepared[design.name, default: []].append(
+        if machine.needsStart, !startsFirst { planStart(machine) }
+    }
+
+    private mutating func planStart(_ machine: MachineSituation) {
+        let design = machine.design
+        var before = ground + [routes[design.name]].compactMap { $0 }
+        if let old = machine.entry?.instanceType, old != design.instanceType {
+            before.append(
                 builder.add(
-                    Address(.machine, design.name), .cloud(.startMachine), after: before,
-                    reason: Reason("status", old: "stopped", new: "running")))
+                    Address(.machine, design.name), .cloud(.resizeMachine(instanceType: design.instanceType)), after: ground,
+                    reason: Reason("instanceType", old: old, new: design.instanceType)))
         }
+        prepared[design.name, default: []].append(
+            builder.add(
+                Address(.machine, design.name), .cloud(.startMachine), after: before,
+                reason: Reason("status", old: "stopped", new: "running")))
     }
 
     mutating func planContent(_ machine: MachineSituation) throws {
@@ -381,7 +388,11 @@ struct Converge {
         }
         // One that runs and does not answer holds up those that are changed after it, and nobody else: the others serve.
         let isHeldUp = controlPlane.contains(where: isSilent)
-        let changes = controlPlane.filter { !isHeldUp || !isSilent($0) && !isServing($0) }.flatMap { prepared[$0.design.name] ?? [] }
+        // Workers need the API, not all of its servers. While a majority serves, they don't wait for the others to be repaired or replaced.
+        let serving = controlPlane.count(where: isServing)
+        let isDegraded = input.observation.cluster.api.status == .ready && serving < controlPlane.count && serving * 2 > controlPlane.count
+        let awaited = isDegraded ? [] : controlPlane.filter { !isHeldUp || !isSilent($0) && !isServing($0) }
+        let changes = awaited.flatMap { prepared[$0.design.name] ?? [] }
         if !changes.isEmpty || input.observation.cluster.api.status != .ready {
             apiReady = [
                 builder.add(
@@ -411,8 +422,8 @@ struct Converge {
 
     /// Add-ons come last of all that makes a cluster: pods need nodes.
     private var readyForAddons: [String] {
-        // Nobody waits for one that does not answer.
-        let silent = Set(all.filter(isSilent).map(\.design.name))
+        // Add-ons don't wait for a machine that may never work again.
+        let silent = Set(all.filter { $0.isBroken || isSilent($0) }.map(\.design.name))
         let nodes = builder.steps.filter { $0.action.name == .admitNode && !silent.contains($0.address.name) }.map(\.id)
         return apiReady + [manifests].compactMap { $0 } + nodes
     }

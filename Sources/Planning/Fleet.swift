@@ -19,9 +19,10 @@ struct Fleet: Equatable {
             || rosters.contains { !$0.leaving.isEmpty || !$0.swaps.isEmpty || !$0.changes.isEmpty }
     }
 
-    /// Whether some of what was asked for can only be planned once this plan is applied.
-    var isFirstPart: Bool {
-        bastions.comesFirst || controlPlaneRoster.isFirstPart || rosters.contains(where: \.isFirstPart)
+    /// Why some of the requested work has to wait for the next plan.
+    var deferrals: [Deferral] {
+        (bastions.comesFirst ? [.bastion] : [])
+            + (controlPlaneRoster.isFirstPart || rosters.contains(where: \.isFirstPart) ? [.machineOrder] : [])
     }
 
     /// Whether machines stay that only a rolling update changes or removes.

@@ -7,11 +7,15 @@ struct MachineSituation {
     var record: MachineRecord?
     var facts: HostFacts?
     var unreachable: String?
+    var node: NodeObservation?
+    var health: MachineHealth
 
     init(_ design: MachineDesign, input: PlanningInput) {
         self.design = design
         entry = input.state.machines[design.name]
         record = input.seen.machines[design.name]
+        node = input.seen.nodes[design.name]
+        health = MachineHealth(record: record, host: input.observation.hosts[design.name], node: node)
         switch input.observation.hosts[design.name] {
         case .reached(let facts): self.facts = facts
         case .unreachable(let reason): unreachable = reason
@@ -25,6 +29,19 @@ struct MachineSituation {
     var needsStart: Bool { record?.status == .stopped && !needsCreation }
     /// Nothing about its inside is known: it is not running, or does not answer.
     var isOpaque: Bool { facts == nil }
+
+    var isBroken: Bool { health.isBroken(node: node) }
+
+    /// A worker on a host that doesn't answer. Only its owner can replace it, and waiting for it would hold up everything else.
+    var isSilentHost: Bool { record?.isSilent == true && design.role == .worker && entry?.isNew != true }
+
+    /// Whether its node is ready and admitted.
+    var isReady: Bool { node?.isReady == true && node?.isAdmitted == true }
+
+    var takesPods: Bool { record?.status == .running && isReady && node?.unschedulable == false }
+
+    /// Whether it takes pods, or will once the cordon of an earlier run is removed.
+    var willTakePods: Bool { takesPods || (record?.status == .running && isReady && node?.isMarkedByRoll == true) }
 
     func isActive(_ service: NodeService) -> Bool { facts?.services[service] == "active" }
 }

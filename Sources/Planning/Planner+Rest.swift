@@ -34,6 +34,7 @@ extension Planner {
         return Plan(
             intent: intent, cluster: input.state.identity, steps: converge.builder.steps,
             tokens: [TokenGrant(.unavailable(pool: MachineRole.controlPlanePool), count: 1)],
-            warnings: ["etcd's certificates have ended: its members stop, get new ones, and start together"], isFirstPart: true)
+            warnings: ["etcd's certificates have ended: its members stop, get new ones, and start together"],
+            deferrals: [.certificatesExpired])
     }
 }

@@ -45,7 +45,7 @@ public enum Planner {
             intent: .restore, cluster: input.state.identity, steps: converge.builder.steps,
             tokens: [TokenGrant(.etcdMembership, count: 1), TokenGrant(.unavailable(pool: MachineRole.controlPlanePool), count: 1)],
             warnings: converge.warnings,
-            isFirstPart: fleet.bastions.comesFirst ? true : nil, networkSummary: converge.networkSummary)
+            deferrals: fleet.bastions.comesFirst ? [.bastion] : [], networkSummary: converge.networkSummary)
     }
 
     private static func plan(_ input: PlanningInput, intent: Plan.Intent, scope: RosterScope) throws -> Plan {
@@ -54,6 +54,7 @@ public enum Planner {
         try checkMarks(input)
         try EtcdUpgradeRules.check(input)
         if let rest = try restForCertificates(input, intent: intent) { return rest }
+        if let resize = resizeWithoutAPI(input, scope: scope) { return resize }
         let asleep = ControlPlaneRules.asleep(input)
         var fleet = try Fleet(input, scope: asleep.isEmpty ? scope : .start)
         // What nobody could look at may be in use.
@@ -61,7 +62,7 @@ public enum Planner {
         if isHeldUp { fleet = try Fleet(input, scope: .grow) }
         // An update ends a restore that was interrupted, as the restore itself does. Which nodes a backup has brought back only the API says.
         let isRestoring = input.state.restoring != nil
-        let isBlind = isRestoring && [.update, .restore].contains(intent) && !input.knowsWorkload
+        let isBlind = isRestoring && [.update, .restore, .roll].contains(intent) && !input.knowsWorkload
         var converge = try Converge(input, fleet: fleet)
         if asleep.isEmpty {
             // A repair changes nothing but what was lost, and a start nothing at all.
@@ -76,7 +77,7 @@ public enum Planner {
             try converge.buildStart(ofEtcdOn: asleep)
         }
         if isHeldUp { converge.warnings.append("only the API knows what runs on machines: which of them go is planned once it answers") }
-        if fleet.isFirstPart, input.borrowsHosts {
+        if !fleet.deferrals.isEmpty, input.borrowsHosts {
             let rest =
                 intent == .roll
                 ? "the rest is planned once it is done" : "update plans the rest once it is done, also after slipway apply"
@@ -89,27 +90,38 @@ public enum Planner {
                     "gone from the cloud: \(lost.joined(separator: ", ")); slipway update cluster \(input.state.name) --yes replaces them")
             }
         }
-        let isPartial = fleet.isFirstPart || !asleep.isEmpty || isHeldUp || isBlind
-        var switchesIssuer = false
+        var deferrals = fleet.deferrals
+        if !asleep.isEmpty { deferrals.append(.etcdStopped) }
+        if isHeldUp { deferrals.append(.apiDown) }
+        if isBlind { deferrals.append(.restore) }
+        if intent != .repair, try leavesZone(fleet, input) { deferrals.append(.networkZones) }
         // A publication that fails would keep a roll from beginning its replacements.
         let publishes: Bool = [.create, .update, .restore].contains(intent) || (intent == .roll && !converge.mark.isInitialised)
         if asleep.isEmpty, publishes {
             // A roll that was planned again might replace its machines twice.
-            switchesIssuer = converge.planIssuer(switches: !isPartial && [.create, .update].contains(intent))
+            if converge.planIssuer(switches: deferrals.isEmpty && [.create, .update].contains(intent)) { deferrals.append(.issuerSwitch) }
         }
         let forecast = RollForecast(fleet, input: input)
         let release =
             converge.builder.steps.isEmpty ? [] : ReleaseWarnings.all(for: converge.version, isCreate: intent == .create, now: input.now)
-        let isFirstPart = isPartial || switchesIssuer
+
         return Plan(
             intent: intent, cluster: input.state.identity, steps: converge.builder.steps,
             tokens: [
                 TokenGrant(.etcdMembership, count: 1), TokenGrant(.unavailable(pool: MachineRole.controlPlanePool), count: 1),
             ] + converge.grants, warnings: release + converge.warnings + fleet.controlPlaneRoster.warnings + forecast.warnings,
             notes: forecast.notes.isEmpty ? nil : forecast.notes,
-            isFirstPart: isFirstPart ? true : nil,
+            deferrals: deferrals,
             deletesVolumes: input.drain.deletesVolumes, needsRoll: fleet.needsRoll, givesHostsBack: input.borrowsHosts,
             networkSummary: converge.networkSummary)
+    }
+
+    /// Whether the plan removes a control plane machine from a zone that the network keeps only for such machines.
+    private static func leavesZone(_ fleet: Fleet, _ input: PlanningInput) throws -> Bool {
+        let (spec, roster) = (input.desired.spec, fleet.controlPlaneRoster)
+        let removed = roster.dead + roster.leaving + roster.swaps.map(\.old)
+        guard removed.contains(where: { !spec.controlPlane.zones.contains($0.entry.zone) }) else { return false }
+        return try input.state.networkSpec(spec).networkParts() != spec.networkParts()
     }
 
     /// Everything after this reads the marks as if they were right.

@@ -94,7 +94,7 @@ public enum Validation {
 
         /// A spec that was stored was checked: that it cannot be designed is no answer of a validation.
         func differences(_ network: CloudObservation.Network) -> [String] {
-            guard let desired = try? desired.spec.networkParts() else { return [] }
+            guard let desired = try? state.networkSpec(desired.spec).networkParts() else { return [] }
             return NetworkDifference.reasons(on: self.desired.spec.cloud.provider, desired: desired, observed: network.parts ?? [:]).map {
                 difference in
                 difference.old == "missing"

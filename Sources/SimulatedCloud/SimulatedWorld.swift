@@ -31,6 +31,8 @@ public final class SimulatedWorld: Sendable {
     /// Whose cloud it is: two worlds of one provider may be two accounts.
     private let owner: String?
     public let conditions: Conditions
+    /// Nil where nothing checks the effects: a rehearsal, a benchmark.
+    public let monitor: SafetyMonitor?
     let run: RunContext
     let failpoints: Failpoints?
     private let dice: Dice
@@ -55,7 +57,8 @@ public final class SimulatedWorld: Sendable {
         provider: CloudProvider = .local, sharesAPIAddress: Bool? = nil, hostKeysAreSeeds: Bool? = nil, isIsolated: Bool = false,
         account: String? = "the simulated account", versions: [KubernetesVersion] = SupportedVersions.tested.prefix(1).map(\.version),
         run: RunContext = .live,
-        conditions: Conditions = .instant, failpoints: Failpoints? = nil, file: WorldFile? = nil, contents: Contents = Contents()
+        conditions: Conditions = .instant, failpoints: Failpoints? = nil, file: WorldFile? = nil, contents: Contents = Contents(),
+        monitor: SafetyMonitor? = nil
     ) {
         self.provider = provider
         self.sharesAPIAddress = sharesAPIAddress ?? provider.traits.sharesAPIAddress
@@ -68,18 +71,20 @@ public final class SimulatedWorld: Sendable {
         self.failpoints = failpoints
         dice = Dice(seed: conditions.seed)
         self.file = file
+        self.monitor = monitor
         self.contents = Mutex(contents)
     }
 
     /// One that looks like another does now, and goes its own way from here.
     public convenience init(
-        copying other: SimulatedWorld, run: RunContext? = nil, conditions: Conditions? = nil, failpoints: Failpoints? = nil
+        copying other: SimulatedWorld, run: RunContext? = nil, conditions: Conditions? = nil, failpoints: Failpoints? = nil,
+        monitor: SafetyMonitor? = nil
     ) {
         self.init(
             provider: other.provider, sharesAPIAddress: other.sharesAPIAddress, hostKeysAreSeeds: other.hostKeysAreSeeds,
             isIsolated: other.isIsolated, account: other.owner,
             versions: other.source.versions, run: run ?? other.run, conditions: conditions ?? other.conditions, failpoints: failpoints,
-            contents: other.with { $0 })
+            contents: other.with { $0 }, monitor: monitor ?? other.monitor)
         let known = other.obstacles.withLock { $0 }
         obstacles.withLock { $0 = known }
     }
@@ -156,6 +161,9 @@ public final class SimulatedWorld: Sendable {
         changes.add(what)
         let result = try transaction { contents in
             contents.remember(at: run.now(), lag: conditions.lag)
+            guard let monitor else { return try act(&contents) }
+            let before = contents
+            defer { monitor.check(what, before: before, after: contents, moment) }
             return try act(&contents)
         }
         try failpoints?.pass("\(what): done, not answered")

@@ -41,6 +41,8 @@ import Testing
         return try await beginning.stage(conditions: .typical(seed: UInt64(number)), failpoints: failpoints) { stage in
             do {
                 try await Interrupt.$current.withValue(interrupt) { try await stage.perform(scenario, failpoints, interrupt: interrupt) }
+                // The interrupt came too late. The same command would be a second restore.
+                if case .restore = scenario.wish { return try await stage.next().wrongs(scenario, wanted: wanted) }
             } catch let error as SlipwayError where error.code == .tryAgain {
             } catch is CancellationError {
             } catch {

@@ -32,7 +32,7 @@ struct Picture: Equatable {
             }
             lines.append("network \(network.isUp) \(network.record.cidr) routes \(network.routes.sorted { $0.value < $1.value })")
             lines.append("endpoint \(network.endpointMachines.map { "\($0)" } ?? "none")")
-            let tags = network.tags.filter { ![Tag.store, Tag.storeID, Tag.clusterUID].contains($0.key) }
+            let tags = network.tags.filter { ![Tag.store, Tag.storeID, Tag.clusterUID, Tag.appliedSerial].contains($0.key) }
             let members = network.etcd.members.sorted { $0.name < $1.name }
             lines.append("etcd \(members.map { "\($0.name) \($0.url) \($0.isLearner ? "learns" : "votes")" })")
             lines.append("objects \(network.objects.keys.sorted()) tags \(tags.sorted { $0.key < $1.key })")

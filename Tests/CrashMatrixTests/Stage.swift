@@ -5,6 +5,7 @@ import Operations
 import SimulatedCloud
 import StateStore
 import TestSupport
+import Testing
 
 /// A store in a folder, a world in memory, and the operations on both, as one process after the other would apply them.
 struct Stage: Sendable {
@@ -24,7 +25,10 @@ struct Stage: Sendable {
             try await Stage.withFolder { folder in
                 try files.write(to: folder)
                 let clock = TestClock()
-                let world = SimulatedWorld(copying: world, run: clock.context, conditions: conditions, failpoints: failpoints)
+                let monitor = SafetyMonitor()
+                defer { #expect(monitor.violations == []) }
+                let world = SimulatedWorld(
+                    copying: world, run: clock.context, conditions: conditions, failpoints: failpoints, monitor: monitor)
                 return try await body(Stage(folder: folder, world: world, clock: clock))
             }
         }

@@ -195,7 +195,9 @@ import Testing
         interrupt.request()
         let cloud = GuardedCloud(base: FakeCloud { answers in answers.clusters = { [] } })
         let found: [ClusterFootprint] = try await Interrupt.$current.withValue(interrupt) {
-            try await GuardedCloud.$isApplying.withValue(true) { try await cloud.clusters() }
+            try await Plan.$running.withValue(Plan(intent: .update, cluster: Fixtures.state.identity, steps: [])) {
+                try await cloud.clusters()
+            }
         }
         #expect(found.isEmpty)
     }

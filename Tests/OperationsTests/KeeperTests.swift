@@ -47,7 +47,7 @@ import Testing
             #expect(try await bench.turn(keeper, times: 2) == .wouldRepair)
             #expect(keeper.status.detail == "replace \(Bench.worker) (gone)")
             #expect(bench.world.changes.all.isEmpty)
-            #expect(try await bench.store.keepers.list("demo").isEmpty)
+            #expect(try await bench.store.keepers.list("demo") == ["demo/notes.json"])
         }
     }
 
@@ -88,6 +88,22 @@ import Testing
             }
             #expect(try await bench.turn(keeper, times: 2, after: 600) == .watching, "\(keeper.status.detail)")
             #expect(try await bench.workers == [Bench.worker, "demo-nodes-a-2", "demo-nodes-a-3"])
+            #expect(try await bench.validate() == [:])
+        }
+    }
+
+    @Test func aHungWorkerThatComesBackDuringThePassIsDrained() async throws {
+        try await withCluster { bench throws in
+            let keeper = bench.keeper()
+            bench.world.network(try await bench.uid) { $0.deploy("web", replicas: 3) }
+            bench.freeze(Bench.worker)
+            bench.world.fail { [world = bench.world] what, _ in
+                guard what.hasPrefix("createMachine") else { return nil }
+                world.machine(Bench.worker) { ($0.hangs, $0.services[.kubelet]) = (false, "active") }
+                return nil
+            }
+            #expect(try await bench.turn(keeper, times: 2, after: 600) == .watching, "\(keeper.status.detail)")
+            #expect(bench.world.changes.all("api evict").count == 1)
             #expect(try await bench.validate() == [:])
         }
     }

@@ -93,7 +93,7 @@ import Testing
         }
     }
 
-    /// No machine is new, so nothing shows that the copy is older: the cloud's word on sizes counts.
+    /// After a resize by an earlier release, nothing shows that the copy is older. The cloud's sizes count.
     @Test(arguments: [false, true]) func aMachineThatWasResizedSinceKeepsItsSize(isStopped: Bool) async throws {
         try await Bench.withCluster { bench in
             let copy = try FolderCopy(of: bench.store.root)
@@ -102,6 +102,7 @@ import Testing
             larger.spec.pools[0].update.strategy = .inPlace
             _ = try await RollCluster(bench.context)("demo", spec: larger, yes: true) { _ in }
             try bench.putBack(copy)
+            try await bench.forgetAppliedSerial()
             if isStopped { bench.world.reboot() }
             let plan = try await bench.update().plan
             #expect(plan.warnings.contains { $0.contains("rolling-update") }, "\(plan.warnings)")
@@ -119,7 +120,12 @@ import Testing
             _ = try await bench.update(Fixtures.cluster(workers: 2))
             try bench.putBack(copy)
             bench.world.fail { what, _ in what.hasPrefix("deleteMachine") ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil }
-            await #expect(throws: (any Error).self) { _ = try await bench.delete() }
+            let uid = try await bench.uid
+            let refusal = try await expectError(.refused) { _ = try await bench.delete() }
+            #expect(refusal.hint?.hasSuffix("slipway delete cluster demo --uid \(uid) --yes") == true)
+            await #expect(throws: RunFailure.self) {
+                _ = try await DeleteCluster(bench.context)("demo", lostAt: CloudPlace(.local), uid: uid, yes: true) { _ in }
+            }
             bench.world.fail(nil)
             let error = try await expectError(.refused) { _ = try await bench.update() }
             #expect(error.hint == "finish it with: slipway delete cluster demo --yes", "\(error)")
@@ -246,6 +252,7 @@ import Testing
             try bench.putBack(copy)
             // Earlier releases of Slipway note nothing there.
             bench.world.network(try await bench.uid) { $0.tags[Tag.secrets] = nil }
+            try await bench.forgetAppliedSerial()
             bench.world.reboot()
             bench.world.changes.clear()
             let failure = try await #require(throws: RunFailure.self) { _ = try await bench.update() }

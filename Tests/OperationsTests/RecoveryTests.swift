@@ -356,7 +356,9 @@ import Testing
             bench.world.changes.clear()
             let result = try await bench.update(spec)
             let changes = bench.world.changes.all
-            let others = changes.filter { change in !["deliver", "content", "recovery kit", "api "].contains { change.contains($0) } }
+            let others = changes.filter { change in
+                !["deliver", "content", "recovery kit", "api ", Tag.appliedSerial].contains { change.contains($0) }
+            }
             #expect(others == [], "machines and services are left alone")
             #expect(result.plan.steps.count { $0.action.name == .installContent } == 5)
             for name in try await bench.state().machines.keys {

@@ -28,7 +28,8 @@ import Testing
             lines.append("node \(node.name) \(node.podCIDR ?? "") \(node.labels.sorted { $0.key < $1.key }) \(node.taints)")
         }
         lines.append("routes \(network?.routes.sorted { $0.key < $1.key } ?? [])")
-        lines.append("objects \(network?.objects.keys.sorted() ?? []) tags \(network?.tags.keys.sorted() ?? [])")
+        lines.append(
+            "objects \(network?.objects.keys.sorted() ?? []) tags \(network?.tags.keys.filter { $0 != Tag.appliedSerial }.sorted() ?? [])")
         lines.append("state \(state.machines.keys.sorted()) \(state.highWater.sorted { $0.key < $1.key }) \(state.etcd)")
         return lines.map { $0.replacing(state.uid, with: "UID") }
     }

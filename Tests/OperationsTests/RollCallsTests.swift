@@ -11,7 +11,7 @@ import Testing
     private static let ten = CreatedCluster(Fixtures.cluster(workers: 10))
 
     /// Replacements validate the first machine, changes in place each one.
-    @Test(arguments: [(UpdateStrategy.replace, 1, 227, 256), (.inPlace, 10, 133, 258)])
+    @Test(arguments: [(UpdateStrategy.replace, 1, 227, 276), (.inPlace, 10, 133, 288)])
     func aRollOfTenMachinesObservesOnce(_ strategy: UpdateStrategy, validated: Int, mostScripts: Int, mostCalls: Int) async throws {
         try await Self.ten.copy { bench in
             var spec = Fixtures.cluster(workers: 10)

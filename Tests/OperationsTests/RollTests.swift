@@ -511,7 +511,7 @@ import Testing
             _ = try await ReplaceSpec(bench.context)(wanted)
             let shown = Mutex<[Plan.Intent]>([])
             _ = try await ReconcileCluster(bench.context)("demo", yes: false) { plan in shown.withLock { $0.append(plan.intent) } }
-            #expect(shown.withLock { $0 } == [.repair])
+            #expect(shown.withLock { $0 } == [.roll], "the preview stands for the whole command")
             let results = try await ReconcileCluster(bench.context)("demo", yes: true) { _ in }
             #expect(results.map(\.plan.intent) == [.repair, .update, .roll])
             #expect(try await bench.state().machines.values.allSatisfy { $0.pool != "nodes" || $0.instanceType == "local.medium" })

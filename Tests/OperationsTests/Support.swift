@@ -42,7 +42,9 @@ struct Bench: Sendable {
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(atPath: folder) }
         let clock = TestClock()
-        let world = SimulatedWorld(copying: world, run: clock.context)
+        let monitor = SafetyMonitor()
+        defer { #expect(monitor.violations == []) }
+        let world = SimulatedWorld(copying: world, run: clock.context, monitor: monitor)
         return try await body(Bench(folder: folder, world: world, store: name, clock: clock))
     }
 
@@ -69,6 +71,9 @@ struct Bench: Sendable {
         try FileManager.default.createDirectory(atPath: store.root, withIntermediateDirectories: false)
         try copy.write(to: store.root)
     }
+
+    /// As if an earlier release had applied the last spec, without the tag that reveals an older copy of the store.
+    func forgetAppliedSerial() async throws { world.network(try await uid) { $0.tags[Tag.appliedSerial] = nil } }
 
     var context: OperationContext {
         var context = OperationContext(

@@ -183,6 +183,7 @@ import Testing
             try await upgrade(bench)
             _ = try await StopCluster(bench.context)("demo", yes: true) { _ in }
             try bench.putBack(copy)
+            try await bench.forgetAppliedSerial()
             bench.world.changes.clear()
             await #expect(throws: (any Error).self) { try await StartCluster(bench.context)("demo", yes: true) { _ in } }
             #expect(!bench.world.changes.all.contains { $0.hasPrefix("upload to") })

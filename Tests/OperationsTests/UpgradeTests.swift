@@ -50,7 +50,7 @@ import Testing
             _ = try await upgrade(bench)
             let messages = bench.events.all.map(\.message)
             #expect(messages.contains("continuing the upgrade to Kubernetes 1.36.3"))
-            #expect(!messages.contains { $0.contains("everything as it was") })
+            #expect(messages.contains { $0.contains("everything as it was") }, "no machine had the new release yet")
         }
     }
 

@@ -148,6 +148,30 @@ import Testing
             return ["delete", "cluster", "demo", "--yes"]
         },
 
+        Situation(
+            testDescription: "the store is from before a delete and another create", sources: [#"--uid \(state.uid) --yes; then: "#],
+            commands: ["delete cluster demo --uid", "update cluster demo --recover"]
+        ) { shell in
+            while shell.clock.context.randomHex(8) != (try shell.uid) {}
+            let copy = try FolderCopy(of: "\(shell.folder)/state/demo")
+            await shell.expectDone("delete", "cluster", "demo", "--yes")
+            await shell.expectDone("create", "cluster", "demo", "--cloud", "local", "--assets", "/mirror", "--yes")
+            await shell.expectDone("backup", "cluster", "demo")
+            try shell.remove("state/demo")
+            try FileManager.default.createDirectory(atPath: "\(shell.folder)/state/demo", withIntermediateDirectories: false)
+            try copy.write(to: "\(shell.folder)/state/demo")
+            return ["update", "cluster", "demo", "--yes"]
+        },
+        Situation(
+            testDescription: "the only backup is of an earlier cluster of the name", sources: ["restore it beside this one: "],
+            commands: ["restore cluster demo-old --from demo --backup"], end: .healthy(["demo", "demo-old"])
+        ) { shell in
+            while shell.clock.context.randomHex(8) != (try shell.uid) {}
+            await shell.expectDone("backup", "cluster", "demo")
+            await shell.expectDone("delete", "cluster", "demo", "--yes")
+            await shell.expectDone("create", "cluster", "demo", "--cloud", "local", "--assets", "/mirror", "--yes")
+            return ["restore", "cluster", "demo", "--yes"]
+        },
         // MARK: Keys and authorities
         Situation(
             testDescription: "the authorities have ended",

@@ -141,7 +141,9 @@ import Testing
             #expect(shell.world.changes.all.isEmpty)
             #expect(try String(contentsOfFile: "\(folder)/state/demo/state.json", encoding: .utf8) == before)
             #expect(
-                try FileManager.default.contentsOfDirectory(atPath: "\(folder)/state").sorted() == [".gitignore", ".slipway-store", "demo"])
+                try FileManager.default.contentsOfDirectory(atPath: "\(folder)/state").sorted() == [
+                    ".gitignore", ".keepers", ".slipway-store", "demo",
+                ])
             #expect(try Data(contentsOf: URL(fileURLWithPath: "\(folder)/kube/config")) == kubeconfig)
             #expect(await shell.run("validate", "cluster", "demo").code == 0)
         }

@@ -77,6 +77,11 @@ import Testing
     }
 
     /// However many machines: what is the same for all is said once, and what differs is seen.
+    @Test func manyMachinesAreListedByTheirNumbers() {
+        let machines = (Array(1...13) + [20, 22, 23]).map { "demo-nodes-a-\($0)" }
+        #expect(MachineNames(cluster: "demo").list(machines) == "numbers 1-13, 20, 22-23")
+    }
+
     @Test func twoHundredWorkersFitAScreen() async throws {
         try await Shell.with { shell in
             let create = [

@@ -18,8 +18,12 @@ public struct Plan: Codable, Sendable, Equatable {
     public var warnings: [String]
     /// What the user may want to know of how it will go.
     public var notes: [String]?
-    /// True of one that comes first because not all could be looked at: what else there is to do is planned once it is done.
-    public var isFirstPart: Bool?
+    /// True if the command continues with another plan. Plans that earlier releases saved have this without `deferrals`.
+    public private(set) var isFirstPart: Bool?
+    /// Why the rest can't be planned yet. Nil if this plan is complete.
+    public private(set) var deferrals: [Deferral]?
+    /// Set only in the preview of a command that continues after this plan.
+    public var forecast: Forecast?
     /// True where volumes on machines' own disks may go with them.
     public var deletesVolumes: Bool?
     /// True where it leaves machines as they are that differ from the spec: those take a rolling update.
@@ -31,12 +35,13 @@ public struct Plan: Codable, Sendable, Equatable {
 
     private enum CodingKeys: String, CodingKey {
         case formatVersion, intent, cluster, steps, tokens, warnings, notes, deletesVolumes, needsRoll, givesHostsBack, networkSummary
+        case deferrals, forecast
         case isFirstPart = "opensTheWay"
     }
 
     public init(
         intent: Intent, cluster: ClusterIdentity, steps: [Step], tokens: [TokenGrant] = [], warnings: [String] = [],
-        notes: [String]? = nil, isFirstPart: Bool? = nil, deletesVolumes: Bool? = nil, needsRoll: Bool = false,
+        notes: [String]? = nil, deferrals: [Deferral] = [], deletesVolumes: Bool? = nil, needsRoll: Bool = false,
         givesHostsBack: Bool = false, networkSummary: String? = nil
     ) {
         self.intent = intent
@@ -45,14 +50,20 @@ public struct Plan: Codable, Sendable, Equatable {
         self.tokens = tokens
         self.warnings = warnings
         self.notes = notes
-        self.isFirstPart = isFirstPart
+        isFirstPart = deferrals.isEmpty ? nil : true
+        self.deferrals = deferrals.isEmpty ? nil : deferrals
         self.deletesVolumes = deletesVolumes
         self.needsRoll = needsRoll ? true : nil
         self.givesHostsBack = givesHostsBack ? true : nil
         self.networkSummary = networkSummary
     }
 
+    /// The plan that the current task is applying.
+    @TaskLocal public static var running: Plan?
+
     public var isEmpty: Bool { steps.isEmpty }
+
+    public func isDeferred(by reason: Deferral) -> Bool { deferrals?.contains(reason) == true }
 
     /// The machines that it makes, in its order.
     public var newMachines: [MachineDesign] {

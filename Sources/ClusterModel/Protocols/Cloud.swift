@@ -177,6 +177,8 @@ public enum Tag {
     public static let etcdMark = "slipway.dev/etcd"
     /// On the network, once keys were exchanged: `SecretsMark` of the latest. Machines that no longer let an older key in cannot tell it.
     public static let secrets = "slipway.dev/secrets"
+    /// On the network: the serial of the state when a changed spec was last applied.
+    public static let appliedSerial = "slipway.dev/applied-serial"
 }
 
 public struct NetworkRequest: Codable, Sendable, Equatable {

@@ -180,6 +180,21 @@ extension ClusterState {
         machines.values.filter { $0.role == .controlPlane }.compactMap(\.version).min()
     }
 
+    /// The newest release on any node, as long as none of them has the spec's release. Nil once one has it.
+    public var releaseBeforeUpgrade: KubernetesVersion? {
+        let versions = machines.values.filter(\.isNode).map(\.version)
+        return versions.contains(nil) ? nil : versions.compactMap(\.self).max()
+    }
+
+    /// The spec that the network is built for. A load balancer sends nothing to a zone that it lacks, so the network keeps a zone
+    /// until its last control plane machine is gone.
+    public func networkSpec(_ spec: ClusterSpec) -> ClusterSpec {
+        var spec = spec
+        let occupied = Set(machines.values.filter { $0.role == .controlPlane && $0.providerID != nil }.map(\.zone))
+        spec.controlPlane.zones += occupied.subtracting(spec.controlPlane.zones).sorted()
+        return spec
+    }
+
     /// Whether some machine does not serve with the spec's release yet.
     public var isBetweenReleases: Bool { machines.values.contains { $0.version != nil || $0.isUpgrading == true } }
 

@@ -47,6 +47,8 @@ public struct SlipwayError: Error, Sendable {
     public var lacksCapacity = false
     /// True if a new binary doesn't run with its flags. A machine that was created for that release can never serve.
     public var isIncompatibleRelease = false
+    /// True if a step found that the cluster has changed since it was planned. A new plan may succeed.
+    public var isStalePlan = false
 
     public init(
         _ code: Code, at address: Address? = nil, doing: String, cause: String, hint: String? = nil, log: [String] = [],

@@ -10,6 +10,11 @@ public struct DrainOptions: Codable, Sendable, Equatable {
     public var deletesVolumes: Bool?
     /// Its pods run again elsewhere before the drain is done. Nil: nobody waits for them.
     public var awaitsPods: Bool?
+    /// For a machine that is changed in place: `validate-node` waits for the evicted pods, because a full cluster has no room for them
+    /// until the node is back.
+    public var awaitsPodsOnReturn: Bool?
+    /// Delete pods that still can't be evicted when the timeout expires.
+    public var isForced: Bool?
 
     public init(
         timeout: Seconds = UpdateSpec().drainTimeout, deletesEmptyDirData: Bool = false, deletesUnmanagedPods: Bool = false,

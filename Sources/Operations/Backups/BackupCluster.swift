@@ -20,14 +20,14 @@ public struct BackupCluster: Sendable {
                 .refused, at: Address(.cluster, name), doing: "creating a backup", cause: "the cluster has not been created yet",
                 hint: "create it with: slipway update cluster \(name) --yes")
         }
-        let machines = try await ControlPlaneMachines(state, secrets: secrets, context: context)
+        let machines = try await ControlPlaneMachines(admitting: state, secrets: secrets, context: context)
         let snapshot = try await snapshot(machines)
         let shelf = BackupShelf(name, in: context.store)
         let record = BackupRecord(
             id: snapshot.id, cluster: state.identity, lineage: state.lineage, machine: snapshot.machine,
             size: try await machines.backups()[snapshot.id]?.first { $0.machine == snapshot.machine }?.size ?? 0,
             partSize: BackupShelf.partSize,
-            sha256: try await machines.digest(of: snapshot.id, on: snapshot.machine), desired: state.desired, highWater: state.highWater)
+            sha256: try await machines.digest(of: snapshot.id, on: snapshot.machine), desired: state.specOfData, highWater: state.highWater)
         let key = BackupKey(try ClusterSecrets(decoding: secrets))
         try await shelf.save(record, secrets: sealed, key: key) { part in
             try await RunContext.waiting { try await machines.read(record.id, part: part, size: record.partSize, on: record.machine) }
@@ -70,6 +70,8 @@ public struct BackupSummary: Codable, Sendable, Equatable {
     public var size: Int
     /// Machines, and the store's folder.
     public var places: [String]
+    /// The uid of the cluster that it was taken from, if that is an earlier one of the same name.
+    public var earlierCluster: String?
 }
 
 extension Inspect {
@@ -78,9 +80,10 @@ extension Inspect {
         let state = try await context.store.readState(name)
         let shelf = BackupShelf(name, in: context.store)
         var found: [String: BackupSummary] = [:]
-        for record in try await shelf.records(uid: state?.uid) {
+        for record in try await shelf.records(uid: nil) {
             found[record.id] = BackupSummary(
-                id: record.id, taken: BackupID.date(record.id), size: record.size, places: [record.sent ?? shelf.files.location])
+                id: record.id, taken: BackupID.date(record.id), size: record.size, places: [record.sent ?? shelf.files.location],
+                earlierCluster: state.map { $0.uid != record.cluster.uid } == true ? record.cluster.uid : nil)
         }
         if let state {
             func add(_ id: String, _ size: Int, _ places: [String]) {
@@ -97,6 +100,8 @@ extension Inspect {
         } else if found.isEmpty {
             _ = try await context.recoveredState(of: name)
         }
-        return found.values.sorted { BackupID.isOlder($0.id, than: $1.id) }
+        // Revisions of different clusters can't be compared.
+        let earlier = found.values.filter { $0.earlierCluster != nil }.sorted { $0.id < $1.id }
+        return earlier + found.values.filter { $0.earlierCluster == nil }.sorted { BackupID.isOlder($0.id, than: $1.id) }
     }
 }

@@ -53,3 +53,12 @@ extension [BackupRecord] {
         return filter { $0.cluster == latest }.max { BackupID.isOlder($0.id, than: $1.id) }
     }
 }
+
+extension ClusterState {
+    /// The spec for a backup. It names the release that wrote the data, so that a restore is never an upgrade.
+    var specOfData: Cluster {
+        var cluster = desired
+        cluster.spec.kubernetesVersion = releaseBeforeUpgrade ?? desired.spec.kubernetesVersion
+        return cluster
+    }
+}

@@ -70,6 +70,15 @@ struct BackupShelf: Sendable {
         try await files.write(path(record.id, Self.recordName), [UInt8](try encoder.encode(record)) + [UInt8(ascii: "\n")])
     }
 
+    /// Replaces the secrets beside each of the cluster's backups with the current ones, which open all of them. Otherwise a cluster that
+    /// is restored after its deletion would get back keys that were rotated, or secrets that no key opens any more.
+    func refreshSecrets(of cluster: ClusterIdentity, from store: any StateStore) async throws {
+        guard let sealed = try await store.sealedSecrets(cluster.name) else { return }
+        _ = try await records(uid: cluster.uid).concurrentMap { record in
+            if try await secrets(of: record) != sealed { try await files.write(path(record.id, Self.secretsName), sealed) }
+        }
+    }
+
     func secrets(of record: BackupRecord) async throws -> [UInt8]? { try await files.read(path(record.id, Self.secretsName)) }
 
     /// The copy as a file that nobody else sees, and that is gone with this process.

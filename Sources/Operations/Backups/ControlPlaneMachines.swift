@@ -2,6 +2,7 @@ import Bootstrap
 import ClusterModel
 import Crypto
 import Drivers
+import PKI
 import StateStore
 
 /// The machines of a control plane, asked one by one and without the API, which may be gone.
@@ -10,16 +11,27 @@ struct ControlPlaneMachines: Sendable {
     /// Those that their cloud has, and that do not run. One whose making was never noted was given nothing yet.
     let stopped: [String]
     private let clients: ClusterClients
+    private let seen: CloudObservation
 
     /// - Parameter secrets: of the cluster; nobody answers without them.
     init(_ state: ClusterState, secrets: [String: Secret]?, context: OperationContext) async throws {
         let infrastructure = try context.infrastructure(state.place)
         clients = ClusterClients(infrastructure, secrets: secrets, run: context.run)
         let seen = try await infrastructure.cloud.observe(state.identity)
+        self.seen = seen
         self.state = state.refreshed(by: seen)
         stopped = seen.machines.filter {
             $0.role == .controlPlane && $0.status == .stopped && state.machines[$0.name]?.providerID != nil
         }.map(\.name)
+    }
+
+    /// The same for a backup or a restore, which an older copy of the store may not make.
+    init(admitting state: ClusterState, secrets: [String: Secret]?, context: OperationContext) async throws {
+        try await self.init(state, secrets: secrets, context: context)
+        // A backup holds no lock, so another command may have moved on since the caller read the store.
+        let current = try await context.store.readState(state.name) ?? state
+        let mark = try await context.store.readSecrets(state.name).map { try ClusterSecrets(decoding: $0).mark }
+        try await Admission(context).check(current, secrets: mark, seen: Observation(cloud: seen), in: clients.infrastructure.cloud)
     }
 
     /// What each prints that answers, by name, all at once.

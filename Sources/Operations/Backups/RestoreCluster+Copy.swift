@@ -16,7 +16,11 @@ extension RestoreCluster {
 
     func original(_ source: String, _ wanted: String?) async throws -> Original {
         let shelf = BackupShelf(source, in: context.store)
-        let records = try await shelf.records(uid: nil)
+        // Without --backup, the name means the cluster that has it now, not an earlier one.
+        let state = try? await context.store.readState(source)
+        let isPreviewed = try await context.isOnlyPreviewed(state)
+        let uid = wanted != nil || isPreviewed ? nil : state?.uid
+        let records = try await shelf.records(uid: uid)
         guard let record = records.chosen(wanted), let sealed = try await shelf.secrets(of: record)
         else {
             var error = missing(wanted, of: source, known: records.map(\.id))
@@ -71,12 +75,15 @@ extension RestoreCluster {
     }
 }
 
-extension OperationContext {
-    /// Writes a copy's Secrets again: from then on they cannot be read with the original's key.
-    func rewriteSecrets(in session: any StateSession) async throws {
+extension ClusterSession {
+    /// Ends a restore once the cluster matches its spec, and removes what the backup brought back of earlier keys.
+    func finishRestore() async throws {
         let state = try await session.known()
-        let infrastructure = try self.infrastructure(state.place)
-        let clients = ClusterClients(infrastructure, secrets: try await session.secrets(), run: run)
-        try await clients.closing { try await clients.api.access(state).rewriteSecrets() }
+        guard let note = state.restoring else { return }
+        let access = try await clusterAccess(state)
+        if try await secretsCache.secrets().generation > 0 || note.from != nil { try await access.forgetPublishedAuthorities() }
+        // From then on, the original's key no longer reads a copy's Secrets.
+        if note.from != nil { try await access.rewriteSecrets() }
+        try await session.record(.restoring(nil))
     }
 }

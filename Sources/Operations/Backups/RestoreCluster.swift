@@ -24,7 +24,9 @@ public struct RestoreCluster: Sendable {
     ) async throws -> [OperationResult] {
         let original: Original? = if let source { try await original(source, wanted) } else { try await begunOriginal(of: name, wanted) }
         let brought = try original == nil ? wanted.flatMap { BackupID.date($0) == nil ? try Self.file($0) : nil } : nil
-        if context.recovery == nil, try await context.store.readState(name) == nil {
+        if context.recovery == nil, original == nil, try await context.isOnlyPreviewed(try await context.store.readState(name)) {
+            try await recreate(name, wanted, yes: yes)
+        } else if context.recovery == nil, try await context.store.readState(name) == nil {
             if let original { try await begin(name, as: original, yes: yes) } else { try await recreate(name, wanted, yes: yes) }
         }
         _ = try await context.recoveredState(of: name)
@@ -32,12 +34,10 @@ public struct RestoreCluster: Sendable {
             var context = context
             let state = try await session.known()
             let secrets = try await context.store.readSecrets(name)
-            let machines = try await ControlPlaneMachines(state, secrets: secrets, context: context)
+            let machines = try await ControlPlaneMachines(admitting: state, secrets: secrets, context: context)
             // The other members, and what else does not run. Which nodes the backup brought back shows only then.
             var run = PlanRun(
-                operation: "restore",
-                planners: [{ open, desired, _ in try await open.plan(desired, intent: .restore) }],
-                acceptingLosses: "slipway update cluster \(name) --yes", finishesRestore: true)
+                command: .restore, planners: [{ open, desired, _ in try await open.plan(desired, intent: .restore) }])
             let progress = try await RestoreProgress(state.restoring, asked: original?.record.id ?? brought?.id ?? wanted, machines)
             var found: Found?
             if case .inPlace(let note) = progress {
@@ -53,6 +53,9 @@ public struct RestoreCluster: Sendable {
                 run.planners.insert(
                     { open, desired, _ in try await open.plan(desired) { try Planner.restore($0, backup: source.id, on: source.machine) } },
                     at: 0)
+                run.unplanned = [Deferral.restore.explanation]
+                // The last phase also applies what is pending in the spec, such as a smaller pool.
+                run.laterRoll = .separateRun(.restore) { open, desired, _ in try await open.plan(desired, intent: .restore) }
                 found = source
             }
             let results = try await context.execute(run, in: session, yes: yes, preview: preview)
@@ -97,7 +100,16 @@ public struct RestoreCluster: Sendable {
         }
         let all = known()
         guard let id = chosen ?? all.last, snapshots[id] != nil || all.contains(id) else {
-            throw missing(chosen, of: state.name, known: all)
+            var error = missing(chosen, of: state.name, known: all)
+            let earlier = try await shelf.records(uid: nil).filter { $0.cluster.uid != state.uid }
+            if let record = earlier.chosen(chosen) {
+                error.cause =
+                    "backup \(record.id) belongs to an earlier cluster of this name (\(record.cluster.uid)), and "
+                    + (all.isEmpty ? "this one has none" : "not to this one")
+                error.hint =
+                    "restore it beside this one: slipway restore cluster \(state.name)-old --from \(state.name) --backup \(record.id)"
+            }
+            throw error
         }
         var found: Found
         if let holders = snapshots[id]?.map(\.machine), let first = holders.first {
@@ -206,6 +218,11 @@ public struct RestoreCluster: Sendable {
         var state = ClusterState(lineage: record.lineage, uid: record.cluster.uid, desired: record.desired)
         // Nodes of the machines that it had come back with its data.
         state.highWater = record.highWater
+        if try await context.store.readState(name) != nil {
+            try await context.locked(name, "restore") { session in
+                if try await context.isOnlyPreviewed(await session.state) { try await session.remove() }
+            }
+        }
         try await begin(state, secrets: secrets, imagesOf: name)
         context.say("began cluster \(name) again from backup \(record.id)")
     }

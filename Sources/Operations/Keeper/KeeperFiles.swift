@@ -16,6 +16,8 @@ struct KeeperFiles: Sendable {
         /// By commands that want the keeper's lock. A change of its content is the request, so no clocks are compared and nothing is
         /// left to tidy up.
         case request
+        /// By commands that have the cluster's lock. It is here because a keeper may read only its own folders.
+        case notes = "notes.json"
     }
 
     private struct Document<Body: Codable>: Codable {
@@ -61,12 +63,18 @@ struct KeeperFiles: Sendable {
     }
 
     func pause(until end: Date, uid: String) async throws { try await write(end, .pause, uid: uid) }
+    func notes(uid: String) async throws -> ClusterNotes? { try await read(ClusterNotes.self, .notes, uid: uid) }
+
+    func save(_ notes: ClusterNotes, uid: String) async throws { try await write(notes, .notes, uid: uid) }
+
+    func removeNotes() async throws { try await files.remove([path(.notes)]) }
+
     func resume() async throws { try await files.remove([path(.pause)]) }
 
     func request() async throws -> [UInt8] { try await files.read(path(.request)) ?? [] }
     func request(_ token: String) async throws { try await files.write(path(.request), Array("\(token)\n".utf8)) }
 
-    /// Writes nothing for a cluster that never had a keeper.
+    /// Writes nothing if there are no files.
     func removeAll() async throws {
         let there: [String] = try await files.list(cluster)
         try await files.remove(File.allCases.map { path($0) }.filter { there.contains($0) })

@@ -193,7 +193,8 @@ final class KeptCluster: Sendable {
         scaler.begin(repair)
         let planner: PlanRun.PlanMaker = { open, desired, _ in
             let plan = try await open.plan(desired, for: repair, failedHosts: history.failedHosts ?? [])
-            try await open.refuseLosses(plan, accepting: "slipway reconcile cluster \(self.name) --yes")
+            // Checked here as well, so that a refused repair leaves no event and no machine names in the history.
+            try await open.refuseLosses(plan, accepting: CommandKind.keeper(repair.kind).commandAcceptingLosses(on: self.name))
             let made = repair.made
             repair.made += plan.newMachines.map(\.name).filter { !made.contains($0) }
             history.apply(repair, at: self.now)
@@ -205,7 +206,7 @@ final class KeptCluster: Sendable {
         var outcome = KeeperBoard.Outcome.done
         var detail = "done: \(repair.title)"
         do {
-            let run = PlanRun(operation: "serve", planners: [planner], storesSpec: false, checksCloud: repair.kind != .shrink)
+            let run = PlanRun(command: .keeper(repair.kind), planners: [planner])
             _ = try await context.execute(run, in: session, yes: true, preview: { _ in })
             history.finish(repair)
             let serving = repair.kind == .stopped ? repair.machines : repair.made

@@ -34,7 +34,8 @@ public struct RecoverCluster: Sendable {
         if !isLost, try await !isOlder(name) { return }
         try await context.locked(name, "recover") { session in
             guard let state = await session.state else { return try await recoverState(of: name, spec: spec, into: session) }
-            guard let secrets = try await session.secrets() else { return try await recoverSecrets(of: state, into: session) }
+            let secrets = try await session.secrets()
+            if secrets == nil, state.livesBySecrets { return try await recoverSecrets(of: state, into: session) }
             // Somebody else may have done it while this one waited for the lock.
             guard await isOlder(state, secrets) else { return }
             try await recoverState(of: name, spec: spec, after: state, into: session)
@@ -42,20 +43,20 @@ public struct RecoverCluster: Sendable {
     }
 
     private func isOlder(_ name: String) async throws -> Bool {
-        guard let state = try await context.store.readState(name), let secrets = try? await context.store.readSecrets(name) else {
-            return false
-        }
+        guard let state = try await context.store.readState(name) else { return false }
+        let secrets = try? await context.store.readSecrets(name)
+        // A copy from before the first run has no secrets yet.
+        guard secrets != nil || !state.livesBySecrets else { return false }
         return await isOlder(state, secrets)
     }
 
     /// Whether the cluster has something that came after this. False where it cannot be asked: whoever needs it is told why.
-    private func isOlder(_ state: ClusterState, _ secrets: [String: Secret]) async -> Bool {
-        guard !state.deleting, state.movingTo == nil, let infrastructure = try? context.infrastructure(state.place),
-            let mark = try? ClusterSecrets(decoding: secrets).mark
-        else { return false }
+    private func isOlder(_ state: ClusterState, _ secrets: [String: Secret]?) async -> Bool {
+        guard !state.deleting, state.movingTo == nil, let infrastructure = try? context.infrastructure(state.place) else { return false }
+        let mark = try? secrets.map { try ClusterSecrets(decoding: $0).mark }
         let clients = ClusterClients(infrastructure, secrets: secrets, run: context.run)
         guard let seen = try? await clients.closing(after: { try await clients.observe(state) }) else { return false }
-        return (try? StepsBack.check(state, secrets: mark, seen: seen)) == nil
+        return (try? await Admission(context).checkAge(state, secrets: mark, seen: seen)) == nil
     }
 
     private func isLost(_ name: String) async throws -> Bool {
@@ -94,15 +95,21 @@ public struct RecoverCluster: Sendable {
         let kit = newest(asked.answers)
         // A state that is here says what no control plane is left to say.
         let isAlone = old != nil && !asked.seen.machines.contains { $0.role == .controlPlane }
+        let hasOlderSpec = if let old { try await Admission(context).hasOlderSpec(old, seen: asked.seen) } else { false }
         if kit == nil, !isAlone {
-            try refuse(cluster, asked, on: infrastructure.cloud, spec: spec ?? old?.desired, hasSecrets: stored != nil)
+            try refuse(
+                cluster, asked, on: infrastructure.cloud, spec: spec ?? (hasOlderSpec ? nil : old?.desired), hasSecrets: stored != nil)
         }
-        let isKitLater = kit.map { $0.serial > old?.serial ?? -1 } ?? false
+        // Edits that were never applied may have raised the older copy's serial above the kit's.
+        let isKitLater = kit.map { hasOlderSpec || $0.serial > old?.serial ?? -1 } ?? false
+        let given = hasOlderSpec ? old.flatMap { spec?.resolved(as: $0.desired) } : old == nil ? spec : nil
         guard var secrets = try newestSecrets(asked.answers, stored, prefersKits: old != nil && isKitLater),
-            let desired = isKitLater ? kit?.desired : old?.desired ?? spec
+            var desired = isKitLater ? kit?.desired : given ?? old?.desired
         else {
             throw SlipwayError(.bug, doing: "rebuilding the state", cause: "there are neither secrets nor a spec")
         }
+        let isSpecLost = hasOlderSpec && !isKitLater && given == nil
+        if isSpecLost, asked.seen.network?.tags[Tag.deletionProtection] == "true" { desired.spec.deletionProtection = true }
         guard desired.spec.kubernetesVersion != nil else {
             throw SlipwayError(
                 .refused, at: Address(.cluster, name), doing: "recovering the cluster",
@@ -116,7 +123,8 @@ public struct RecoverCluster: Sendable {
         }
         var rebuilt = try StateRebuild(
             cluster, lineage: old?.lineage ?? kit?.lineage ?? UUID().uuidString.lowercased(),
-            serial: max(kit?.serial ?? 0, old?.serial ?? 0) + Self.serialsLeftOut, desired: desired, cloud: asked.seen)
+            serial: max(kit?.serial ?? 0, old?.serial ?? 0, asked.seen.appliedSerial ?? 0) + Self.serialsLeftOut, desired: desired,
+            cloud: asked.seen)
         let remark = try await addLost(to: &rebuilt, infrastructure: infrastructure, secrets: &secrets, asked)
         if remark != nil, let strict = place.strict {
             // Only its node tells of a machine whose host is silent. Without the API, a look that forgives no silence has to pass.
@@ -133,11 +141,13 @@ public struct RecoverCluster: Sendable {
         // Its tags were found there.
         state.account = try await infrastructure.cloud.account()
         context.sayIfCreated(try await session.rebuild(state, secrets: secrets.encoded()))
+        try await ClusterNotes.update(for: state, in: context.store) { $0.appliedSerial = asked.seen.appliedSerial ?? 0 }
         var text = "rebuilt the state of cluster \(name): \(rebuilt.state.machines.count) machines by their tags"
         let taken = [isKitLater ? "the spec" : nil, stored?.versionID == secrets.versionID ? nil : "the secrets"].compactMap(\.self).joined(
             separator: " and ")
         if !taken.isEmpty { text += ", \(taken) from its control plane" }
-        if !isKitLater { text += ", the spec as \(old == nil ? "given" : "it was stored")" }
+        if !isKitLater { text += ", the spec as \(given == nil ? "it was stored" : "given")" }
+        if isSpecLost { text += "; a newer spec was applied and is lost, so check the next plan before you apply it" }
         if !rebuilt.lost.isEmpty { text += "; gone from the cloud, and to be replaced by update: \(rebuilt.lost.joined(separator: ", "))" }
         let rotation = secrets.rotation == nil ? nil : "a key rotation was under way: slipway rotate cluster \(name) --yes finishes it"
         await say([text] + rebuilt.remarks + [remark, rotation].compactMap(\.self), log: session)

@@ -13,7 +13,7 @@ extension Planner {
         var plan: Plan
         if repair.kind == .hung, let hung = repair.machines.first(where: { input.state.machines[$0] != nil }) {
             // One that has come back, maybe by a person's work, is worth more than a successor that never served.
-            let isBack = input.state.machines[hung].map { MachineHealth.isReady($0, input: input) } == true
+            let isBack = input.state.machines[hung].map { MachineSituation($0.design, input: input).isReady } == true
             let unproven = repair.made.first { input.state.machines[$0]?.isNew == true }
             plan = try roll(input, .machine(isBack ? unproven ?? hung : hung))
         } else if repair.kind.scales {

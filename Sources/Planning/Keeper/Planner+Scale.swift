@@ -34,6 +34,7 @@ extension Planner {
         let unneeded = Set(change.machines.filter { input.state.machines[$0] != nil })
         let present = input.desired.spec.pools[index].count
         input.unneeded = unneeded
+
         input.drain.timeout = min(longestDrain, input.desired.spec.pools[index].update.drainTimeout)
         var size: Int = max(present, change.size ?? 0) - unneeded.count
         if change.kind == .grow, !input.desired.spec.cloud.provider.traits.makesMachines {

@@ -83,6 +83,12 @@ struct ControlPlaneRoster: Equatable {
                 ranges.handOn(victim.podCIDR, by: isDead(machine) ? .lost : .replaced)
             }
         }
+        let superseded = left.filter { input.isSuperseded($0, by: [spec.instanceType]) }
+        left.removeAll(where: superseded.contains)
+        for entry in superseded where scope.removes {
+            dead.append(retirement(entry, Reason("instanceType", old: entry.instanceType, new: spec.instanceType)))
+            ranges.handOn(entry.podCIDR, by: .lost)
+        }
         if !scope.removes {
             // Etcd counts on a member, with or without a node.
             left.removeAll { entry in
@@ -106,7 +112,10 @@ struct ControlPlaneRoster: Equatable {
         let lacking = max(0, spec.count - left.count)
         if scope.removes, lacking > names.room { isFirstPart = true }
         for _ in 0..<min(names.room, scope == .repair ? min(lost.count, lacking) : lacking) {
-            added.append(try names.next(ranges: &ranges))
+            var design = try names.next(ranges: &ranges)
+            // Only a roll starts an upgrade. Once it has begun, an older etcd may no longer be able to join.
+            if case .roll = scope {} else if input.state.etcd.isInitialised { design.version = input.state.releaseBeforeUpgrade }
+            added.append(design)
         }
 
         outdated = left.compactMap { entry in
@@ -143,8 +152,9 @@ struct ControlPlaneRoster: Equatable {
             }
             let isDead = isDead(old)
             if isDead { ranges.handOn(entry.podCIDR, by: .lost) }
+            let zone = names.zone(replacing: entry, input: input)
             var design = try names.next(
-                zone: spec.zones.contains(entry.zone) ? entry.zone : nil, after: isDead ? .lost : .replaced, ranges: &ranges)
+                zone: zone, after: isDead ? .lost : .replaced, ranges: &ranges)
             design.replaces = entry.name
             if isDead {
                 kept.removeAll { $0.name == entry.name }
@@ -153,10 +163,11 @@ struct ControlPlaneRoster: Equatable {
             } else {
                 swaps.append(Swap(old: old, new: design, style: .surge))
                 ranges.handOn(entry.podCIDR, by: .replaced)
-                // Nobody can do anything on it, and its successor must not wait for that.
-                if !old.isReached { kept.removeAll { $0.name == entry.name } }
+                // Its repair may never succeed, and no successor must wait for that.
+                if !old.isReached || MachineSituation(entry.design, input: input).isBroken { kept.removeAll { $0.name == entry.name } }
             }
         }
+
         let changed = Set((swaps.map(\.old) + dead).map(\.entry.name) + changes.map(\.machine.entry.name))
         outdated.removeAll { changed.contains($0.name) }
     }

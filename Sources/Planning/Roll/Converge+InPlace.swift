@@ -66,6 +66,7 @@ extension Converge {
             var options = input.drain.options(pool)
             // Its disk stays.
             options.deletesVolumes = true
+            if !isControlPlane, input.drain.skipsPodWait != true { options.awaitsPodsOnReturn = true }
             before = [builder.add(node, .cluster(.cordonNode), after: before, takes: takes, guards: guards, reason: reason)]
             before = [builder.add(node, .cluster(.drainNode(options: options)), after: before, reason: reason)]
             var services = stoppable(services, on: change.machine)

@@ -4,7 +4,7 @@ extension Converge {
     /// Adds what removes machines, and what replaces them, around the steps that bring the new ones.
     mutating func planRosters() throws {
         for roster in rosters {
-            let settled = (roster.kept + roster.added).filter { !isSick($0.name) }.compactMap { lastStep(of: $0.name) }
+            let settled = (roster.kept + roster.added).filter { !isBroken($0.name) }.compactMap { lastStep(of: $0.name) }
             for machine in roster.lost + roster.leaving.filter(goesAtOnce) { retire(machine, roster: roster) }
             planSucceeded(roster, after: settled)
             planSwaps(roster, after: settled + controlPlaneChanged)
@@ -29,20 +29,11 @@ extension Converge {
         return builder.contains(id) ? id : nil
     }
 
-    /// Its node was open to pods once.
-    private func wasAdmitted(_ machine: String) -> Bool {
-        input.seen.nodes[machine].map { !$0.taints.contains(NodeDesign.startupTaint) } ?? false
-    }
-
-    /// It served, and does not answer or is not ready now. What is done about it may never end, so no other machine waits for that.
-    private func isSick(_ machine: String) -> Bool {
-        guard let situation = situations[machine], situation.record?.status == .running, wasAdmitted(machine) else { return false }
-        return situation.unreachable != nil || input.seen.nodes[machine]?.isReady != true
-    }
+    private func isBroken(_ machine: String) -> Bool { situations[machine]?.isBroken == true }
 
     /// It is still to serve for the first time, or again: an earlier run may have made it.
     private func isArriving(_ machine: String) -> Bool {
-        situations[machine].map { $0.needsCreation || $0.needsStart || !wasAdmitted(machine) } ?? false
+        situations[machine].map { $0.needsCreation || $0.needsStart || $0.node?.isAdmitted != true } ?? false
     }
 
     // MARK: Without a replacement
@@ -58,7 +49,7 @@ extension Converge {
     private mutating func planSucceeded(_ roster: PoolRoster, after settled: [String]) {
         for (index, machine) in succeeded(roster).enumerated() {
             retire(
-                machine, roster: roster, awaitsPods: true, after: settled,
+                machine, roster: roster, after: settled,
                 gives: index < roster.budget?.surge ?? 0 ? [.surge(pool: roster.pool)] : [])
         }
     }
@@ -66,13 +57,16 @@ extension Converge {
     /// The others go last, one of each pool at a time: whatever serves in their place, in whichever pool, does so by then.
     private mutating func planLeaving() {
         var arrived = rosters.flatMap(\.machines).filter { isArriving($0.name) }.compactMap { lastStep(of: $0.name) }
-        // One that an upgrade has taken out of service is not sick: it comes back before another one goes.
+        // One that an upgrade has taken out of service is not broken: it comes back before another one goes.
         arrived += validationsOfUnfinishedWorkers()
         for roster in rosters {
             let planned = Set(succeeded(roster).map(\.entry.name))
             let leaving = roster.leaving.filter { !goesAtOnce($0) && !planned.contains($0.entry.name) }
             guard let first = leaving.first else { continue }
-            var before = arrived + roster.machines.filter { !isSick($0.name) }.compactMap { lastStep(of: $0.name) }
+            var before = arrived + roster.machines.filter { !isBroken($0.name) }.compactMap { lastStep(of: $0.name) }
+            // A drain beside that of a replaced machine could evict the last ready pod of an application.
+            before += (planned.sorted() + roster.swaps.map(\.old.entry.name)).map { Step.id(Address(.machine, $0), .deleteMachine) }
+            before += roster.changes.map { Step.id(Address(.node, $0.machine.entry.name), .validateNode) }
             // All come after the first one: each after each new machine would be too much of a plan.
             let begun = before.isEmpty ? [] : [beginning(of: first)]
             for machine in leaving {
@@ -126,7 +120,7 @@ extension Converge {
                     step.takes = [.surge(pool: roster.pool)]
                 }
                 retire(
-                    swap.old, roster: roster, isTainted: true, awaitsPods: true, after: proven, tainted: released,
+                    swap.old, roster: roster, isTainted: true, after: proven, tainted: released,
                     gives: [.surge(pool: roster.pool)])
             case .unavailable:
                 let gone = retire(
@@ -154,10 +148,10 @@ extension Converge {
     // MARK: One machine
 
     /// A route goes only after its Node is gone, a Node only after its kubelet is stopped.
-    /// - Parameter awaitsPods: whether there is a machine in its place by now, so that its pods can run again before it goes.
+
     @discardableResult
     private mutating func retire(
-        _ machine: Retirement, roster: PoolRoster, isTainted: Bool = false, awaitsPods: Bool = false, after: [String] = [],
+        _ machine: Retirement, roster: PoolRoster, isTainted: Bool = false, after: [String] = [],
         tainted: [String] = [], takes: [Token] = [], gives: [Token] = []
     ) -> String {
         let name = machine.entry.name
@@ -180,7 +174,7 @@ extension Converge {
                 node, .cluster(.cordonNode), after: before, takes: taken(),
                 guards: pool == nil ? [] : [.poolAvailable(pool: roster.pool, least: roster.least)], reason: machine.reason)
             var options = input.drain.options(pool)
-            if awaitsPods { options.awaitsPods = true }
+            if awaitsPods(of: name, in: roster) { options.awaitsPods = true }
             let drained = builder.add(node, .cluster(.drainNode(options: options)), after: [cordoned], reason: machine.reason)
             before = [stopKubelet(of: machine, after: [drained])]
         case .hung:
@@ -197,6 +191,14 @@ extension Converge {
             : unlisted
         return builder.add(
             Address(.machine, name), .cloud(.deleteMachine), after: [routeless], gives: gives, guards: [.ownership], reason: machine.reason)
+    }
+
+    /// Every drain waits until the evicted pods run again, except where they have nowhere to go: no worker remains, or the pool allows
+    /// no surge, so that the successor comes only after this machine is gone.
+    private func awaitsPods(of machine: String, in roster: PoolRoster) -> Bool {
+        guard input.drain.skipsPodWait != true, rosters.contains(where: { !$0.kept.isEmpty || !$0.added.isEmpty || !$0.swaps.isEmpty })
+        else { return false }
+        return roster.budget?.surge != 0 || !roster.replaced.contains(machine)
     }
 
     /// Of a drained machine, before its node goes.

@@ -9,6 +9,8 @@ public struct Drain: Sendable {
         case evict([PodObservation])
         /// Delete these pods without waiting for their kubelet: they are long past their grace period.
         case forceDelete([PodObservation])
+        /// Delete these pods with their grace period, whatever their budgets say.
+        case delete([PodObservation])
         /// Look again a little later.
         case wait
         case done
@@ -47,7 +49,8 @@ public struct Drain: Sendable {
     private static let slack = 5.0
 
     private let options: DrainOptions
-    private let deadline: Date
+    private var deadline: Date
+    private var hasForced = false
     /// By uid.
     private var evictedAt: [String: Date] = [:]
     private var blocked: [String: (until: Date, reason: String, isBroken: Bool)] = [:]
@@ -68,7 +71,7 @@ public struct Drain: Sendable {
     public mutating func next(
         pods: [PodObservation], orphans: Set<String> = [], nodeIsReady: Bool = true, now: Date
     ) -> Move {
-        if let hopeless, nodeIsReady { return .stop(pod: hopeless.pod, reason: hopeless.reason) }
+        if let hopeless, nodeIsReady, options.isForced != true { return .stop(pod: hopeless.pod, reason: hopeless.reason) }
         var going: [PodObservation] = []
         var refused: [Refused] = []
         for pod in pods.sorted(by: { $0.title < $1.title }) {
@@ -91,6 +94,7 @@ public struct Drain: Sendable {
         guard !going.isEmpty else { return .done }
         let stuck = going.filter { pod in evictedAt[pod.uid].map { pod.isStuck(terminatingFor: now.timeIntervalSince($0)) } == true }
         if !stuck.isEmpty, now < deadline { return .forceDelete(stuck) }
+        if now >= deadline, options.isForced == true { return force(going, now: now) }
         guard now < deadline else {
             // Of a grace that is longer than the drain may take a dead kubelet makes nothing.
             if let silentSince, now.timeIntervalSince(silentSince) > Drain.slack { return .done }
@@ -102,6 +106,16 @@ public struct Drain: Sendable {
         }
         let due = going.filter { evictedAt[$0.uid] == nil && (blocked[$0.uid].map { $0.until <= now } ?? true) }
         return due.isEmpty ? .wait : .evict(due)
+    }
+
+    /// Deletes the pods that are left and gives them their grace period. What is still there after that goes with the machine.
+    private mutating func force(_ pods: [PodObservation], now: Date) -> Move {
+        let blockedPods = pods.filter { evictedAt[$0.uid] == nil }
+        guard !hasForced, !blockedPods.isEmpty else { return .done }
+        hasForced = true
+        deadline = now.addingTimeInterval(Double(blockedPods.map(\.gracePeriod.value).max() ?? 0) + Drain.slack)
+        for pod in blockedPods { blocked[pod.uid] = (deadline, "it is being deleted", false) }
+        return .delete(blockedPods)
     }
 
     /// What came of an eviction.

@@ -45,6 +45,16 @@ struct NameSource {
     /// How many more machines there can be. A host that moves here is not free before its old machine is gone.
     var room: Int { hosts?.count ?? .max }
 
+    /// The zone for a machine's successor: the same one, or nil for the emptiest. The successor moves if the spec no longer has the zone,
+    /// or if that evens the zones out and no volume ties its pods to the old one.
+    mutating func zone(replacing machine: MachineEntry, input: PlanningInput) -> String? {
+        guard let count = perZone[machine.zone] else { return nil }
+        let fewest = perZone.filter { !full.contains($0.key) }.values.min() ?? count
+        guard hosts == nil, count > fewest + 1, !input.seen.boundMachines.contains(machine.name) else { return machine.zone }
+        perZone[machine.zone] = count - 1
+        return nil
+    }
+
     /// - Parameters:
     ///   - zone: nil for the emptiest, the first of the spec among equals. So also for one that is full.
     ///   - predecessors: whom it may have to wait for.

@@ -67,7 +67,19 @@ struct Outdated: Equatable {
     }
 }
 
+extension PlanningInput {
+    /// Whether the machine was only requested, in a size that the spec no longer has. The cloud may have refused that size, so it isn't
+    /// requested again.
+    func isSuperseded(_ entry: MachineEntry, by instanceTypes: [String]?) -> Bool {
+        entry.providerID == nil && seen.machines[entry.name] == nil && instanceTypes?.contains(entry.instanceType) == false
+    }
+}
+
 extension RosterScope {
+    func rolls(_ entry: MachineEntry, differs: Reason?) -> Bool {
+        if case .roll(let selection) = self { selection.reason(entry, differs: differs) != nil } else { false }
+    }
+
     /// Why a machine would be rolled, whatever else is done; nil when it would not.
     func reason(_ entry: MachineEntry, differs: Reason?) -> Reason? {
         if case .roll(let selection) = self, let chosen = selection.reason(entry, differs: differs) { return chosen }

@@ -21,6 +21,8 @@ struct PoolRoster: Equatable {
     private(set) var waiting: [String] = []
     /// In the order in which they are rolled.
     private(set) var swaps: [Swap] = []
+    /// The old machines of `swaps`.
+    private(set) var replaced: Set<String> = []
     /// Machines of `kept` that are changed in place, in this order.
     private(set) var changes: [InPlaceChange] = []
     /// Whether some of the work is only planned once machines serve, or once hosts are free.
@@ -74,17 +76,19 @@ struct PoolRoster: Equatable {
             let replaced: [String] = members.compactMap(\.entry.replaces).filter { names.contains($0) }
             // Where only a roll has made them too many, a silent host that has no successor stays: it cannot be given back.
             let isOfRoll = members.count - count <= replaced.count
-            let candidates = members.filter { !isOfRoll || !Converge.isLeftAlone($0.situation) || replaced.contains($0.entry.name) }
+            let candidates = members.filter { !isOfRoll || !$0.situation.isSilentHost || replaced.contains($0.entry.name) }
             var victims: [Member] = spec?.scales == true ? Self.oneOfEachPair(in: members, scope: scope) : []
             let paired = Set(victims.map(\.entry.name))
             let unpaired = candidates.filter { !paired.contains($0.entry.name) }
             victims += Self.surplus(of: unpaired, count: max(0, count - (members.count - candidates.count)), scope: scope)
             succeeded = min(victims.count, replaced.count)
-            if let spec, scope == .update {
+            if let spec {
                 func isOfAnotherSize(_ member: Member) -> Bool { !spec.instanceTypes.contains(member.entry.instanceType) }
                 let going = Set(victims.map(\.entry.name))
-                // Fewer machines of another size are to do their work: those come first, and only a roll brings them.
-                if members.contains(where: { !going.contains($0.entry.name) && isOfAnotherSize($0) }) {
+                // Fewer machines of another size are to do their work. Those come first, and only a roll of this pool brings them.
+                if members.contains(where: {
+                    !going.contains($0.entry.name) && isOfAnotherSize($0) && !scope.rolls($0.entry, differs: $0.outdated)
+                }) {
                     waiting = victims.dropFirst(succeeded).filter { $0.serves && isOfAnotherSize($0) }.map(\.entry.name)
                     let stays = Set(waiting)
                     victims.removeAll { stays.contains($0.entry.name) }
@@ -102,6 +106,11 @@ struct PoolRoster: Equatable {
             }
         }
         members += moving
+        for member in members where input.isSuperseded(member.entry, by: spec?.instanceTypes) && scope.removes {
+            leaving.append(member.retirement(member.outdated ?? Reason("instanceType"), input))
+            ranges.handOn(member.entry.podCIDR, by: .lost)
+        }
+        members.removeAll { input.isSuperseded($0.entry, by: spec?.instanceTypes) }
         least = max(0, count - members.count { !$0.isHealthy })
         guard let spec else {
             kept = members.map(\.situation.design)
@@ -189,7 +198,7 @@ struct PoolRoster: Equatable {
         self.budget = budget
         least = max(0, count - max(budget.allowed, unhealthy))
         // A silent host is not waited for, as long as another one serves.
-        let silent = (members + chosen.map(\.0)).count { Converge.isLeftAlone($0.situation) && !$0.isHealthy }
+        let silent = (members + chosen.map(\.0)).count { $0.situation.isSilentHost && !$0.isHealthy }
         least = max(min(1, least), least - silent)
         // Those that do not serve cost nothing, and go first; of these first those that are down, which hold up DaemonSets.
         let idle = Dictionary(grouping: chosen.filter { !$0.0.serves }) { $0.0.retirement($0.1, input).isDown }
@@ -211,18 +220,19 @@ struct PoolRoster: Equatable {
                 continue
             }
             // The host that one swap frees is the spare of the next plan. A silent host cannot be given back.
-            let isSilent = Converge.isLeftAlone(member.situation)
+            let isSilent = member.situation.isSilentHost
             guard names.room > 0, !isSilent else {
                 members.append(member)
                 if !isSilent { isFirstPart = true }
                 continue
             }
-            let zone = spec.zones.contains(member.entry.zone) ? member.entry.zone : nil
+            let zone = names.zone(replacing: member.entry, input: input)
             let style = budget.style(index)
             if style == .unavailable { ranges.handOnNext(member.entry.podCIDR) }
             var design = try names.next(zone: zone, after: .replaced, ranges: &ranges)
             if style == .surge { ranges.handOn(member.entry.podCIDR, by: .replaced) }
             design.replaces = member.entry.name
+            replaced.insert(member.entry.name)
             swaps.append(Swap(old: member.retirement(reason, input), new: design, style: style))
         }
         // One that waits for a spare proves nothing of new machines.
@@ -268,7 +278,7 @@ struct PoolRoster: Equatable {
                 isCreated: member.isCreated, differs: scope.reason(member.entry, differs: member.outdated) != nil, scope: scope)
             let volume = member.hasVolume ? 1 : 0
             return (
-                isRoll ? order : volume, isRoll ? volume : order, member.serves ? 1 : 0,
+                isRoll ? order : volume, isRoll ? volume : order, member.serves && !member.isFailing ? 1 : 0,
                 -size, member.pods, isOfAll ? member.entry.ordinal : -member.entry.ordinal
             )
         }
@@ -298,6 +308,8 @@ private struct Member {
     var serves: Bool
     /// It serves when it stays.
     var isHealthy: Bool
+    /// It is broken although its node may still take pods. A silent host doesn't count, because it can't be given back.
+    var isFailing: Bool { situation.isBroken && !situation.isSilentHost }
     /// Pods that a drain would move.
     var pods: Int
     /// A persistent volume is on its disk.
@@ -306,9 +318,8 @@ private struct Member {
     init(_ entry: MachineEntry, spec: PoolSpec?, input: PlanningInput) {
         self.entry = entry
         situation = MachineSituation(entry.design, input: input)
-        let runs = situation.record?.status == .running
-        serves = runs && MachineHealth.takesPods(entry, input: input)
-        isHealthy = runs && MachineHealth.willTakePods(entry, input: input)
+        serves = situation.takesPods
+        isHealthy = situation.willTakePods
         pods = input.seen.pods[entry.name]?.count { DrainVerdict($0, options: DrainOptions()) != .leave } ?? 0
         hasVolume = input.seen.volumeMachines.contains(entry.name)
         outdated = spec.flatMap { Outdated.reason(entry, $0, input.desired.spec) }

@@ -31,7 +31,7 @@ struct Retirement: Equatable {
         condition =
             if entry.providerID == nil || situation.record?.status != .running {
                 .dead
-            } else if situation.unreachable != nil, !MachineHealth.isReady(entry, input: input) {
+            } else if situation.health == .hung {
                 .hung
             } else {
                 .alive
@@ -54,23 +54,4 @@ struct Swap: Equatable {
     var old: Retirement
     var new: MachineDesign
     var style: Style
-}
-
-enum MachineHealth {
-    /// Whether its node is there, ready and admitted.
-    static func isReady(_ entry: MachineEntry, input: PlanningInput) -> Bool {
-        guard let node = input.seen.nodes[entry.name] else { return false }
-        return node.isReady && !node.taints.contains(NodeDesign.startupTaint)
-    }
-
-    /// Whether new pods come to it now.
-    static func takesPods(_ entry: MachineEntry, input: PlanningInput) -> Bool {
-        isReady(entry, input: input) && input.seen.nodes[entry.name]?.unschedulable == false
-    }
-
-    /// Whether it takes pods, or will when what an earlier run left is taken back.
-    static func willTakePods(_ entry: MachineEntry, input: PlanningInput) -> Bool {
-        let node = input.seen.nodes[entry.name]
-        return isReady(entry, input: input) && node.map { !$0.unschedulable || $0.isMarkedByRoll } == true
-    }
 }

@@ -67,7 +67,8 @@ struct RollForecast {
                     .joined(separator: ", "))
             let turns = (number + budget.surge + budget.unavailable - 1) / (budget.surge + budget.unavailable)
             let longest = Seconds(turns * spec.update.drainTimeout.value)
-            notes.append("time: \(turns) turns of a machine's start and a drain; drains alone may take up to \(longest)")
+            notes.append(
+                "time: \(TerminalText.counted(turns, "turn")) of a machine's start and a drain; drains alone may take up to \(longest)")
         }
         if !roster.waiting.isEmpty {
             warnings.append(
@@ -112,9 +113,10 @@ struct RollForecast {
 
     private mutating func describeControlPlane(_ roster: ControlPlaneRoster, input: PlanningInput) {
         let spec = input.desired.spec.controlPlane
-        // Whatever the strategy, another release comes with a new machine wherever one can be made.
+        describeZones(roster, input: input)
+        // Whatever the strategy, what can't be changed in place comes with a new machine wherever one can be made.
         let isReplaced = roster.outdated.contains { outdated in
-            input.state.machines[outdated.name].map { $0.version != nil && !Outdated.canChangeInPlace($0, spec, input.desired.spec) }
+            input.state.machines[outdated.name].map { !Outdated.canChangeInPlace($0, spec, input.desired.spec) }
                 == true
         }
         describeOutdated(
@@ -136,6 +138,19 @@ struct RollForecast {
         for machine in roster.leaving + roster.swaps.map(\.old) + roster.changes.map(\.machine) where machine.condition == .alive {
             describePods(machine.entry.name, options: input.drain.options(nil), input: input)
         }
+    }
+
+    /// The spec's zones protect nothing until the machines are in them.
+    private mutating func describeZones(_ roster: ControlPlaneRoster, input: PlanningInput) {
+        let spec = input.desired.spec.controlPlane
+        let replaced = Set(roster.swaps.map(\.old.entry.name))
+        let machines = roster.kept.filter { !replaced.contains($0.name) } + roster.added + roster.swaps.map(\.new)
+        let zones = Set(machines.map(\.zone))
+        guard spec.hosts == nil, roster.outdated.isEmpty, machines.count == spec.count, zones.count < min(spec.count, Set(spec.zones).count)
+        else { return }
+        warnings.append(
+            "the control plane machines are only in \(zones.sorted().joined(separator: ", ")); to spread them over the spec's zones: "
+                + "slipway rolling-update cluster \(input.state.name) --all")
     }
 
     private mutating func describePods(_ node: String, options: DrainOptions, input: PlanningInput) {

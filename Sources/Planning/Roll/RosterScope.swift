@@ -45,6 +45,10 @@ public struct DrainOverrides: Codable, Sendable, Equatable {
     public var deletesVolumes: Bool?
     /// Objects of kinds that are not Kubernetes' own may go with the manifests that had them. Nil: they stay.
     public var deletesCustomObjects: Bool?
+    /// Delete pods that still can't be evicted when the drain times out.
+    public var isForced: Bool?
+    /// Move on after a drain without waiting for the evicted pods to run again.
+    public var skipsPodWait: Bool?
 
     public init(
         timeout: Seconds? = nil, deletesEmptyDirData: Bool = false, deletesUnmanagedPods: Bool = false, deletesVolumes: Bool? = nil,
@@ -58,8 +62,10 @@ public struct DrainOverrides: Codable, Sendable, Equatable {
     }
 
     func options(_ pool: PoolSpec?) -> DrainOptions {
-        DrainOptions(
+        var options = DrainOptions(
             timeout: timeout ?? pool?.update.drainTimeout ?? UpdateSpec().drainTimeout, deletesEmptyDirData: deletesEmptyDirData,
             deletesUnmanagedPods: deletesUnmanagedPods, deletesVolumes: deletesVolumes)
+        options.isForced = isForced
+        return options
     }
 }

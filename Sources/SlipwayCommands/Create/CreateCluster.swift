@@ -71,25 +71,11 @@ struct CreateClusterCommand: AsyncParsableCommand {
         }
         let preview = Preview(console: console, options: run)
         try await CommandContext.with(store, run: run) { context in
-            let early = EarlyKubeconfig()
-            do {
-                let listening = early.listening(to: context, cluster: cluster.name, ttl: adminTTL.duration)
-                let result = try await CreateCluster(listening)(cluster, yes: run.yes) { preview.show($0) }
-                try preview.finish(result)
-            } catch {
-                // The cluster is there. To find out why an application does not run takes kubectl.
-                let isCreated = (error as? RunFailure)?.report.errors.allSatisfy { $0.address?.kind == .addon } ?? false
-                guard await early.hasServed() || isCreated else { throw error }
-                do {
-                    try await KubeconfigFile.current.export(cluster.name, ttl: adminTTL.duration, context: context, console: console)
-                } catch let other as SlipwayError {
-                    console.say(other)
-                }
-                throw error
+            func create(_ context: OperationContext) async throws {
+                try preview.finish(try await CreateCluster(context)(cluster, yes: run.yes) { preview.show($0) })
             }
-            guard run.yes else { return }
-            _ = await early.hasServed()
-            try await KubeconfigFile.current.exportCreated(cluster.name, ttl: adminTTL.duration, context: context, console: console)
+            guard run.yes else { return try await create(context) }
+            try await CommandContext.exportingKubeconfig(of: cluster.name, ttl: adminTTL.duration, context: context, create)
         }
     }
 

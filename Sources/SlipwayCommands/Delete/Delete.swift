@@ -19,14 +19,13 @@ struct DeleteClusterCommand: AsyncParsableCommand {
             """)
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
-    @Option(help: ArgumentHelp("Where to look for a cluster whose state was lost: \(CloudProvider.offeredText).")) var cloud: String =
-        CloudProvider.byDefault.rawValue
+    @Option(help: ArgumentHelp("Where to look for a cluster whose state was lost: \(CloudProvider.offeredText). Default: local."))
+    var cloud: String?
     @Option(
         name: .shortAndLong, help: ArgumentHelp("The spec of a cluster whose state was lost: it lists the hosts.", valueName: "file"),
         completion: .file())
     var file: String?
-    @Option(help: ArgumentHelp("The uid of a cluster whose state was lost, as shown in the error message.", valueName: "uid")) var uid:
-        String?
+    @Option(help: ArgumentHelp("Delete only the cluster with this uid, as shown in an error message.", valueName: "uid")) var uid: String?
     @Flag(help: "Forget machines that the cloud does not show or hosts that do not answer, though they may still run.")
     var forgetMachines = false
     @Flag(help: "Also delete the volumes that were created for the cluster's claims, with their data.") var deleteVolumes = false
@@ -36,6 +35,7 @@ struct DeleteClusterCommand: AsyncParsableCommand {
 
     func run() async throws {
         let console = Console.current
+        let cloud = self.cloud ?? CloudProvider.byDefault.rawValue
         guard let provider = CloudProvider(rawValue: cloud) else {
             throw SlipwayError(
                 .usage, doing: "reading --cloud", cause: "there is no cloud '\(cloud)'",
@@ -45,7 +45,8 @@ struct DeleteClusterCommand: AsyncParsableCommand {
         let preview = Preview(console: console, options: run)
         try await CommandContext.with(store, run: run) { context in
             let result = try await DeleteCluster(context)(
-                name, lostAt: spec?.spec.place ?? CloudPlace(provider), uid: uid, forgetsMachines: forgetMachines, yes: run.yes,
+                name, lostAt: spec?.spec.place ?? CloudPlace(provider), isPlaceGiven: spec != nil || self.cloud != nil, uid: uid,
+                forgetsMachines: forgetMachines, yes: run.yes,
                 deletingVolumes: deleteVolumes,
                 deletingBackups: deleteBackups
             ) { preview.show($0) }

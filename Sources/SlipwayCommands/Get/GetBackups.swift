@@ -18,7 +18,7 @@ struct GetBackups: AsyncParsableCommand {
             for backup in list.items {
                 table.add(
                     backup.id, backup.taken.map { $0.formatted(.iso8601) } ?? "-", Self.size(backup.size),
-                    backup.places.joined(separator: ","))
+                    backup.places.joined(separator: ",") + (backup.earlierCluster.map { " (earlier cluster \($0))" } ?? ""))
             }
             return table.text
         }

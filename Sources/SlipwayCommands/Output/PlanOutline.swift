@@ -36,8 +36,13 @@ struct PlanOutline {
         }
         var lines = [page.styled(whole.title, .bold), ""]
         lines += before.filter(isNews).map(line)
+        // In a cluster that goes on serving, users have to see exactly which machines are taken out.
+        let disrupted = plan.takesClusterDown ? [] : Set(plan.disruptions.map(\.machine))
         lines += groups.map { group in
-            let text = group.change.text.replacing(MachineChange.place, with: names.label(group.machines))
+            var text = group.change.text.replacing(MachineChange.place, with: names.label(group.machines))
+            if group.machines.count > 3, group.machines.contains(where: disrupted.contains) {
+                text += ": " + names.list(group.machines)
+            }
             return whole.entry(group.change.verb, isIrreversible: group.change.isIrreversible, text)
         }
         lines += after.filter(isNews).flatMap { [line($0)] + whole.deletions($0) }
@@ -45,6 +50,7 @@ struct PlanOutline {
         lines += notes
         lines += whole.warnings(plan.warnings.map(names.shortened))
         lines.append(whole.summary("; -v shows each"))
+        lines += whole.forecast
         return lines.joined(separator: "\n") + "\n"
     }
 
@@ -169,6 +175,20 @@ struct MachineNames {
             let zones = Dictionary(grouping: members) { parts($0)?.zone ?? "" }.sorted { $0.key < $1.key }
             return "\(members.count) machines of \(pool) (\(zones.map { "\($0.key) \($0.value.count)" }.joined(separator: ", ")))"
         }.joined(separator: ", ")
+    }
+
+    /// Identifies every one of these machines of a pool: a dozen by name, more by the numbers that end their names.
+    func list(_ machines: [String]) -> String {
+        guard machines.count > 12 else { return machines.joined(separator: ", ") }
+        var ranges: [ClosedRange<Int>] = []
+        for number in machines.compactMap({ $0.split(separator: "-").last.flatMap { Int($0) } }).sorted() {
+            if let last = ranges.last, last.upperBound + 1 == number {
+                ranges[ranges.count - 1] = last.lowerBound...number
+            } else {
+                ranges.append(number...number)
+            }
+        }
+        return "numbers " + ranges.map { $0.count == 1 ? "\($0.lowerBound)" : "\($0.lowerBound)-\($0.upperBound)" }.joined(separator: ", ")
     }
 
     /// The text with long lists of machines as `label` says them.

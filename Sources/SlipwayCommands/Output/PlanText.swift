@@ -6,7 +6,9 @@ struct PlanText {
     let page: Page
 
     var text: String {
-        guard !plan.isEmpty else { return nothing }
+        guard !plan.isEmpty else {
+            return plan.forecast == nil ? nothing : (warnings(plan.warnings) + forecast).joined(separator: "\n") + "\n"
+        }
         var lines = [page.styled(title, .bold), ""]
         for section in PlanSection.allCases {
             let steps = plan.steps.filter { PlanSection(of: $0) == section }
@@ -18,7 +20,22 @@ struct PlanText {
         lines += (plan.notes ?? []).map { wrap($0, width: page.textWidth) }
         lines += warnings(plan.warnings)
         lines.append(summary())
+        lines += forecast
         return lines.joined(separator: "\n") + "\n"
+    }
+
+    /// What the command does after this plan.
+    var forecast: [String] {
+        guard let forecast = plan.forecast else { return [] }
+        let verbs: [Action.Name: String] = [.drainNode: "drain", .stopMachine: "stop", .deleteMachine: "delete"]
+        var lines = ["", page.styled("Afterwards, the same command continues:", .bold)]
+        let groups = Dictionary(grouping: forecast.disruptions) { $0.actions.compactMap { verbs[$0] }.joined(separator: ", ") }
+        for (actions, group) in groups.sorted(by: { $0.key < $1.key }) {
+            let deletes = group.contains { $0.actions.contains(.deleteMachine) }
+            lines.append(
+                entry(deletes ? .remove : .change, isIrreversible: deletes, "\(actions): \(group.map(\.machine).joined(separator: ", "))"))
+        }
+        return lines + forecast.unknown.map { "  ?  " + wrap("can't be planned yet: \($0)", width: page.textWidth, indent: 7, start: 5) }
     }
 
     func warnings(_ texts: [String]) -> [String] {

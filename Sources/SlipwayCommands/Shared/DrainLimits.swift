@@ -23,9 +23,17 @@ struct DrainLimits: ParsableArguments {
         help: "Delete objects that left spec.manifests also if their kind is not Kubernetes' own; data may go with them.")
     var deleteCustomObjects = false
 
+    @Flag(name: .long, help: "Delete pods that still can't be evicted when the drain times out, even against a PodDisruptionBudget.")
+    var forceDrain = false
+    @Flag(name: .long, help: "Move on after a drain without waiting for the evicted pods to run again.")
+    var skipPodWait = false
+
     var overrides: DrainOverrides {
-        DrainOverrides(
+        var overrides = DrainOverrides(
             timeout: drainTimeout, deletesEmptyDirData: deleteEmptyDirData, deletesUnmanagedPods: deleteUnmanagedPods,
             deletesVolumes: deleteVolumes ? true : nil, deletesCustomObjects: deleteCustomObjects ? true : nil)
+        if forceDrain { overrides.isForced = true }
+        if skipPodWait { overrides.skipsPodWait = true }
+        return overrides
     }
 }

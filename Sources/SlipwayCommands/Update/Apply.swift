@@ -29,7 +29,7 @@ struct Apply: AsyncParsableCommand {
         }
         let planned = try PlanFile.decode(Data(data), from: file)
         let preview = Preview(console: Console.current, options: run)
-        try await CommandContext.with(store, run: run) { context in
+        try await CommandContext.building(planned.plan.cluster.name, store, run: run) { context in
             let result = try await ApplyPlan(context)(planned, opensToWorld: openToWorld, yes: run.yes) { preview.show($0) }
             try preview.finish(result)
         }

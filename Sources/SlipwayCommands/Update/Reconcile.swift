@@ -14,13 +14,14 @@ struct ReconcileClusterCommand: AsyncParsableCommand {
         abstract: "Replace lost machines, then update, then roll what still differs.",
         usage: "slipway reconcile cluster <name> [--yes] [options]",
         discussion: """
-            Runs three plans and inspects the cluster before each: repair, update, rolling update. Without --yes it shows the first one \
-            that has something to do, because the later ones depend on it.
+            Runs three plans and inspects the cluster before each: repair, update, rolling update. Without --yes it shows one plan \
+            with every machine that the command would drain, stop or delete.
             """)
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @Option(name: .long, help: "What becomes of a new machine that never served when the roll fails: keep or remove.")
     var onFailure: OnFailure = .keep
+    @Flag(help: "Install a new release even if clients use APIs that it has removed.") var breakClients = false
     @OptionGroup var drain: DrainLimits
     @Flag(name: .long, help: .interactive) var interactive = false
     @OptionGroup var run: RunOptions
@@ -29,8 +30,9 @@ struct ReconcileClusterCommand: AsyncParsableCommand {
     func run() async throws {
         let console = Console.current
         let preview = Preview(console: console, options: run)
-        let options = RollCluster.Options(drain: drain.overrides, removesOnFailure: onFailure == .remove)
-        try await CommandContext.with(store, run: run, interactive: interactive) { context in
+        var options = RollCluster.Options(drain: drain.overrides, removesOnFailure: onFailure == .remove)
+        options.breaksClients = breakClients
+        try await CommandContext.building(name, store, run: run, interactive: interactive) { context in
             let results = try await ReconcileCluster(context)(name, options: options, yes: run.yes) { preview.show($0) }
             for result in results { try preview.finish(result) }
             if results.isEmpty { console.say("no changes: cluster \(name) matches its spec") }

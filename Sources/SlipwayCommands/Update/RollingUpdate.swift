@@ -43,6 +43,7 @@ struct RollingUpdateCluster: AsyncParsableCommand {
     @Flag(name: .long, help: "Every machine, whether it differs or not.") var all = false
     @Option(name: .long, help: "What becomes of a new machine that never served when the roll fails: keep or remove.")
     var onFailure: OnFailure = .keep
+    @Flag(help: "Install a new release even if clients use APIs that it has removed.") var breakClients = false
     @OptionGroup var drain: DrainLimits
     @Flag(name: .long, help: .interactive) var interactive = false
     @OptionGroup var run: RunOptions
@@ -64,8 +65,9 @@ struct RollingUpdateCluster: AsyncParsableCommand {
         let console = Console.current
         let spec = try await SpecFile.readIfGiven(file, name: name, console: console)
         let preview = Preview(console: console, options: run)
-        let options = RollCluster.Options(selection: selection, drain: drain.overrides, removesOnFailure: onFailure == .remove)
-        try await CommandContext.with(store, run: run, interactive: interactive) { context in
+        var options = RollCluster.Options(selection: selection, drain: drain.overrides, removesOnFailure: onFailure == .remove)
+        options.breaksClients = breakClients
+        try await CommandContext.building(name, store, run: run, interactive: interactive) { context in
             let result = try await RollCluster(context)(
                 name, spec: spec, opensToWorld: openToWorld, options: options, yes: run.yes
             ) { preview.show($0) }

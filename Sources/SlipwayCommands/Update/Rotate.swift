@@ -18,7 +18,8 @@ struct RotateClusterCommand: AsyncParsableCommand {
             service account key, every machine is replaced in between, as with rolling-update --all, because pods trust only what they \
             started with.
 
-            Without --yes you see the first plan. If interrupted or killed, resume with slipway rotate cluster <name> --yes. Afterwards, \
+            Without --yes you see the first plan and the machines that are replaced later. If interrupted or killed, resume with \
+            slipway rotate cluster <name> --yes. Afterwards, \
             older kubeconfigs stop working: export each one again. After a new login key, older copies of the store cannot log in to \
             machines that Slipway made: copy the store again.
             """)

@@ -36,7 +36,7 @@ struct UpdateClusterCommand: AsyncParsableCommand {
         let console = Console.current
         let spec = try await SpecFile.readIfGiven(file, name: name, console: console)
         let preview = Preview(console: console, options: run)
-        try await CommandContext.with(store, run: run, interactive: interactive) { context in
+        try await CommandContext.building(name, store, run: run, interactive: interactive) { context in
             await StoredSpec.sayChanges(by: spec, context: context, console: console)
             let result = try await UpdateCluster(context)(
                 name, spec: spec, opensToWorld: openToWorld, yes: run.yes, drain: drain.overrides

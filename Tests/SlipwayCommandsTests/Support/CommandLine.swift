@@ -40,7 +40,10 @@ struct Shell: Sendable {
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(atPath: folder) }
         let clock = TestClock()
-        return try await body(Shell(folder: folder, world: SimulatedWorld(copying: world, run: clock.context), clock: clock))
+        let monitor = SafetyMonitor()
+        defer { #expect(monitor.violations == []) }
+        return try await body(
+            Shell(folder: folder, world: SimulatedWorld(copying: world, run: clock.context, monitor: monitor), clock: clock))
     }
 
     /// With the cluster demo of one control plane node and one worker, created by `LifeTests.create`. It is made once and copied.
@@ -60,7 +63,7 @@ struct Shell: Sendable {
         }
     }
 
-    private init(folder: String, world: SimulatedWorld, clock: TestClock) {
+    init(folder: String, world: SimulatedWorld, clock: TestClock) {
         self.folder = folder
         self.clock = clock
         self.world = world

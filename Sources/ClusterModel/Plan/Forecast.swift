@@ -1,0 +1,50 @@
+/// What a command does after the plan that its preview shows.
+public struct Forecast: Codable, Sendable, Equatable {
+    /// Machines that later plans of the same command disrupt.
+    public var disruptions: [Disruption]
+    /// Later work that can't be planned yet, each with the reason.
+    public var unknown: [String]
+
+    public init(disruptions: [Disruption] = [], unknown: [String] = []) {
+        self.disruptions = disruptions
+        self.unknown = unknown
+    }
+}
+
+/// A machine that a plan takes out of service.
+public struct Disruption: Codable, Sendable, Equatable {
+    public var machine: String
+    /// Any of `drain-node`, `stop-machine` and `delete-machine`, in the order of the plan.
+    public var actions: [Action.Name]
+}
+
+extension Plan {
+    /// Every machine that the plan drains, stops or deletes, sorted by name.
+    public var disruptions: [Disruption] {
+        Dictionary(grouping: steps.filter { [.drainNode, .stopMachine, .deleteMachine].contains($0.action.name) }, by: \.address.name)
+            .map { Disruption(machine: $0.key, actions: $0.value.map(\.action.name)) }
+            .sorted { $0.machine < $1.machine }
+    }
+
+    /// The names of the machines or nodes that the plan applies this action to.
+    public func targets(of action: Action.Name) -> Set<String> {
+        Set(steps.lazy.filter { $0.action.name == action }.map(\.address.name))
+    }
+
+    /// Whether the plan takes the whole cluster down on purpose, so that draining nodes would be pointless.
+    public var takesClusterDown: Bool { intent == .stop || intent == .delete || steps.contains { $0.action.name == .restoreEtcd } }
+}
+
+extension Step {
+    /// The machine that a step on a machine, host, node, route or service belongs to. Services are named `MACHINE/PART`.
+    public var machineName: String { String(address.name.prefix { $0 != "/" }) }
+
+    /// Whether the step ends the pods of its machine without asking them.
+    public var endsPods: Bool {
+        switch action {
+        case .cloud(.stopMachine), .cloud(.deleteMachine), .cluster(.deleteNode): true
+        case .machine(.stopServices(let services)): services.contains(.kubelet)
+        default: false
+        }
+    }
+}

@@ -1,0 +1,27 @@
+import ClusterModel
+import Foundation
+import StateStore
+
+/// What commands remember about a cluster outside its state, because earlier releases refuse a state with unknown keys.
+/// Only the holder of the cluster's lock writes them.
+struct ClusterNotes: Codable, Equatable, Sendable {
+    /// The serial of the state when this copy of the store last applied a changed spec.
+    var appliedSerial: Int?
+    /// The release of an upgrade that hasn't finished. Without it, a run that was killed after the last machine would be followed by
+    /// an upgrade to the next release.
+    var upgradeTarget: KubernetesVersion?
+    /// The store that the cluster was moved here from, and when. A cloud may show the previous tags for a while.
+    var movedFrom: String?
+    var movedAt: Date?
+
+    static func read(for state: ClusterState, in store: any StateStore) async throws -> ClusterNotes {
+        try await KeeperFiles(state.name, in: store).notes(uid: state.uid) ?? ClusterNotes()
+    }
+
+    static func update(for state: ClusterState, in store: any StateStore, _ change: (inout ClusterNotes) -> Void) async throws {
+        let old = try await read(for: state, in: store)
+        var new = old
+        change(&new)
+        if new != old { try await KeeperFiles(state.name, in: store).save(new, uid: state.uid) }
+    }
+}

@@ -1,0 +1,54 @@
+import ClusterModel
+import StateStore
+
+/// What happens before and after a new Kubernetes release is installed, whichever command installs it.
+extension ClusterSession {
+    /// Checks clients and assets and takes a backup, once in a run and before the release is stored.
+    /// - Parameter plan: the one that installs the release, or nil if it can't be planned yet.
+    func prepareUpgrade(to desired: Cluster, for plan: Plan?, run: PlanRun) async throws {
+        guard await !memory.isUpgradePrepared else { return }
+        try await checkRemovedAPIs(of: desired, run: run)
+        if let plan { try await checkAssets(for: plan, towards: desired) }
+        var context = context
+        // The recovery is already done, and another one would wait for this run's lock.
+        context.recovery = nil
+        let backup = try await BackupCluster(context)(desired.name)
+        let state = try await session.known()
+        context.say(
+            state.isBetweenReleases && state.releaseBeforeUpgrade == nil
+                ? "backup \(backup.id) has the cluster as it is now, between two releases"
+                : "backup \(backup.id) has everything as it was: slipway restore cluster \(state.name) --backup \(backup.id)")
+        try await ClusterNotes.update(for: state, in: context.store) { $0.upgradeTarget = desired.spec.kubernetesVersion }
+        await memory.noteUpgradePrepared()
+    }
+
+    func finishUpgrade() async throws {
+        let state = try await session.known()
+        guard !state.isBetweenReleases else { return }
+        try await ClusterNotes.update(for: state, in: context.store) { $0.upgradeTarget = nil }
+    }
+
+    /// - Throws: `.refused` while clients use APIs that the release has removed, unless the user accepts that.
+    func checkRemovedAPIs(of desired: Cluster, run: PlanRun) async throws {
+        let state = try await session.known()
+        guard !run.consents.contains(.breakClients), state.etcd.isInitialised, let version = desired.spec.kubernetesVersion else { return }
+        let located = state.refreshed(by: try await lastObservation().cloud)
+        let controlPlane = located.machines.values.filter { $0.role == .controlPlane && $0.address != nil }
+        var found: Set<RemovedAPI> = []
+        // Each server knows only its own clients. A broken one is no reason to stop, because the upgrade replaces it.
+        for machine in controlPlane.sorted(by: { $0.name < $1.name }) {
+            do {
+                let metrics = try await RunContext.waiting { try await clients.deprecatedAPIMetrics(of: machine, state: located) }
+                found.formUnion(RemovedAPI.inUse(metrics, upTo: version.minor))
+            } catch let error as SlipwayError {
+                context.say("clients of \(machine.name) were not checked for removed APIs: \(error.cause)")
+            }
+        }
+        guard !found.isEmpty else { return }
+        throw SlipwayError(
+            .refused, at: Address(.cluster, state.name), doing: "planning the upgrade",
+            cause: "clients use what Kubernetes \(version) no longer has: \(found.sorted().map(\.description).joined(separator: ", "))",
+            hint: "the audit log (slipway ssh) names them; bring them up to date, restart the API servers, which remember it, or take the "
+                + "risk with --break-clients")
+    }
+}

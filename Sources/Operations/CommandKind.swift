@@ -1,0 +1,86 @@
+import PlanAudit
+import Planning
+
+/// The commands that apply plans, and what each of them may do. None of these tables has a default, so a new command has to decide.
+enum CommandKind: Equatable {
+    /// `isNew` is true if this run has just stored the cluster, and has already checked the cloud for it.
+    case create(isNew: Bool)
+    case update
+    case apply(planDigest: String)
+    case roll(RollSelection)
+    case upgrade
+    case reconcile
+    /// The stages of a rotation that deliver keys.
+    case rotateKeys
+    /// The stage of a rotation that replaces every machine.
+    case rotateMachines
+    case restore
+    case stop
+    case start
+    case delete
+    case keeper(KeeperRepair.Kind)
+
+    /// Names the lock's holder and the run's log.
+    var name: String {
+        switch self {
+        case .create: "create"
+        case .update: "update"
+        case .apply: "apply"
+        case .roll: "rolling-update"
+        case .upgrade: "upgrade"
+        case .reconcile: "reconcile"
+        case .rotateKeys: "rotate"
+        case .rotateMachines: "rotate-roll"
+        case .restore: "restore"
+        case .stop: "stop"
+        case .start: "start"
+        case .delete: "delete"
+        case .keeper: "serve"
+        }
+    }
+
+    var permissions: Permissions {
+        switch self {
+        case .stop, .start: []
+        case .create, .update, .apply, .rotateKeys, .restore, .delete: [.removeMachines]
+        case .roll, .upgrade, .reconcile: [.removeMachines, .rollMachines, .introduceRelease]
+        case .rotateMachines, .keeper(.hung): [.removeMachines, .rollMachines]
+        case .keeper(let repair): repair.scales ? [.removeMachines, .scaleDown] : [.removeMachines]
+        }
+    }
+
+    /// Whether the command makes its spec the stored one. The others work with the machines as they are.
+    var appliesSpec: Bool {
+        switch self {
+        case .create, .update, .apply, .roll, .upgrade, .reconcile, .rotateKeys, .rotateMachines, .restore: true
+        case .stop, .start, .delete, .keeper: false
+        }
+    }
+
+    /// Whether a successful run also completes a restore that was interrupted.
+    var finishesRestore: Bool {
+        switch self {
+        case .update, .restore, .roll, .upgrade, .reconcile: true
+        case .create, .apply, .rotateKeys, .rotateMachines, .stop, .start, .delete, .keeper: false
+        }
+    }
+
+    /// Whether the cloud's preflight checks run first. They don't matter to commands that create nothing.
+    var checksCloud: Bool { ![.create(isNew: true), .stop, .delete, .keeper(.shrink)].contains(self) }
+
+    /// The digest of the saved plan. Such a plan was reviewed as it is, so it is never planned again.
+    var savedPlan: String? { if case .apply(let digest) = self { digest } else { nil } }
+
+    /// Whether every machine is replaced, whether or not it differs from the spec.
+    var rollsAll: Bool { self == .roll(.all) || self == .rotateMachines }
+
+    /// The command that accepts the flags which allow the loss of pods, or nil if this one accepts them itself.
+    func commandAcceptingLosses(on cluster: String) -> String? {
+        switch self {
+        case .create, .restore, .start: "slipway update cluster \(cluster) --yes"
+        case .apply: "slipway plan cluster \(cluster) --out FILE"
+        case .keeper: "slipway reconcile cluster \(cluster) --yes"
+        case .update, .roll, .upgrade, .reconcile, .rotateKeys, .rotateMachines, .stop, .delete: nil
+        }
+    }
+}

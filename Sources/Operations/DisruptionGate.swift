@@ -1,0 +1,92 @@
+import ClusterModel
+import Drivers
+import Planning
+import Synchronization
+
+/// Reads a node again just before a step ends its pods, and stops the step if the node serves and wasn't drained. The planner may have
+/// seen the machine hung minutes ago.
+///
+/// The gate wraps every driver and selects steps by their action, so a planner can't leave it out.
+final class DisruptionGate: Sendable {
+    private struct Progress {
+        /// For each node that this run has drained, whether it was ready at the end. A drain gives up on the pods of a dead node.
+        var drained: [String: Bool] = [:]
+        /// Machines whose pods this run has already ended.
+        var down: Set<String> = []
+    }
+
+    private struct GatedDriver: Driver {
+        let base: any Driver
+        let gate: DisruptionGate
+
+        func perform(_ step: Step, in context: StepContext) async throws -> StepOutcome {
+            try await gate.perform(step, by: base, in: context)
+        }
+    }
+
+    private let api: APIConnection
+    private let cloud: any Cloud
+    private let takesClusterDown: Bool
+    private let resized: Set<String>
+    private let progress = Mutex(Progress())
+
+    init(for plan: Plan, api: APIConnection, cloud: any Cloud) {
+        self.api = api
+        self.cloud = cloud
+        takesClusterDown = plan.takesClusterDown
+        resized = plan.isDeferred(by: .controlPlaneResize) ? plan.targets(of: .resizeMachine) : []
+    }
+
+    func wrapping(_ drivers: [Action.Kind: any Driver]) -> [Action.Kind: any Driver] {
+        takesClusterDown ? drivers : drivers.mapValues { GatedDriver(base: $0, gate: self) }
+    }
+
+    private func perform(_ step: Step, by driver: any Driver, in context: StepContext) async throws -> StepOutcome {
+        let name = step.machineName
+        if step.endsPods { try await check(name, state: await context.state()) }
+        let outcome = try await driver.perform(step, in: context)
+        if step.endsPods { progress.withLock { _ = $0.down.insert(name) } }
+        if step.action.name == .drainNode {
+            let node = try? await api.access(await context.state()).node(name)
+            progress.withLock { $0.drained[name] = node?.isReady == true }
+        }
+        return outcome
+    }
+
+    private func check(_ name: String, state: ClusterState) async throws {
+        let (isDown, drained) = progress.withLock { ($0.down.contains(name), $0.drained[name]) }
+        guard !isDown, state.etcd.isInitialised, let machine = state.machines[name], machine.isNode, machine.providerID != nil else {
+            return
+        }
+        do {
+            guard try await isServing(name, wasDrained: drained == true, state: state), try await isRunning(name, state: state) else {
+                return
+            }
+        } catch let error as SlipwayError where error.code != .tryAgain {
+            // Without the API, a step proceeds only if it can't cost a pod, or if it is the way to get the API back.
+            guard drained == nil, machine.isNew != true, !resized.contains(name), try await isRunning(name, state: state) else { return }
+            throw error
+        }
+        var error = SlipwayError(
+            .refused, at: Address(.machine, name), doing: "checking the node before its pods are ended",
+            cause: "the node is serving again and hasn't been drained", hint: "run the same command again to get a new plan")
+        error.isStalePlan = true
+        throw error
+    }
+
+    private func isServing(_ name: String, wasDrained: Bool, state: ClusterState) async throws -> Bool {
+        let access = try await api.access(state)
+        guard let node = try await access.node(name), node.isReady, !node.taints.contains(NodeDesign.startupTaint) else { return false }
+        guard node.unschedulable else { return true }
+        // Pods that tolerate the cordon come back after every drain.
+        guard !wasDrained else { return false }
+        return try await access.pods(onNode: name).contains {
+            !$0.isEnding && !$0.isFinished && DrainVerdict($0, options: DrainOptions()) != .leave
+        }
+    }
+
+    /// Kubernetes shows a node as ready for most of a minute after its machine has stopped.
+    private func isRunning(_ name: String, state: ClusterState) async throws -> Bool {
+        try await cloud.observe(state.identity, only: [name]).machines.contains { $0.name == name && $0.status == .running }
+    }
+}

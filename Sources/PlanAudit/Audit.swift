@@ -1,0 +1,103 @@
+import ClusterModel
+
+/// The safety rules that every plan must meet. Each check takes time linear in the size of the plan.
+struct Audit {
+    private let plan: Plan
+    private let state: ClusterState
+    private let permissions: Permissions
+    private let deleted: Set<String>
+    private let created: [MachineDesign]
+    private let running: Set<String>
+    /// Running machines whose nodes are ready and admitted.
+    private let serving: Set<String>
+
+    /// - Parameter state: with the spec that the plan leads to.
+    init(_ plan: Plan, state: ClusterState, observation: Observation, permissions: Permissions) {
+        self.plan = plan
+        self.state = state
+        self.permissions = permissions
+        deleted = plan.targets(of: .deleteMachine)
+        created = plan.newMachines.filter { state.machines[$0.name] == nil }
+        running = Set(observation.cloud.machines.filter { $0.status == .running }.map(\.name))
+        let ready = observation.cluster.nodes.filter { $0.isReady && !$0.taints.contains(NodeDesign.startupTaint) }
+        serving = running.intersection(ready.map(\.name)).filter { state.machines[$0]?.providerID != nil }
+    }
+
+    var newRelease: KubernetesVersion? {
+        guard state.etcd.isInitialised, state.releaseBeforeUpgrade != nil, let wanted = state.desired.spec.kubernetesVersion else {
+            return nil
+        }
+        let installs = plan.steps.contains {
+            $0.action == .machine(.installBinaries(version: wanted)) || $0.action == .machine(.stageBinaries(version: wanted))
+        }
+        return installs ? wanted : nil
+    }
+
+    var violations: [String] {
+        unpermitted + (plan.takesClusterDown ? [] : undrained + strandedPods + lostCapacity)
+    }
+
+    private var unpermitted: [String] {
+        var found: [String] = []
+        if !permissions.contains(.removeMachines) { found += deleted.sorted().map { "this command may not delete \($0)" } }
+        guard !permissions.contains(.rollMachines), plan.intent != .stop else { return found }
+        let changed = plan.targets(of: .drainNode).union(plan.targets(of: .stopMachine)).subtracting(deleted)
+        // A host whose line has left the spec is removed, not rolled, even if another one takes its place.
+        let replaced = created.filter { $0.host == nil }.compactMap(\.replaces).filter(running.contains)
+        return found + changed.union(replaced).sorted().map { "this command may not roll \($0)" }
+    }
+
+    /// A serving machine is drained before anything ends its pods.
+    private var undrained: [String] {
+        var afterDrain: [String: String] = [:]
+        var found: [String] = []
+        // Steps are sorted, so each comes after those that it waits for.
+        for step in plan.steps where serving.contains(step.machineName) {
+            if step.action.name == .drainNode || step.after.contains(where: { afterDrain[$0] == step.machineName }) {
+                afterDrain[step.id] = step.machineName
+            } else if step.endsPods, !plan.isDeferred(by: .controlPlaneResize) {
+                found.append("\(step.id) doesn't wait for a drain")
+            }
+        }
+        return found
+    }
+
+    /// The pods of a drained worker run again before the plan moves on, as long as another worker can take them.
+    private var strandedPods: [String] {
+        guard !permissions.contains(.skipPodWait) else { return [] }
+        let hasWorkers =
+            created.contains { $0.role == .worker } || serving.contains { state.machines[$0]?.role == .worker && !deleted.contains($0) }
+        let replaced = Set(plan.newMachines.compactMap(\.replaces))
+        return plan.steps.compactMap { step in
+            guard case .cluster(.drainNode(let options)) = step.action, let machine = state.machines[step.address.name],
+                machine.role == .worker
+            else { return nil }
+            let isSafe =
+                deleted.contains(machine.name)
+                ? options.awaitsPods == true || !hasWorkers || (replaced.contains(machine.name) && !allowsSurge(machine.pool))
+                : options.awaitsPodsOnReturn == true
+            return isSafe ? nil : "nothing waits for the pods of \(machine.name)"
+        }
+    }
+
+    private func allowsSurge(_ name: String) -> Bool {
+        guard let pool = state.desired.spec.pools.first(where: { $0.name == name }) else { return true }
+        return pool.update.strategy == .replace && pool.update.maxSurge.count(of: 100, roundingUp: true) > 0
+    }
+
+    /// A serving machine of an outdated size goes only if it has a successor, or if its pool ends up complete in the new size.
+    private var lostCapacity: [String] {
+        guard !permissions.contains(.scaleDown) else { return [] }
+        let resized = plan.targets(of: .resizeMachine)
+        let pools = Dictionary(grouping: state.machines.values.map(\.design) + created, by: \.pool)
+        return state.desired.spec.pools.compactMap { pool in
+            let members = pools[pool.name] ?? []
+            func hasNewSize(_ machine: MachineDesign) -> Bool { pool.instanceTypes.contains(machine.instanceType) }
+            let removed = members.count { deleted.contains($0.name) && serving.contains($0.name) && !hasNewSize($0) }
+            let successors = members.count { $0.replaces.map { state.machines[$0] != nil } == true }
+            let ending = members.count { !deleted.contains($0.name) && (hasNewSize($0) || resized.contains($0.name)) }
+            guard removed > successors, ending < state.size(of: pool) else { return nil }
+            return "pool \(pool.name) loses \(removed) machines of its old size, and ends with only \(ending) of the new size"
+        }
+    }
+}

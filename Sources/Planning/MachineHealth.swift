@@ -1,0 +1,50 @@
+public import ClusterModel
+
+/// The condition of one machine, from its cloud, its login and its node.
+enum MachineHealth {
+    /// It was never created, or its cloud no longer has it.
+    case absent
+    case stopped
+    /// It accepts logins, and its node hasn't been admitted or can't be read.
+    case joining
+    case healthy
+    /// It accepts logins, but its node isn't ready, or its etcd or API server doesn't run.
+    case failing
+    /// Its node is ready, but logins fail.
+    case unreachable
+    /// Logins fail, and its node doesn't serve.
+    case hung
+
+    init(record: MachineRecord?, host: HostObservation?, node: NodeObservation?) {
+        let isAdmitted = node?.isAdmitted == true
+        let services = [NodeService.etcd, .apiserver].compactMap { host?.facts?.services[$0] }
+        self =
+            if record?.status != .running {
+                record?.status == .stopped ? .stopped : .absent
+            } else if case .unreachable = host {
+                isAdmitted && node?.isReady == true ? .unreachable : .hung
+            } else if !isAdmitted {
+                .joining
+            } else {
+                node?.isReady == true && services.allSatisfy { $0 == "active" } ? .healthy : .failing
+            }
+    }
+
+    /// Whether the machine has served before and doesn't fully work now. Its repair may never succeed, so no other machine waits for it.
+    func isBroken(node: NodeObservation?) -> Bool { node?.isAdmitted == true && [.failing, .unreachable, .hung].contains(self) }
+}
+
+extension NodeObservation {
+    /// Whether it has been opened to pods.
+    var isAdmitted: Bool { !taints.contains(NodeDesign.startupTaint) }
+}
+
+extension Observation {
+    /// The machines that have served before and don't fully work now.
+    public func brokenMachines(of state: ClusterState) -> Set<String> {
+        let seen = ObservationIndex(self)
+        return Set(state.machines.keys).filter { name in
+            MachineHealth(record: seen.machines[name], host: hosts[name], node: seen.nodes[name]).isBroken(node: seen.nodes[name])
+        }
+    }
+}

@@ -1,0 +1,25 @@
+import ClusterModel
+
+extension Planner {
+    /// The first part of a roll that resizes the only control plane node while its API is down, for example because it ran out of
+    /// memory. A resize keeps the disk and needs neither the API nor a login. The next plan starts the machine.
+    /// - Returns: nil in any other situation.
+    static func resizeWithoutAPI(_ input: PlanningInput, scope: RosterScope) -> Plan? {
+        let spec = input.desired.spec.controlPlane
+        let machines = input.state.machines.values.filter { $0.role == .controlPlane }
+        guard !input.knowsWorkload, spec.strategy == .inPlace, machines.count == 1, let machine = machines.first,
+            machine.instanceType != spec.instanceType, let status = input.seen.machines[machine.name]?.status,
+            status == .running || status == .stopped
+        else { return nil }
+        let reason = Reason("instanceType", old: machine.instanceType, new: spec.instanceType)
+        guard scope.rolls(machine, differs: reason) else { return nil }
+        var builder = PlanBuilder()
+        let address = Address(.machine, machine.name)
+        let stopped = status == .running ? builder.add(address, .cloud(.stopMachine), reason: reason) : nil
+        builder.add(address, .cloud(.resizeMachine(instanceType: spec.instanceType)), after: [stopped], reason: reason)
+        return Plan(
+            intent: .roll, cluster: input.state.identity, steps: builder.steps,
+            warnings: ["the API is down, so \(machine.name) is resized without a drain and then started again"],
+            deferrals: [.controlPlaneResize])
+    }
+}

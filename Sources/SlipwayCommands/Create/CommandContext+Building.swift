@@ -1,0 +1,43 @@
+import ClusterModel
+import Engine
+import Operations
+import PKI
+import StateStore
+
+extension CommandContext {
+    /// Like `with`, for a command that may be the first to build a cluster, as `update` is after a preview of `create`. Such a run ends
+    /// as `create` does. Otherwise kubectl would silently stay on the previous cluster.
+    static func building(
+        _ name: String, _ options: StoreOptions, run: RunOptions, interactive: Bool = false, _ work: (OperationContext) async throws -> Void
+    ) async throws {
+        try await with(options, run: run, interactive: interactive) { context in
+            guard run.yes, let state = try? await context.store.readState(name),
+                state.machines.values.allSatisfy({ $0.isNew == true || !$0.isNode })
+            else { return try await work(context) }
+            try await exportingKubeconfig(of: name, ttl: AdminCertificate.defaultLifetime, context: context, work)
+        }
+    }
+
+    /// Runs work that builds a cluster, and adds the cluster to the user's kubeconfig as soon as its API serves.
+    static func exportingKubeconfig(
+        of name: String, ttl: Duration, context: OperationContext, _ work: (OperationContext) async throws -> Void
+    ) async throws {
+        let console = Console.current
+        let early = EarlyKubeconfig()
+        do {
+            try await work(early.listening(to: context, cluster: name, ttl: ttl))
+        } catch {
+            // The cluster exists, and the user needs kubectl to find out why an application doesn't run.
+            let isCreated = (error as? RunFailure)?.report.errors.allSatisfy { $0.address?.kind == .addon } ?? false
+            guard await early.hasServed() || isCreated else { throw error }
+            do {
+                try await KubeconfigFile.current.export(name, ttl: ttl, context: context, console: console)
+            } catch let other as SlipwayError {
+                console.say(other)
+            }
+            throw error
+        }
+        _ = await early.hasServed()
+        try await KubeconfigFile.current.exportCreated(name, ttl: ttl, context: context, console: console)
+    }
+}
