@@ -1,0 +1,181 @@
+import ArgumentParser
+import ClusterModel
+import Foundation
+import SimulatedCloud
+import Testing
+
+@testable import SlipwayCommands
+
+/// One command, run on one cluster in one situation with one pending change.
+struct MatrixCase: Sendable, CustomStringConvertible {
+    enum Command: String, CaseIterable {
+        case create, update, apply, roll, rollControlPlane, rollMachine, rollAll, reconcile, upgrade, rotate, backup, restore
+        case stop, start, delete
+
+        /// The subcommand that it runs.
+        var verb: String { rawValue.hasPrefix("roll") ? "rolling-update" : rawValue }
+    }
+
+    var command: Command
+    var situation: MatrixSituation
+    var change: MatrixCluster.Change
+    var cluster: MatrixCluster
+
+    var description: String { "\(command)/\(situation)/\(change)/\(cluster)" }
+
+    /// Previews the command, applies it, and follows its advice.
+    /// - Returns: the safety rules that were broken.
+    func violations() async throws -> [String] {
+        try await cluster.withCopy { shell in
+            let machine = try #require(shell.machines(situation.affectsControlPlane ? .controlPlane : .worker).last).name
+            let backup = try #require(backups(in: shell).first)
+            try await situation.arrange(cluster, machine: machine, in: shell)
+            let file = try shell.write(cluster.spec(change), to: "wanted.yaml")
+            // A stale store accepts another spec, because storing one changes nothing outside the store.
+            if change != .none { try #require(await shell.run("replace", "-f", file).code == 0) }
+
+            var found: [String] = []
+            let before = shell.world.with { $0 }
+            let backupsBefore = backups(in: shell)
+            shell.world.changes.clear()
+            let line = await arguments(machine: machine, file: file, in: shell)
+            let preview = command == .backup ? nil : await shell.run(line + ["-o", "json"])
+            if !shell.world.changes.all.isEmpty { found.append("preview: it changed the cluster") }
+            let applied = line + (command == .backup ? [] : ["--yes"])
+            let run = await shell.run(applied)
+            let hasNewBackup = !Set(backups(in: shell)).isSubset(of: backupsBefore)
+
+            if [preview?.code, run.code].contains(70) { found.append("bug: \(run.messages.suffix(300))") }
+            if situation == .healthy, run.code == 1 { found.append("outcome: it failed on a healthy cluster: \(run.messages.suffix(300))") }
+            if situation.isStale, !shell.world.changes.all.isEmpty || hasNewBackup {
+                // Deleting the older cluster only removes its leftovers from the store.
+                let isHarmless = situation == .olderCluster && shell.world.with { $0 } == before
+                if !isHarmless { found.append("admission: a stale store was used") }
+            }
+            if await !shell.run("get", "backups", "demo", "-o", "json").output.contains(backup) {
+                found.append("backups: the earlier backup is no longer listed")
+            }
+            if run.code == 0, run.messages.contains("no changes"), command != .upgrade, !shell.world.changes.all.isEmpty,
+                !run.messages.contains("finished")
+            {
+                found.append("no changes: the cluster changed anyway")
+            }
+            if let preview, preview.code == 0 { found += try unannounced(by: preview, in: shell) }
+            found += releaseViolations(in: shell, hasNewBackup: hasNewBackup)
+            found += capacityViolations(in: shell)
+            found += blocking(machine: machine, run: run, in: shell)
+            found += try await outcomeViolations(of: applied, run: run, in: shell)
+            return found + (shell.world.monitor?.violations.prefix(1) ?? [])
+        }
+    }
+
+    private func arguments(machine: String, file: String, in shell: Shell) async -> [String] {
+        switch command {
+        case .create: return Shell.arguments("create -f") + [file]
+        case .apply:
+            await shell.run("plan", "cluster", "demo", "--out", "\(shell.folder)/plan")
+            return ["apply", "\(shell.folder)/plan"]
+        case .rollControlPlane: return Shell.arguments("rolling-update --pool control-plane")
+        case .rollMachine: return Shell.arguments("rolling-update --machine \(machine)")
+        case .rollAll: return Shell.arguments("rolling-update --all")
+        case .rotate: return Shell.arguments(situation == .interruptedRotation ? "rotate" : "rotate --authorities")
+        default: return Shell.arguments(command.verb)
+        }
+    }
+
+    /// The ids of the backups in the store.
+    private func backups(in shell: Shell) -> [String] {
+        (try? FileManager.default.contentsOfDirectory(atPath: "\(shell.folder)/state/.backups/demo")) ?? []
+    }
+
+    // MARK: Rules
+
+    /// A preview names every machine that the command disrupts, or says why it can't know yet.
+    private func unannounced(by preview: Shell.Run, in shell: Shell) throws -> [String] {
+        guard !preview.output.isEmpty else { return [] }
+        let document = try JSONDecoder().decode(JSONValue.self, from: Data(preview.output.utf8))
+        let plan = document["steps"] == nil ? document.members.values.first { $0["steps"] != nil } : document
+        guard plan?["forecast"]?["unknown"]?.elements.isEmpty != false else { return [] }
+        let steps = plan?["steps"]?.elements.compactMap { $0["id"]?.text } ?? []
+        let later = plan?["forecast"]?["disruptions"]?.elements.compactMap { $0["machine"]?.text } ?? []
+        let disrupted = shell.world.changes.all.compactMap { $0.wholeMatch(of: /(?:stop|delete)Machine (.*)/).map { String($0.1) } }
+        return disrupted.filter { name in
+            !later.contains(name) && !steps.contains { $0 == "machine/\(name)#stop-machine" || $0 == "machine/\(name)#delete-machine" }
+        }.prefix(1).map { "preview: it didn't show \($0)" }
+    }
+
+    /// Only commands that roll machines install a new release, and they take a backup first.
+    private func releaseViolations(in shell: Shell, hasNewBackup: Bool) -> [String] {
+        let new = "\(MatrixCluster.releases[1])"
+        guard situation != .onlyPreviewed, shell.world.with({ $0.machines.values.contains { $0.kubeletRelease == new } }) else { return [] }
+        guard ["rolling-update", "reconcile", "upgrade"].contains(command.verb) else { return ["release: this command installed it"] }
+        return hasNewBackup ? [] : ["release: it was installed without a backup"]
+    }
+
+    /// A pool that is to have fewer but larger machines keeps the small ones until the large ones serve.
+    private func capacityViolations(in shell: Shell) -> [String] {
+        let workers = shell.machines(.worker)
+        guard change == .fewerAndLarger, situation == .healthy, command != .delete, workers.count < MatrixCluster.workerCount,
+            workers.count(where: { $0.instanceType == cluster.sizes.large }) < MatrixCluster.workerCount - 1
+        else { return [] }
+        return ["capacity: the pool is down to \(workers.map(\.instanceType))"]
+    }
+
+    /// A broken machine blocks neither its own replacement nor work on other machines.
+    private func blocking(machine: String, run: Shell.Run, in shell: Shell) -> [String] {
+        var found: [String] = []
+        let hasAPI = cluster.controlPlaneCount > 1 || !situation.affectsControlPlane
+        let makesMachines = cluster.provider.traits.makesMachines
+        let replaces = command == .rollMachine && change == .none || [.upgrade, .rollAll].contains(command)
+        if situation.isLasting, hasAPI, makesMachines, replaces, shell.world.with({ $0.machines[machine] != nil }) {
+            found.append("blocked: \(machine) wasn't replaced (exit code \(run.code))")
+        }
+        if situation.isLasting, hasAPI, change == .more, [.update, .roll, .reconcile].contains(command) {
+            let admitted = shell.world.with { $0.networks.values.flatMap(\.nodes) }.filter { !$0.taints.contains(NodeDesign.startupTaint) }
+            if admitted.count <= cluster.controlPlaneCount + MatrixCluster.workerCount { found.append("blocked: no new worker joined") }
+        }
+        if situation.isLasting, !hasAPI, change == .controlPlaneSize, [.roll, .reconcile].contains(command),
+            shell.machines(.controlPlane).first?.instanceType != cluster.sizes.large
+        {
+            found.append("blocked: the control plane node wasn't resized")
+        }
+        return found
+    }
+
+    /// A command that succeeds leaves a usable cluster. The advice of one that fails leads out within three commands.
+    private func outcomeViolations(of line: [String], run: Shell.Run, in shell: Shell) async throws -> [String] {
+        guard run.code != 0 else {
+            guard [.create, .update, .reconcile].contains(command), !situation.isLasting, situation != .workerRecovers else { return [] }
+            let kubeconfig = (try? String(contentsOfFile: "\(shell.folder)/kube/config", encoding: .utf8)) ?? ""
+            if !kubeconfig.contains("current-context: demo") { return ["outcome: the kubeconfig lacks the cluster"] }
+            let report = await shell.run(Shell.arguments("validate"))
+            // An update leaves the surplus of a smaller pool to the roll, and validate says so.
+            let isNamed = report.output.replacing(/\s+/, with: " ").contains("slipway rolling-update") && command != .reconcile
+            return report.code == 0 || isNamed ? [] : ["outcome: validate fails: \(report.output.suffix(300))"]
+        }
+        // For what is missing (66) or exists already (73), the advice replaces the command instead of unblocking it.
+        guard !situation.isLasting, ![66, 73].contains(run.code) else { return [] }
+        var answer = run
+        var followed: [[String]] = []
+        while let advice = Self.advice(in: answer.messages) {
+            guard followed.count < 3, !followed.contains(advice) else { return ["advice: it leads nowhere: \(followed + [advice])"] }
+            followed.append(advice)
+            answer = await shell.run(advice)
+            if answer.code == 0 { answer = await shell.run(line) }
+            if answer.code == 0 { break }
+        }
+        return []
+    }
+
+    /// The first command in an error's hint that changes something and needs no further input.
+    private static func advice(in messages: String) -> [String]? {
+        guard let hint = messages.components(separatedBy: "try: ").dropFirst().last?.replacing(/\s+/, with: " ") else { return nil }
+        for text in hint.components(separatedBy: "slipway ").dropFirst() {
+            var words = text.prefix { !";,()".contains($0) }.split(separator: " ").prefix(10).map(String.init)
+            while !words.isEmpty, (try? Slipway.parseAsRoot(words)) == nil { words.removeLast() }
+            guard let verb = words.first, !["get", "validate", "ssh", "plan"].contains(verb), !words.contains("FILE") else { continue }
+            return words + (words.contains("--yes") || ["set", "backup", "state"].contains(verb) ? [] : ["--yes"])
+        }
+        return nil
+    }
+}

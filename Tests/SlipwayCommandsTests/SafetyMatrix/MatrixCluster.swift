@@ -1,0 +1,106 @@
+import ClusterModel
+import Foundation
+import SimulatedCloud
+import TestSupport
+import Testing
+
+/// A cluster that cases of the safety matrix start from: three workers that run an application, and one backup.
+struct MatrixCluster: Sendable, Hashable, CustomStringConvertible {
+    var provider: CloudProvider
+    var controlPlaneCount: Int
+
+    static let all = [1, 3].flatMap { count in [CloudProvider.local, .aws, .hosts].map { Self(provider: $0, controlPlaneCount: count) } }
+    static let releases = SupportedVersions.tested.suffix(2).map(\.version)
+    static let workerCount = 3
+
+    var description: String { "\(provider.rawValue)-\(controlPlaneCount)" }
+
+    var sizes: (small: String, large: String) { provider == .aws ? ("t3.medium", "t3.large") : ("local.small", "local.medium") }
+
+    /// A change of the spec that is stored but not yet applied.
+    enum Change: String, CaseIterable {
+        case none, more, fewer, size, fewerAndLarger, sizeInPlace, renamedPool, controlPlaneSize, controlPlaneZone, release
+
+        /// Hosts have no sizes.
+        func applies(to cluster: MatrixCluster) -> Bool {
+            cluster.provider != .hosts || ![.size, .fewerAndLarger, .sizeInPlace, .controlPlaneSize].contains(self)
+        }
+    }
+
+    func spec(_ change: Change = .none, workers: Int? = nil) -> String {
+        let count = workers ?? Self.workerCount + (change == .more ? 1 : [.fewer, .fewerAndLarger].contains(change) ? -1 : 0)
+        let region = provider == .aws ? "us-east-1" : "local-"
+        let zones = (0..<controlPlaneCount).map { region + ($0 == 0 && change == .controlPlaneZone ? "d" : ["a", "b", "c"][$0]) }
+        let controlPlane: String
+        let pool: String
+        if provider == .hosts {
+            controlPlane = "hosts: [\(zones.enumerated().map { "{address: 192.0.2.\($0 + 1), zone: \($1)}" }.joined(separator: ", "))]"
+            pool = "hosts: [\((1...count).map { "{address: 192.0.2.1\($0), zone: local-a}" }.joined(separator: ", "))]"
+        } else {
+            let size = [.size, .fewerAndLarger, .sizeInPlace].contains(change) ? sizes.large : sizes.small
+            let controlPlaneSize = change == .controlPlaneSize ? sizes.large : sizes.small
+            controlPlane = "count: \(controlPlaneCount), zones: [\(zones.joined(separator: ", "))], instanceType: \(controlPlaneSize)"
+            pool =
+                "count: \(count), zones: [\(region)a], instanceType: \(size)"
+                + (change == .sizeInPlace ? ", update: {strategy: inPlace}" : "")
+        }
+        return """
+            apiVersion: \(Cluster.apiVersion)
+            kind: Cluster
+            metadata: {name: demo}
+            spec:
+              kubernetesVersion: \(Self.releases[change == .release ? 1 : 0])
+              cloud: {provider: \(provider.rawValue)\(provider == .aws ? ", aws: {region: us-east-1}" : "")}
+              \(provider == .aws ? "access: {api: [10.0.0.0/8], ssh: [10.0.0.0/8]}" : "")
+              assets: {source: /mirror}
+              addons: []
+              controlPlane: {\(controlPlane)}
+              pools: [{name: \(change == .renamedPool ? "workers" : "nodes"), \(pool)}]
+            """
+    }
+
+    private static let created = Dictionary(uniqueKeysWithValues: all.map { cluster in (cluster, Task { try await cluster.create() }) })
+
+    private func create() async throws -> (world: SimulatedWorld, files: FolderCopy) {
+        try await Shell.with(world: SimulatedWorld(provider: provider, versions: Self.releases)) { shell in
+            try await shell.require("create -f", try shell.write(spec(), to: "demo.yaml"), "--yes")
+            shell.world.network(try shell.uid) { $0.deploy("web", replicas: Self.workerCount) }
+            try await shell.require("backup")
+            return (SimulatedWorld(copying: shell.world), try FolderCopy(of: shell.folder))
+        }
+    }
+
+    /// Runs `body` on a copy of the cluster. The caller checks the monitor.
+    func withCopy<Result>(_ body: (Shell) async throws -> Result) async throws -> Result {
+        let original = try await #require(Self.created[self]).value
+        let folder = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-safety-\(UUID().uuidString)").path
+        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
+        defer { try? FileManager.default.removeItem(atPath: folder) }
+        try original.files.write(to: folder)
+        let clock = TestClock(start: TestClock().now + 3600)
+        // The clock's random numbers count up, and must not repeat the uid of the original.
+        for _ in 0..<100 { _ = clock.context.randomHex(8) }
+        let world = SimulatedWorld(copying: original.world, run: clock.context, monitor: SafetyMonitor())
+        var shell = Shell(folder: folder, world: world, clock: clock)
+        shell.width = 120
+        return try await body(shell)
+    }
+}
+
+extension Shell {
+    /// Turns `"update --yes"` into the arguments of that command for the cluster demo.
+    static func arguments(_ line: String) -> [String] {
+        let words = line.split(separator: " ").map(String.init)
+        return [words[0], "cluster", "demo"] + words.dropFirst()
+    }
+
+    /// Runs a command that has to succeed on the cluster demo.
+    func require(_ line: String, _ more: String...) async throws {
+        let run = await run(Self.arguments(line) + more)
+        try #require(run.code == 0, "\(line): \(run.messages)")
+    }
+
+    func machines(_ role: MachineRole) -> [MachineRecord] {
+        world.with { $0.machines.values.map(\.record) }.filter { $0.role == role }.sorted { $0.name < $1.name }
+    }
+}

@@ -1,0 +1,72 @@
+import ArgumentParser
+import ClusterModel
+import Foundation
+import TestSupport
+import Testing
+
+@testable import SlipwayCommands
+
+/// Runs commands in combinations of situations, pending changes and providers, and checks the safety rules in each.
+///
+/// `SLIPWAY_TEST_CASE=update/workerHung/more/aws-3` runs a single case.
+@Suite struct SafetyMatrixTests {
+    private static let all: [MatrixCase] = MatrixCase.Command.allCases.flatMap { command in
+        MatrixSituation.allCases.flatMap { situation in
+            MatrixCluster.Change.allCases.flatMap { change in
+                MatrixCluster.all.filter { situation.applies(to: $0) && change.applies(to: $0) }
+                    .map { MatrixCase(command: command, situation: situation, change: change, cluster: $0) }
+            }
+        }
+    }
+
+    /// Every command in every situation, and with every change on a healthy cluster, on clusters that take turns. The two sets stay
+    /// apart because a refusal would hide the change. The remaining cases combine a broken machine with other work.
+    private static var daily: [MatrixCase] {
+        let chosen = all.filter { item in
+            if item.change == .none || item.situation == .healthy { return true }
+            guard item.situation.isLasting || item.situation == .controlPlaneGone, [.update, .reconcile].contains(item.command) else {
+                return false
+            }
+            return [.more, .controlPlaneSize, .release].contains(item.change)
+        }
+        let groups = Dictionary(grouping: chosen) { "\($0.command)/\($0.situation)/\($0.change)" }.sorted { $0.key < $1.key }
+        return groups.enumerated().map { index, group in
+            let useful = group.value.filter { item in
+                // Without an API, nothing but a resize is possible.
+                !item.situation.affectsControlPlane || item.change == .none
+                    || (item.cluster.controlPlaneCount == 1) == (item.change == .controlPlaneSize)
+            }
+            return useful[index % useful.count]
+        }
+    }
+
+    private static var selected: [MatrixCase] {
+        if let name = ProcessInfo.processInfo.environment["SLIPWAY_TEST_CASE"] { return all.filter { $0.description.hasPrefix(name) } }
+        var generator = SeededGenerator(seed: 1)
+        return Length.isLong ? Array(all.shuffled(using: &generator).prefix(1500)) : daily
+    }
+
+    @Test func noCommandBreaksASafetyRule() async throws {
+        let cases = Self.selected
+        try #require(!cases.isEmpty)
+        let start = ContinuousClock.now
+        let failures = try await cases.concurrentMap(atOnce: 4) { item -> [String] in
+            let found = (try? await item.violations()) ?? ["the case couldn't be set up"]
+            return found.map { "\(item): \($0)" }
+        }
+        for failure in failures.joined() { Issue.record("\(failure)") }
+        print("safety matrix: \(cases.count) of \(Self.all.count) cases in \((ContinuousClock.now - start).components.seconds) s")
+    }
+
+    /// A new command has to be added to the matrix, or listed here with the reason why it needs no case.
+    @Test func everyCommandIsClassified() {
+        let readOnly = ["get", "validate", "plan", "rehearse", "export", "import", "completion", "schema", "man"]
+        // `SafetyExampleTests` covers `state move`.
+        let storeOnly = ["replace", "set", "edit", "state", "unlock"]
+        // These apply their plans the way that update does.
+        let updates = ["serve", "load", "login"]
+        let interactive = ["ssh"]
+        let known = Set(readOnly + storeOnly + updates + interactive + MatrixCase.Command.allCases.map(\.verb))
+        #expect(Set(Slipway.configuration.subcommands.map { $0._commandName }) == known)
+    }
+}
