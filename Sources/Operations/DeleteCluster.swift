@@ -20,8 +20,7 @@ public struct DeleteCluster: Sendable {
     ///   that it is another store's, or when its machines are looked for in the wrong place.
     public func callAsFunction(
         _ name: String, lostAt: CloudPlace, isPlaceGiven: Bool = false, uid: String? = nil, forgetsMachines: Bool = false, yes: Bool,
-        deletingVolumes: Bool = false,
-        deletingBackups: Bool = false, preview: @Sendable (Plan) -> Void
+        deletingVolumes: Bool = false, deletingBackups: Bool = false, preview: @Sendable (Plan) -> Void
     ) async throws -> OperationResult {
         try await context.locked(name, "delete") { session in
             let stored = await session.state
@@ -32,7 +31,8 @@ public struct DeleteCluster: Sendable {
                     cause: "the stored cluster is on \(state.place.provider.rawValue), not on \(lostAt.provider.rawValue)",
                     hint: "leave out --cloud and -f if you mean that one; name any other with --uid")
             }
-            var place = state?.place ?? (isPlaceGiven ? nil : stored?.place) ?? lostAt
+            // Another cluster is looked for by the stored spec alone, because the stored machines may have the same names as its own.
+            var place = state?.place ?? (isPlaceGiven ? nil : stored?.desired.spec.place) ?? lostAt
             place.inventory?.forgetsSilentHosts = forgetsMachines
             return try await ClusterSession.open(context, session, place: place) { open in
                 let cloud = open.cloud
