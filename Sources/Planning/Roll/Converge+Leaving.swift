@@ -48,9 +48,7 @@ extension Converge {
 
     private mutating func planSucceeded(_ roster: PoolRoster, after settled: [String]) {
         for (index, machine) in succeeded(roster).enumerated() {
-            retire(
-                machine, roster: roster, after: settled,
-                gives: index < roster.budget?.surge ?? 0 ? [.surge(pool: roster.pool)] : [])
+            retire(machine, roster: roster, after: settled, gives: index < roster.budget?.surge ?? 0 ? [.surge(pool: roster.pool)] : [])
         }
     }
 

@@ -152,6 +152,19 @@ import Testing
         }
     }
 
+    @Test func onAWSAMissingRouteIsSetOnceItsMachineRuns() async throws {
+        try await with(MatrixCluster(provider: .aws, controlPlaneCount: 1)) { shell in
+            try await shell.require("stop --yes")
+            shell.world.network(try shell.uid) { $0.routes = [:] }
+            shell.world.fail { call, _ in
+                let isStopped = shell.machines(.worker).contains { call == "setRoute \($0.name)" && $0.status == .stopped }
+                return isStopped ? SlipwayError(.failed, doing: call, cause: "IncorrectInstanceState") : nil
+            }
+            try await shell.require("start --yes")
+            await expect(0, "validate", shell)
+        }
+    }
+
     // MARK: Releases
 
     @Test func aReleaseWithoutAssetsIsNotStored() async throws {

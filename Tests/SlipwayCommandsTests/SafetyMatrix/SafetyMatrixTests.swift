@@ -23,6 +23,10 @@ import Testing
     /// apart because a refusal would hide the change. The remaining cases combine a broken machine with other work.
     private static var daily: [MatrixCase] {
         let chosen = all.filter { item in
+            // These three ignore the spec, and the forms of a roll differ only in which machines they select.
+            if item.change != .none, [.stop, .backup, .delete].contains(item.command) { return false }
+            let concernsStore = item.situation.isStale || [.onlyPreviewed, .createdAgain, .interruptedRotation].contains(item.situation)
+            if concernsStore, [.rollControlPlane, .rollMachine, .rollAll].contains(item.command) { return false }
             if item.change == .none || item.situation == .healthy { return true }
             guard item.situation.isLasting || item.situation == .controlPlaneGone, [.update, .reconcile].contains(item.command) else {
                 return false
