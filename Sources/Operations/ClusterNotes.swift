@@ -2,8 +2,8 @@ import ClusterModel
 import Foundation
 import StateStore
 
-/// What commands remember about a cluster outside its state, because earlier releases refuse a state with unknown keys.
-/// Only the holder of the cluster's lock writes them.
+/// Cluster data stored beside the state file, because earlier releases refuse a state with unknown keys.
+/// Only the holder of the cluster's lock writes it.
 struct ClusterNotes: Codable, Equatable, Sendable {
     /// The serial of the state when this copy of the store last applied a changed spec.
     var appliedSerial: Int?

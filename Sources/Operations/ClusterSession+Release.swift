@@ -1,7 +1,7 @@
 import ClusterModel
 import StateStore
 
-/// What happens before and after a new Kubernetes release is installed, whichever command installs it.
+/// The checks and backups that every command runs when it installs a new Kubernetes release.
 extension ClusterSession {
     /// Checks clients and assets and takes a backup, once in a run and before the release is stored.
     /// - Parameter plan: the one that installs the release, or nil if it can't be planned yet.

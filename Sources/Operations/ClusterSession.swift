@@ -19,7 +19,7 @@ struct ClusterSession: Sendable {
     let memory = Memory()
     let fullZones = FullZones()
 
-    /// What the session has found out so far.
+    /// Results that the session keeps between plans.
     actor Memory {
         /// What the last plan was made from.
         var observation: Observation?

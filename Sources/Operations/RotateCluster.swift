@@ -162,7 +162,7 @@ public struct RotateCluster: Sendable {
     /// On machines that the roll leaves as they are, as it does with the only one of a control plane.
     private func restartPods(leftBy roll: Plan, _ drain: DrainOverrides, by open: ClusterSession) async throws {
         let state = try await open.session.known()
-        let going = Set(roll.steps.filter { $0.action.name == .deleteMachine }.map(\.address.name))
+        let going = roll.targets(of: .deleteMachine)
         let staying = state.machines.values.filter { $0.isNode && $0.providerID != nil && !going.contains($0.name) }.map(\.name).sorted()
         for machine in staying {
             context.say("\(machine) stays: restarting its pods one at a time")

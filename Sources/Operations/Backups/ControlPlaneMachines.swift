@@ -25,7 +25,7 @@ struct ControlPlaneMachines: Sendable {
         }.map(\.name)
     }
 
-    /// The same for a backup or a restore, which an older copy of the store may not make.
+    /// Connects to the control plane for a backup or a restore, and refuses an outdated copy of the state store.
     init(admitting state: ClusterState, secrets: [String: Secret]?, context: OperationContext) async throws {
         try await self.init(state, secrets: secrets, context: context)
         // A backup holds no lock, so another command may have moved on since the caller read the store.

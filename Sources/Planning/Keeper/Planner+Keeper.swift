@@ -38,7 +38,7 @@ extension Planner {
         let ownsNetwork: Bool = repair.kind == .grow && input.borrowsHosts
         func isOwn(_ step: Step) -> Bool {
             if ownsNetwork, step.action.name == .ensureNetwork { return true }
-            return own.contains(String(step.address.name.prefix { $0 != "/" }))
+            return own.contains(step.machineName)
         }
 
         let others = Dictionary(plan.steps.filter { !isOwn($0) }.map { ($0.id, $0) }, uniquingKeysWith: { first, _ in first })

@@ -7,7 +7,7 @@ extension Plan {
         var asked: Set<String> = []
         let replacements = Dictionary(
             newMachines.compactMap { design in design.replaces.map { ($0, design.name) } }, uniquingKeysWith: { first, _ in first })
-        let removed = Set(steps.filter { $0.action.name == .deleteMachine }.map(\.address.name))
+        let removed = targets(of: .deleteMachine)
         func ask(_ step: Step, about machine: String) {
             guard asked.insert(machine).inserted else { return }
             questions[step.id] =

@@ -198,7 +198,7 @@ extension Planner {
     public static func refusedVolumes(_ plan: Plan, seen: Observation) -> [BoundVolume] {
         guard plan.deletesVolumes != true, let volumes = seen.cluster.workload?.boundVolumes else { return [] }
         let there = Set(seen.cloud.machines.filter { $0.status != .terminated }.map(\.name))
-        let going = Set(plan.steps.filter { $0.action.name == .deleteMachine }.map(\.address.name)).intersection(there)
+        let going = plan.targets(of: .deleteMachine).intersection(there)
         return volumes.filter { $0.isOfMachine && !$0.nodes.isEmpty && going.isSuperset(of: $0.nodes) }
     }
 }

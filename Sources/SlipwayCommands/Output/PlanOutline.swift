@@ -153,7 +153,7 @@ struct MachineNames {
     let cluster: String
 
     func machine(of step: Step) -> String? {
-        let name = String(step.address.name.prefix { $0 != "/" })
+        let name = step.machineName
         return isMachine(name) ? name : nil
     }
 
