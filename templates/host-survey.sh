@@ -7,3 +7,4 @@ say peers "$kept/digest"
 say machine-id /etc/machine-id
 [ ! -e "$kept/stopped" ] || echo stopped
 echo "processor $(uname -m)"
+ip -4 -o address show scope global 2>/dev/null | awk '{ sub(/\/.*/, "", $4); print "address", $4, (/ dynamic / ? "dynamic" : "static") }'

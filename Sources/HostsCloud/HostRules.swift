@@ -31,7 +31,7 @@ struct HostRules {
     }
 
     /// What a host that is still another machine of the cluster can be asked already.
-    var findingsBeforeMove: [Finding] { address + size }
+    var findingsBeforeMove: [Finding] { (address + size).filter { $0.severity == .error } }
 
     /// Where the other hosts are to reach it; nil unless exactly one of its addresses qualifies.
     var clusterAddress: IPv4Address? { candidates.count == 1 ? candidates.first : nil }
@@ -81,7 +81,8 @@ struct HostRules {
     }
 
     private var address: [Finding] {
-        guard clusterAddress == nil, facts.has("ip") else { return [] }
+        if let clusterAddress { return facts.survey.dynamicAddresses.contains(clusterAddress) ? [.dynamic(clusterAddress)] : [] }
+        guard facts.has("ip") else { return [] }
         let wanted =
             if host.clusterAddress == nil, let network = inventory.settings.network {
                 "\(candidates.isEmpty ? "no address" : "\(candidates.count) addresses") in \(network)"

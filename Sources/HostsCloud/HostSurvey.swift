@@ -14,6 +14,10 @@ struct HostSurvey: Sendable, Equatable {
     var isStopped = false
     /// As `uname -m` has it.
     var processor = ""
+    /// Those of its links. Empty on a host without `ip`.
+    var addresses: [IPv4Address] = []
+    /// Those that it has only for the time of a lease.
+    var dynamicAddresses: [IPv4Address] = []
 
     var architecture: Architecture? { ["x86_64": Architecture.amd64, "aarch64": .arm64][processor] }
 
@@ -33,6 +37,11 @@ struct HostSurvey: Sendable, Equatable {
         machineID = facts.first("machine-id")
         isStopped = facts.first("stopped") != nil
         processor = facts.first("processor") ?? ""
+        for row in facts.rows("address") {
+            guard let address = row.first.flatMap({ IPv4Address($0) }) else { continue }
+            addresses.append(address)
+            if row.last == "dynamic" { dynamicAddresses.append(address) }
+        }
     }
 }
 

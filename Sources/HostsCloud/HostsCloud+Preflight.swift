@@ -30,6 +30,17 @@ extension HostsCloud: HostChecking {
         if let refusal = errors.first(where: { $0.code == .refused }) { throw refusal }
         // Where none answers, the reason is on this side.
         if let error = errors.first, claimed.allSatisfy({ silent[$0.host.address] != nil }) { throw error }
+        for member in claimed {
+            for finding in addressFindings(of: member, in: spec.spec) where finding.severity == .error {
+                guard isOnlyControlPlane(member) else {
+                    say("\(member.host.address): \(finding.cause): \(finding.remedy)")
+                    continue
+                }
+                throw SlipwayError(
+                    .refused, at: Address(.host, "\(member.host.address)"), doing: "checking its address", cause: finding.cause,
+                    hint: finding.remedy)
+            }
+        }
         try await checkMoves(of: claimed, in: spec.spec)
     }
 
@@ -87,6 +98,10 @@ extension HostsCloud: HostChecking {
         var lines = try await wanted.concurrentMap(atOnce: Self.atOnce) {
             try await self.checked($0, version: version, architecture: architecture)
         }
+        for (index, line) in lines.enumerated() {
+            guard let member = line.report.machine.flatMap({ members[$0] }), member.host.address == line.host.address else { continue }
+            lines[index].report.findings += addressFindings(of: member, in: spec)
+        }
         findClones(among: &lines)
         try await probe(&lines)
         return HostReport(hosts: lines.map(\.report))
@@ -125,7 +140,7 @@ extension HostsCloud: HostChecking {
         return [
             HostReport.Finding(
                 .error, "clone", "it says that it is \(receipt.machine), which the cluster has at \(member.host.address)",
-                remedy: "list a host once; to give it another address, remove its line, update the cluster, and then list it again")
+                remedy: "list a host once; to give it another login address, change the address on its line")
         ]
     }
 

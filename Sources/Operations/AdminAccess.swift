@@ -45,12 +45,13 @@ public struct AdminAccess: Sendable {
                 .failed, at: Address(.cluster, name), doing: "exporting the kubeconfig", cause: end.cause,
                 hint: "check this machine's clock; if it is right: \(end.command)")
         }
+        var entry: KubeconfigEntry
         switch user {
         case .administrator:
-            return KubeconfigEntry(
+            entry = KubeconfigEntry(
                 identity: state.identity, endpoint: try secrets.adminEndpoint(url: url, ttl: ttl, now: context.run.now()))
         case .person(let person):
-            return KubeconfigEntry(
+            entry = KubeconfigEntry(
                 identity: state.identity,
                 endpoint: try secrets.adminEndpoint(url: url, ttl: ttl, now: context.run.now(), user: person, groups: []))
         case .issuer:
@@ -59,8 +60,10 @@ public struct AdminAccess: Sendable {
                     .notFound, at: Address(.cluster, name), doing: "exporting the kubeconfig", cause: "the spec has no issuer",
                     hint: "name it in spec.access.oidc, then update the cluster")
             }
-            return KubeconfigEntry(identity: state.identity, url: url, authority: secrets.apiAuthority, login: .issuer(oidc))
+            entry = KubeconfigEntry(identity: state.identity, url: url, authority: secrets.apiAuthority, login: .issuer(oidc))
         }
+        entry.serverName = state.apiServerName
+        return entry
     }
 
     /// A host and the line that a `known_hosts` file has for it.

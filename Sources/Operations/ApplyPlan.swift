@@ -13,7 +13,8 @@ public struct ApplyPlan: Sendable {
         _ = try await context.recoveredState(of: name)
         return try await context.locked(name, "plan") { session in
             let state = try await session.known()
-            let desired = try await context.readingMirrorVersions(of: (spec ?? state.desired).resolved(as: state.desired), state: state)
+            let wanted = try await context.identifyingMovedHosts(in: (spec ?? state.desired).resolved(as: state.desired), state: state)
+            let desired = try await context.readingMirrorVersions(of: wanted, state: state)
             return try await ClusterSession.open(context, session, place: session.known().place(towards: desired)) { open in
                 try await planned(towards: desired, by: open, drain: drain)
             }

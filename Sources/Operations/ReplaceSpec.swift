@@ -25,7 +25,7 @@ public struct ReplaceSpec: Sendable {
                     hint: "look at it with: slipway get spec \(cluster.name), then run the same command again")
             }
             try OpenToWorld.check(cluster, stored: stored, allowed: opensToWorld)
-            let cluster = cluster.resolved(as: stored)
+            let cluster = try await context.identifyingMovedHosts(in: cluster.resolved(as: stored), state: try await session.known())
             try await ImageShelf(cluster.name, in: context.store).check(cluster, stored: stored)
             try Planner.checkUnchangeable(try await session.known(), desired: cluster)
             let differences = SpecDiff.differences(old: stored, new: cluster)

@@ -20,7 +20,8 @@ public struct ValidateCluster: Sendable {
         let word: KeeperStatus? = await status
         let keeper: KeeperStatus? = word?.concerning(state, at: asked)
         let secrets = try await context.store.readSecrets(name)
-        let clients = ClusterClients(try context.infrastructure(state.place), secrets: secrets, run: context.run)
+        let place = try await context.place(of: state, following: spec?.spec.place)
+        let clients = ClusterClients(try context.infrastructure(place), secrets: secrets, run: context.run)
         return try await clients.closing {
             let observation = try await clients.observe(state, .systemPods)
             let desired = (spec ?? state.desired).resolved(as: state.desired)

@@ -12,7 +12,8 @@ public struct ValidateHosts: Sendable {
     public func callAsFunction(_ spec: Cluster) async throws -> HostReport {
         var state: ClusterState?
         do { state = try await context.store.readState(spec.name) } catch let error as SlipwayError where error.code == .notFound {}
-        let cluster = state.map { spec.resolved(as: $0.desired) } ?? spec
+        let cluster =
+            if let state { try await context.identifyingMovedHosts(in: spec.resolved(as: state.desired), state: state) } else { spec }
         guard cluster.spec.cloud.provider.traits.borrowsHosts,
             let cloud = try context.infrastructure(state?.place(towards: cluster) ?? cluster.spec.place).hostChecking
         else {

@@ -29,6 +29,7 @@ public enum Kubeconfig {
                 cluster["insecure-skip-tls-verify"] = nil
                 cluster["certificate-authority-data"] = .base64(entry.authority.utf8)
                 cluster["server"] = .text(entry.url)
+                if let name = entry.serverName { cluster["tls-server-name"] = .text(name) }
             }
             document.update(.users, named: owned.entry) { user in user = entry.login.user }
             let context = try document.ownContexts(owned).first ?? document.freeContextName(owned)

@@ -46,7 +46,8 @@ private final class Site: Sendable {
             cluster: Sample.identity, design: design, token: "token", tags: [:], hostKey: Secret("unused"), authorizedKeys: [],
             toolsCheck: nil)
         let record = try await cloud.createMachine(request)
-        let entry = MachineEntry(design, token: "token", providerID: record.providerID, address: record.address)
+        let entry = MachineEntry(
+            design, token: "token", hostKeyFingerprint: record.tags[Tag.hostKey], providerID: record.providerID, address: record.address)
         state.withLock { $0.apply(.machineIntended(entry)) }
     }
 }
@@ -120,6 +121,55 @@ extension HostsCloud {
         moved.spec.pools[0].hosts?[0].clusterAddress = Sample.address(99)
         let error = try await failure { try await site.cloud(towards: moved).preflight(moved) }
         #expect(error.cause.contains("no link with the address 192.0.2.99"))
+    }
+
+    /// Moves the control plane host's login to host 9.
+    private func move(in site: Site, clusterAddress: Int?, has: Int) -> Cluster {
+        let host = site.hosts.host(1)
+        site.hosts.change(1) { $0.isSilent = true }
+        site.hosts.change(9) { ($0.receipt, $0.survey) = (host.receipt, "address \(Sample.address(has)) static\n") }
+        var moved = Sample.cluster()
+        moved.spec.controlPlane.hosts?[0].address = Sample.address(9)
+        moved.spec.controlPlane.hosts?[0].clusterAddress = clusterAddress.map(Sample.address)
+        return moved
+    }
+
+    @Test func hostWithNewLoginAddressIsSameMachine() async throws {
+        let site = try await Site.standing()
+        let moved = move(in: site, clusterAddress: 1, has: 1)
+        let cloud = try site.cloud(towards: moved)
+        let record = try await cloud.observeRightAfterPreflight(of: moved).machines.first { $0.name == controlPlane }
+        #expect(record?.loginAddress == Sample.address(9) && record?.address == Sample.address(1) && record?.isSilent != true)
+        #expect(try await cloud.check(moved).hosts.flatMap(\.findings) == [])
+        try await cloud.deleteMachine(Sample.identity, name: controlPlane)
+        #expect(site.hosts.asked(.release) == [Sample.address(9)])
+    }
+
+    @Test(arguments: [nil, 1, 9]) func onlyControlPlaneHostKeepsItsClusterAddress(listed: Int?) async throws {
+        let site = try await Site.standing()
+        let moved = move(in: site, clusterAddress: listed, has: 9)
+        let error = try await failure { try await site.cloud(towards: moved).preflight(moved) }
+        #expect(error.code == .refused && error.cause.contains("no longer has that address"))
+        #expect(error.hint?.contains("{address: 192.0.2.9, clusterAddress: 192.0.2.1}") == true)
+        #expect(try await site.cloud(towards: moved).check(moved).hosts.flatMap(\.errors).map(\.cause) == [error.cause])
+    }
+
+    @Test func movedHostIsIdentifiedByKeyAndReceipt() async throws {
+        let site = try await Site.standing()
+        _ = move(in: site, clusterAddress: nil, has: 1)
+        let cloud = try site.cloud()
+        let lines = [8, 9].map { HostSpec(address: Sample.address($0)) }
+        let keys = try await cloud.identify(lines, among: Array(cloud.inventory.members.values))
+        #expect(keys == [Sample.address(9): "SHA256:key-192.0.2.1"])
+    }
+
+    @Test func dynamicAddressGetsWarning() async throws {
+        let site = try await Site.standing()
+        for number in [2, 3] { site.hosts.change(number) { $0.survey = "address \(Sample.address(number)) dynamic\n" } }
+        let grown = Sample.cluster(workers: [2, 3])
+        let report = try await site.cloud(towards: grown).check(grown)
+        #expect(report.isReady)
+        #expect(report.hosts.map { $0.findings.count { $0.cause.contains("DHCP") } } == [0, 1, 1])
     }
 
     @Test func aHostThatHasJustAnsweredIsNotGivenUp() async throws {

@@ -13,6 +13,8 @@ final class PlayedHosts: HostAccess {
         var machineID: String?
         /// Further lines of its inspection.
         var facts = ""
+        /// Further lines of its survey.
+        var survey = ""
         var isSilent = false
     }
 
@@ -47,7 +49,9 @@ final class PlayedHosts: HostAccess {
             kind = .survey
             if let receipt = host.receipt { output += "receipt \(receipt)\n" }
             if let digest = host.digest { output += "peers \(digest)\n" }
-            output += "machine-id \(host.machineID ?? address.description)\nprocessor x86_64\n"
+            output += "machine-id \(host.machineID ?? address.description)\nprocessor x86_64\n" + host.survey
+        } else if script == "cat \(HostReceipt.path)" {
+            return Sample.result(host.receipt ?? "", status: host.receipt == nil ? 1 : 0)
         } else if script.hasSuffix(HostTemplates.claimScript) {
             kind = .claim
             let line = script.drop { $0 != "{" }.prefix { $0 != "'" }

@@ -8,8 +8,15 @@ extension ClusterState {
         return apiMachines.first?.loginAddress.map { "https://\($0):\(NodePorts.api)" }
     }
 
+    /// The name to verify the API's certificate by, if not the host of `apiURL`. A host's login address may be newer than its certificate.
+    public var apiServerName: String? {
+        let cloud = desired.spec.cloud
+        guard cloud.provider.traits.borrowsHosts, cloud.settings.dnsName == nil else { return nil }
+        return apiMachines.first?.accessAddress == nil ? nil : "kubernetes"
+    }
+
     /// The control plane machines that were made, oldest first.
     public var apiMachines: [MachineEntry] {
-        machines.values.filter { $0.role == .controlPlane && $0.address != nil }.sorted { $0.ordinal < $1.ordinal }
+        machines.controlPlane.filter { $0.address != nil }.sorted { $0.ordinal < $1.ordinal }
     }
 }

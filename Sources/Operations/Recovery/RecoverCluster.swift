@@ -31,28 +31,32 @@ public struct RecoverCluster: Sendable {
     ///   here, or no member of its control plane can be asked.
     public func callAsFunction(_ name: String, spec: Cluster? = nil) async throws {
         let isLost = try await isLost(name)
-        if !isLost, try await !isOlder(name) { return }
+        if !isLost, try await !isOlder(name, spec: spec) { return }
         try await context.locked(name, "recover") { session in
             guard let state = await session.state else { return try await recoverState(of: name, spec: spec, into: session) }
             let secrets = try await session.secrets()
             if secrets == nil, state.livesBySecrets { return try await recoverSecrets(of: state, into: session) }
             // Somebody else may have done it while this one waited for the lock.
-            guard await isOlder(state, secrets) else { return }
+            guard await isOlder(state, secrets, spec: spec) else { return }
+            var spec = spec
+            if let given = spec { spec = try await context.identifyingMovedHosts(in: given, state: state) }
             try await recoverState(of: name, spec: spec, after: state, into: session)
         }
     }
 
-    private func isOlder(_ name: String) async throws -> Bool {
+    private func isOlder(_ name: String, spec: Cluster?) async throws -> Bool {
         guard let state = try await context.store.readState(name) else { return false }
         let secrets = try? await context.store.readSecrets(name)
         // A copy from before the first run has no secrets yet.
         guard secrets != nil || !state.livesBySecrets else { return false }
-        return await isOlder(state, secrets)
+        return await isOlder(state, secrets, spec: spec)
     }
 
     /// Whether the cluster has something that came after this. False where it cannot be asked: whoever needs it is told why.
-    private func isOlder(_ state: ClusterState, _ secrets: [String: Secret]?) async -> Bool {
-        guard !state.deleting, state.movingTo == nil, let infrastructure = try? context.infrastructure(state.place) else { return false }
+    private func isOlder(_ state: ClusterState, _ secrets: [String: Secret]?, spec: Cluster?) async -> Bool {
+        guard !state.deleting, state.movingTo == nil, let place = try? await context.place(of: state, following: spec?.spec.place),
+            let infrastructure = try? context.infrastructure(place)
+        else { return false }
         let mark = try? secrets.map { try ClusterSecrets(decoding: $0).mark }
         let clients = ClusterClients(infrastructure, secrets: secrets, run: context.run)
         guard let seen = try? await clients.closing(after: { try await clients.observe(state) }) else { return false }

@@ -18,7 +18,7 @@ struct RecoveryPlace {
         } else {
             spec = old.desired.spec
         }
-        self.old = old
+        self.old = old.followingHosts(of: spec)
     }
 
     /// For the first look.

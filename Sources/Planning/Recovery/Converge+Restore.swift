@@ -27,7 +27,10 @@ extension Converge {
                 cause:
                     "the machine is running but does not answer (\(silent.unreachable ?? "nobody asked it")): "
                     + "it may still serve what the restore replaces",
-                hint: silent.design.host.map { "fix it; or switch \($0.address) off for good, and list another host in its place" }
+                hint: silent.design.host.map {
+                    "fix it; if it has another address now, change its line: slipway edit cluster \(name); "
+                        + "or switch \($0.address) off for good, and list another host in its place"
+                }
                     ?? "fix it, or stop it in its cloud, and run the same again, which starts it; if it never answers, remove it there: "
                     + "another one takes its place")
         }

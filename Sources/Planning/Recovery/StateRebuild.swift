@@ -27,6 +27,12 @@ public struct StateRebuild: Sendable {
             if desired.spec.cloud.provider.traits.borrowsHosts {
                 var host = listed[record.loginAddress] ?? desired.spec.withWholeLogin(HostSpec(address: record.loginAddress))
                 if host.zoneName != record.zone { host.zone = record.zone }
+                // The receipt knows the node's address. The spec may be older or newer than that.
+                if desired.spec.cloud.provider == .hosts,
+                    !host.keeps(clusterAddress: record.address, network: desired.spec.cloud.hosts?.network)
+                {
+                    host.clusterAddress = record.address
+                }
                 entry.host = host
             }
             enter(entry)

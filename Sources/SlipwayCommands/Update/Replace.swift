@@ -2,6 +2,7 @@ import ArgumentParser
 import ClusterModel
 import Operations
 import SpecFormat
+import StateStore
 
 struct Replace: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -28,8 +29,8 @@ enum StoredSpec {
     /// What a file would change in the stored spec: the plan shows only what comes of it on machines and in the cluster.
     static func sayChanges(by file: Cluster?, context: OperationContext, console: Console) async {
         // What is rebuilt first has nothing to compare with yet.
-        guard context.recovery == nil, let file, let stored = try? await Inspect(context).spec(file.name) else { return }
-        let differences = SpecDiff.differences(old: stored, new: file.resolved(as: stored))
+        guard context.recovery == nil, let file, let state = try? await context.store.readState(file.name) else { return }
+        let differences = SpecDiff.differences(old: state.desired, new: file.resolved(as: state.desired).keepingHostKeys(of: state))
         guard !differences.isEmpty else { return }
         console.say((["the file changes the spec:"] + differences.map { "  \($0)" }).joined(separator: "\n"))
     }

@@ -48,11 +48,10 @@ public struct HostInventory: Sendable, Hashable {
         network = spec.network
         listed = spec.listedHosts
         cluster = state?.identity
-        for entry in (state?.machines ?? [:]).values {
-            guard let host = entry.host else { continue }
-            members[entry.name] = Member(
-                design: entry.design, host: listed[host.address] ?? host, address: entry.address,
-                hostKey: host.hostKey ?? entry.hostKeyFingerprint)
+        for entry in (state?.followingHosts(of: spec).machines ?? [:]).values {
+            guard var member = Member(entry) else { continue }
+            member.host = listed[member.host.address] ?? member.host
+            members[entry.name] = member
         }
     }
 }
@@ -70,6 +69,7 @@ extension ClusterState {
 
     /// A host is cleaned after its line is gone, so each machine keeps the last line that it had.
     mutating func keepLogins(of new: Cluster) {
+        machines = followingHosts(of: new.spec).machines
         let listed = new.spec.listedHosts
         for (name, entry) in machines {
             guard let line = entry.host.flatMap({ listed[$0.address] }) else { continue }

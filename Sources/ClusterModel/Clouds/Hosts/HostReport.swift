@@ -55,4 +55,8 @@ public struct HostReport: Codable, Sendable, Equatable {
 public protocol HostChecking: Sendable {
     /// Looks at all of them, spares too.
     func check(_ cluster: Cluster) async throws -> HostReport
+
+    /// Asks the hosts of `lines` which of `members` they are. Logs in only where the host key is that of one of the members.
+    /// - Returns: the host key of each that is one, by its line's address.
+    func identify(_ lines: [HostSpec], among members: [HostInventory.Member]) async throws -> [IPv4Address: String]
 }

@@ -3,7 +3,7 @@ public struct HostSpec: Codable, Sendable, Hashable {
     /// Of hosts that name none.
     public static let defaultZone = "a"
 
-    /// Where Slipway logs in. Hosts are told apart by it.
+    /// Where Slipway logs in. No two lines have the same.
     public var address: IPv4Address
     /// What differs from the cluster's `login`.
     public var login: HostLogin

@@ -1,0 +1,73 @@
+public import ClusterModel
+
+/// A host's login address may change. Its address in the cluster may not.
+extension HostsCloud {
+    public func identify(_ lines: [HostSpec], among members: [HostInventory.Member]) async throws -> [IPv4Address: String] {
+        let keys = members.compactMap(\.hostKey).sorted()
+        guard let cluster = inventory.cluster, let first = keys.first else { return [:] }
+        let found = try await lines.concurrentMap(atOnce: Self.atOnce) { [logins] line -> (IPv4Address, String)? in
+            do {
+                var endpoint = try await logins.endpoint(of: line, claimedKey: first)
+                endpoint.acceptedFingerprints = keys
+                // Everybody may read the receipt, so no sudo password is sent to a host that isn't identified yet.
+                let answer = try await logins.ssh.run("cat \(HostReceipt.path)", on: endpoint, timeout: Self.patience)
+                guard answer.exitStatus == 0, let receipt = try HostSurvey("receipt \(answer.text)").receipt else { return nil }
+                return members.first { cluster.token(of: $0.design.name) == receipt.token }?.hostKey.map { (line.address, $0) }
+            } catch is SlipwayError {
+                // It counts as a new host, whose checks report what is wrong with it.
+                return nil
+            }
+        }
+        try Task.checkCancellation()
+        // A host that answers on two lines gets the first. The checks report the second.
+        var taken: Set<String> = []
+        return Dictionary(uniqueKeysWithValues: found.compactMap(\.self).sorted { $0.0 < $1.0 }.filter { taken.insert($0.1).inserted })
+    }
+
+    /// What is wrong with the address that a machine has in the cluster.
+    func addressFindings(of member: HostInventory.Member, in spec: ClusterSpec) -> [HostReport.Finding] {
+        guard let survey = try? surveys[member.host.address]?.get(), let receipt = survey.receipt, receipt.machine == member.design.name,
+            receipt.cluster == inventory.cluster, let line = inventory.listed[member.host.address]
+        else { return [] }
+        let address = receipt.address
+        let isChanged = member.design.host.map { $0.clusterAddress != line.clusterAddress } ?? false
+        let isMissing = !survey.addresses.isEmpty && !survey.addresses.contains(address)
+        guard isChanged || isMissing else { return survey.dynamicAddresses.contains(address) ? [.dynamic(address)] : [] }
+        let cause =
+            isMissing
+            ? "\(receipt.machine) joined the cluster at \(address), and the host no longer has that address; it has "
+                + survey.addresses.map { "\($0)" }.joined(separator: ", ")
+            : "\(receipt.machine) joined the cluster at \(address), and its line gives it another address there"
+        let hasSpare = (spec.controlPlane.hosts?.count ?? 0) > 1
+        let giveBack =
+            (isMissing
+                ? "give the host \(address) again, if need be as a second address (ip address add \(address)/32 dev LINK), and " : "")
+            + "list it with {address: \(line.address), clusterAddress: \(address)}"
+        if isOnlyControlPlane(member), isMissing || !hasSpare {
+            return [
+                HostReport.Finding(
+                    .error, "address", cause + ". The only control plane node can't change its address; its data is untouched",
+                    remedy: giveBack + ". To renumber after that, list a free host in its place, update, then move the control plane back")
+            ]
+        }
+        guard !isChanged else {
+            return [HostReport.Finding(.warning, "address", cause, remedy: "the next update gives the host back and claims it again")]
+        }
+        return [
+            HostReport.Finding(
+                .error, "address", cause, remedy: giveBack + "; or set its clusterAddress to the new address, and update claims it again")
+        ]
+    }
+
+    func isOnlyControlPlane(_ member: HostInventory.Member) -> Bool {
+        member.design.role == .controlPlane && members.values.count { $0.design.role == .controlPlane && $0.address != nil } == 1
+    }
+}
+
+extension HostReport.Finding {
+    static func dynamic(_ address: IPv4Address) -> Self {
+        Self(
+            .warning, "address", "its address \(address) is a DHCP lease, and a node can't change its address",
+            remedy: "reserve the address on the DHCP server, or make it static")
+    }
+}

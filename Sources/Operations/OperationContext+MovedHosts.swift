@@ -1,0 +1,67 @@
+public import ClusterModel
+
+/// Recognizes hosts that have a new login address, where the spec alone doesn't tell them from new hosts.
+extension OperationContext {
+    /// The spec with a `hostKey` on each line that only the key ties to its machine.
+    func identifyingMovedHosts(in cluster: Cluster, state: ClusterState) async throws -> Cluster {
+        guard cluster.spec.cloud.provider == .hosts else { return cluster }
+        return cluster.pinning(try await keysOfMovedHosts(in: cluster.spec.listedHosts, state: state)).keepingHostKeys(of: state)
+    }
+
+    /// Where the stored cluster is, with the new login addresses that another spec gives its hosts.
+    func place(of state: ClusterState, following given: CloudPlace?) async throws -> CloudPlace {
+        var place = state.place
+        guard var lines = given?.inventory?.listed else { return place }
+        for (address, key) in try await keysOfMovedHosts(in: lines, state: state) { lines[address]?.hostKey = key }
+        place.inventory?.followLogins(in: lines)
+        return place
+    }
+
+    /// Asks nobody unless a machine's line is gone or changed, and another line is new or changed.
+    private func keysOfMovedHosts(in lines: [IPv4Address: HostSpec], state: ClusterState) async throws -> [IPv4Address: String] {
+        var place = state.place
+        guard place.provider == .hosts, var known = place.inventory else { return [:] }
+        // A spec that was stored while its host was down has lines that no machine has followed yet.
+        for name in known.members.keys { if let host = state.machines[name]?.host { known.members[name]?.host = host } }
+        func isIntact(_ member: HostInventory.Member) -> Bool {
+            lines[member.host.address].map { $0.clusterAddress == member.host.clusterAddress } ?? false
+        }
+        let sought = known.members.values.filter { $0.address != nil && $0.hostKey != nil && !isIntact($0) }
+        let settled = Set(known.members.values.filter(isIntact).map(\.host.address))
+        let candidates = lines.values.filter { $0.hostKey == nil && !settled.contains($0.address) }
+        place.inventory = known
+        guard !sought.isEmpty, !candidates.isEmpty, let cloud = try infrastructure(place).hostChecking else { return [:] }
+        let keys = try await RunContext.waiting { try await cloud.identify(candidates, among: sought) }
+        let matched = known.lines(among: lines)
+        return keys.filter { address, key in !sought.contains { $0.hostKey == key && matched[$0.host.address]?.address == address } }
+    }
+}
+
+extension Cluster {
+    /// With the keys that the stored spec has for its machines' hosts. Otherwise a file without them would always count as a change.
+    public func keepingHostKeys(of state: ClusterState) -> Cluster {
+        let claimed = Set(state.machines.values.compactMap(\.hostKeyFingerprint))
+        let listed = spec.listedHosts
+        let keys = state.desired.spec.listedHosts.compactMapValues { stored -> String? in
+            guard let key = stored.hostKey, claimed.contains(key), let line = listed[stored.address] else { return nil }
+            return line.clusterAddress == stored.clusterAddress ? key : nil
+        }
+        return pinning(keys)
+    }
+
+    /// Gives lines without a host key the one for their address, unless another line has it.
+    fileprivate func pinning(_ keys: [IPv4Address: String]) -> Cluster {
+        let named = Set(spec.listedHosts.values.compactMap(\.hostKey))
+        func pinned(_ lines: [HostSpec]?) -> [HostSpec]? {
+            lines?.map { line in
+                var line = line
+                if line.hostKey == nil, let key = keys[line.address], !named.contains(key) { line.hostKey = key }
+                return line
+            }
+        }
+        var identified = self
+        identified.spec.controlPlane.hosts = pinned(spec.controlPlane.hosts)
+        for (index, pool) in spec.pools.enumerated() { identified.spec.pools[index].hosts = pinned(pool.hosts) }
+        return identified
+    }
+}
