@@ -43,8 +43,21 @@ for unit in kubelet k3s k3s-agent rke2-server rke2-agent k0scontroller k0sworker
     fi
 done
 [ -z "$(processes_in kubepods)" ] || echo 'foreign pods run on it'
+# Prints a file that is a sign of another cluster. What an owner keeps beside a node's files stays when the host is given back, and must
+# not keep it from joining again.
+cluster_file() {
+    case $1 in
+    */etc/kubernetes) set -- "$1/" '(' -name '*.conf' -o -name '*kubeconfig' -o -name 'ca.*' -o -path '*/manifests/*' ')' ;;
+    */net.d) find "$1/" -type f ! -name '.*' ! -name '*.lock' -exec grep -L podman {} + 2>/dev/null; return ;;
+    */kubelet) set -- "$1/" '(' -path '*/pki/*' -o -path '*/pods/*' -o -name '*_state' -o -name 'config.*' -o -name 'kube*' ')' ;;
+    */etcd) set -- "$1/" -path '*/member/*' ;;
+    */containerd) set -- "$1/" -path '*/io.containerd.*' ;;
+    esac
+    find "$@" -type f ! -name '.*' -print -quit 2>/dev/null
+}
+grep -ls podman /etc/cni/net.d/* | sed 's|.*/|podman-network |'
 for folder in /etc/kubernetes /var/lib/kubelet /var/lib/etcd /var/lib/containerd /etc/cni/net.d; do
-    [ -z "$(find "$folder/" -type f ! -name '.*' -print -quit 2>/dev/null)" ] || echo "foreign $folder holds files"
+    [ -z "$(cluster_file "$folder")" ] || echo "foreign $folder holds files"
     mount_points | awk -v folder="$(realpath -m "$folder")/" 'index($0, folder) == 1 { print "foreign something is mounted at", $0 }'
 done
 

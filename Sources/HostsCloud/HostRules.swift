@@ -71,7 +71,9 @@ struct HostRules {
     }
 
     private var owner: [Finding] {
-        let signs = facts.lines.all("foreign")
+        // containerd takes the first network in the folder.
+        let networks = facts.lines.all("podman-network").filter { !inventory.network.connectsPods || $0 < "10-slipway.conflist" }
+        let signs = facts.lines.all("foreign") + networks.map { "pods would join podman's network /etc/cni/net.d/\($0)" }
         guard !signs.isEmpty else { return [] }
         return [
             Finding(

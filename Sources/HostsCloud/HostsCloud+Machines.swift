@@ -71,7 +71,8 @@ extension HostsCloud {
     }
 
     private func release(_ host: HostSpec, _ receipt: HostReceipt) async throws {
-        let values = NodeFootprint(receipt.role).environment + [("POD_RANGE", receipt.tags[Tag.podCIDR] ?? "")]
+        let network = [("POD_RANGE", receipt.tags[Tag.podCIDR] ?? ""), ("OTHER_NETWORK", inventory.network.connectsPods ? "" : "yes")]
+        let values = NodeFootprint(receipt.role).environment + network
         do {
             let output = try await run(
                 HostTemplates.releaseScript, on: host, token: receipt.token, values, doing: "giving the host back", timeout: .seconds(280))
@@ -83,11 +84,16 @@ extension HostsCloud {
     }
 
     static func comparison(_ lines: HostLines, of host: HostSpec) -> String {
-        var parts = [("new: ", lines.all("new")), ("gone: ", lines.all("gone"))].filter { !$1.isEmpty }.map { title, things in
+        let kinds = [("changed: ", lines.all("changed")), ("new: ", lines.all("new")), ("gone: ", lines.all("gone"))]
+        var parts = kinds.filter { !$1.isEmpty }.map { title, things in
             title + things.prefix(20).joined(separator: ", ") + (things.count > 20 ? ", and \(things.count - 20) more" : "")
         }
         let packages = lines.all("package")
         if !packages.isEmpty { parts.append("packages stay: apt-get purge --autoremove \(packages.joined(separator: " "))") }
+        guard lines.first("unknown") == nil else {
+            return "\(host.address) is given back, but its originals in /var/lib/slipway-host were gone, so none were restored"
+                + parts.map { "; \($0)" }.joined()
+        }
         return "\(host.address) is given back" + (parts.isEmpty ? " as it was" : ". Since its claim, " + parts.joined(separator: "; "))
     }
 

@@ -11,18 +11,21 @@ import Testing
         return body.joined(separator: "\n") + "\n}\n"
     }
 
-    @Test func theOwnersFilesOnALinkedDiskStayAndAreNamed() async throws {
-        let script = HostTemplates.releaseScript
+    /// The owner's files stay when a host is given back, and it has to be able to join again.
+    @Test(arguments: [
+        ("etc/kubernetes", "notes.txt", false), ("etc/kubernetes", "admin.conf", true), ("net.d", "podman", false),
+        ("net.d", "calico", true), ("kubelet", "seccomp/mine", false), ("kubelet", "pki/kubelet.key", true), ("etcd", "copy.db", false),
+        ("etcd", "default/member/snap/db", true), ("containerd", "photo", false), ("containerd", "io.containerd.a/meta.db", true),
+    ])
+    func onlyFilesOfAnotherClusterAreForeign(folder: String, file: String, isForeign: Bool) async throws {
         let output = try await shell(
             """
-            \(function("is_node_entry", of: script))\(function("clean_disk", of: script))
-            before=$(mktemp -d) && cd "$before" && trap 'rm -rf "$before"' EXIT && : >linked
-            mkdir -p data/io.containerd.content.v1.content/blobs data/tmpmounts 'data/my photos' data/volumes
-            ln -s data containerd
-            clean_disk "$before/containerd" | sed "s#$before##" | sort
-            ls data
+            \(function("cluster_file", of: HostTemplates.inspectScript))
+            top=$(mktemp -d) && trap 'rm -rf "$top"' EXIT && path=$top/\(folder)/\(file)
+            mkdir -p "${path%/*}" && echo \(file) >"$path"
+            cluster_file "$top/\(folder)"
             """)
-        #expect(output == "new file /containerd/my photos\nnew file /containerd/volumes\nmy photos\nvolumes\n")
+        #expect(output.isEmpty != isForeign)
     }
 
     @Test func onlyNamespacesWithOthersImagesOrContainersAreForeign() async throws {
