@@ -19,6 +19,18 @@ secrets=$(sed -n 's/.*"secrets" *: *"\([0-9a-f-]*\)".*/\1/p' /etc/slipway/conten
 release=$(sed -n 's/.*"release" *: *"\([0-9A-Za-z.+-]*\)".*/\1/p' /etc/slipway/content.json 2>/dev/null | head -n 1)
 # Kubelet renews its own certificate while it runs. One that was off for the certificate's year needs another.
 if [ -n "$(find -L /var/lib/kubelet/pki/kubelet-client-current.pem -mtime +364 2>/dev/null)" ]; then until=$(date +%s); fi
+# The latest start of a certificate that this machine uses. In DER it is the date that another date follows. Not every machine has openssl.
+latest_start() {
+    sed -n '/^-----BEGIN CERTIFICATE-----$/,/^-----END CERTIFICATE-----$/{/^-/!p}' "$@" </dev/null 2>/dev/null | base64 -d 2>/dev/null |
+        grep -aoE "[0-9]{12}Z[$(printf '\027\030')]" | sort |
+        sed -n '$s/^\(..\)\(..\)\(..\)\(..\)\(..\)\(..\).*/20\1-\2-\3 \4:\5:\6/p'
+}
+now=$(date +%s)
+# shellcheck disable=SC2046 # a list
+start=$(latest_start /var/lib/kubelet/pki/kubelet-client-current.pem \
+    $(sed -n '/ca[.]crt$/d; s|^[0-9a-f]*  \(/etc/kubernetes/pki/.*[.]crt\)$|\1|p' /etc/slipway/content.sha256 2>/dev/null))
+from=null
+if [ -n "$start" ] && start=$(date -u -d "$start" +%s 2>/dev/null) && [ "$start" -gt "$now" ]; then from=$start; fi
 version=$(head -n 1 /opt/slipway/bin/.version 2>/dev/null | tr -dc '0-9.v')
 companions=$(sed -n '2,$p' /opt/slipway/bin/.version 2>/dev/null | while read -r line; do printf '"%s",' "$(json "$line")"; done)
 boot=$(cat /proc/sys/kernel/random/boot_id 2>/dev/null)
@@ -103,5 +115,5 @@ done <<END
 $states
 
 END
-printf '{"specDigest":"%s","damagedFiles":[%s],"binaries":"%s","companions":[%s],"services":{%s},"hasEtcdData":%s,"isFormingEtcd":%s,"bootID":"%s","certificatesUntil":%s,"secrets":"%s","release":"%s","recoveryKit":"%s","backupAge":%s,"unsentBackupAge":%s,"diskUsed":%s,"issuers":[%s],"etcd":%s}\n' \
-    "$spec" "${damaged%,}" "$version" "${companions%,}" "${services%,}" "$data" "$forming" "$(json "$boot")" "${until:-null}" "$secrets" "$release" "$kit" "$backup" "$unsent" "$disk" "${issuers%,}" "$etcd"
+printf '{"specDigest":"%s","damagedFiles":[%s],"binaries":"%s","companions":[%s],"services":{%s},"hasEtcdData":%s,"isFormingEtcd":%s,"bootID":"%s","certificatesUntil":%s,"certificatesFrom":%s,"time":%s,"secrets":"%s","release":"%s","recoveryKit":"%s","backupAge":%s,"unsentBackupAge":%s,"diskUsed":%s,"issuers":[%s],"etcd":%s}\n' \
+    "$spec" "${damaged%,}" "$version" "${companions%,}" "${services%,}" "$data" "$forming" "$(json "$boot")" "${until:-null}" "$from" "${now:-null}" "$secrets" "$release" "$kit" "$backup" "$unsent" "$disk" "${issuers%,}" "$etcd"

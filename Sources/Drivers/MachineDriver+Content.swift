@@ -11,11 +11,13 @@ extension MachineDriver {
         let secrets = try await secretsCache.secrets()
         let input = try NodeContents.input(machine, state: state, secretsVersion: secrets.versionID)
         let content = try NodeContent.render(input, digests: digests)
+        let asked = context.run.now()
         let observed = try await login.run(ObservationScript.text, on: machine, state: state, doing: "reading its facts")
         let facts = try ObservationScript.facts(from: observed.text)
         let isDue = CertificateRenewal.isDue(
             facts.certificatesUntil, authorityUntil: secrets.caExpiry, now: context.run.now())
-        if facts.specDigest == content.specDigest, facts.damagedFiles.isEmpty, !isDue { return .unchanged }
+        if facts.specDigest == content.specDigest, facts.damagedFiles.isEmpty, !isDue, facts.certificatesFrom == nil { return .unchanged }
+        let answered = context.run.now()
         // Nobody may have been able to look at it when this was planned.
         try StepsBack.check(secrets.mark, on: machine, facts, cluster: state.name)
         try StepsBack.checkRelease(of: facts, on: machine)
@@ -24,12 +26,25 @@ extension MachineDriver {
         if facts.specDigest != nil { try await ControlPlaneTurn(login: login, machine: machine, state: state).begin(context) }
 
         let kept = try await keptCertificates(
-            content, damaged: Set(facts.damagedFiles), secrets: secrets, on: machine, state: state, context: context)
+            content, facts: facts, secrets: secrets, on: machine, state: state, context: context)
         let keptNames = Set(kept.map(\.name))
         let renewed = Set(content.certificates.filter(\.renewsItself).map(\.name))
         var expiries = kept.filter { !renewed.contains($0.name) }.compactMap { try? CertificateDates.notAfter(pem: $0.certificate) }
         var issued: [String: Bootstrap.IssuedCertificate] = [:]
-        for certificate in content.certificates where !keptNames.contains(certificate.name) {
+        let missing = content.certificates.filter { !keptNames.contains($0.name) }
+        if !missing.isEmpty || facts.certificatesFrom != nil {
+            let doing = "issuing its certificates"
+            // A machine that is ahead accepts them, and its clock must not keep it from being repaired.
+            if let time = facts.time, Double(time) < answered.timeIntervalSince1970 {
+                try ClockCheck.requireAgreement(with: machine, facts, asked: (asked, answered), doing: doing)
+            }
+            if let early = CertificateRenewal.start(ofCAs: secrets.caStart, of: state, now: context.run.now()) {
+                throw SlipwayError(
+                    .refused, at: Address(.secrets, state.name), doing: doing, cause: early.cause,
+                    hint: "check this machine's clock; if it is right: \(early.command)")
+            }
+        }
+        for certificate in missing {
             // A cluster that nobody updates has to live on, and nothing on a machine could sign what all of it needs.
             let lifetime = certificate.renewsItself ? CertificateAuthority.leafLifetime : CertificateAuthority.lifetime
             let created = try secrets.issue(certificate.request, now: context.run.now(), lifetime: lifetime)
@@ -95,13 +110,16 @@ extension MachineDriver {
 
     /// Those certificates of the machine that still serve: they are not issued again, so nothing that uses them restarts.
     private func keptCertificates(
-        _ content: NodeContent, damaged: Set<String>, secrets: ClusterSecrets, on machine: String, state: ClusterState, context: StepContext
+        _ content: NodeContent, facts: HostFacts, secrets: ClusterSecrets, on machine: String, state: ClusterState, context: StepContext
     ) async throws -> [PresentCertificate] {
         guard !content.certificates.isEmpty else { return [] }
+        let damaged = Set(facts.damagedFiles)
+        let machineTime = facts.time.map { Date(timeIntervalSince1970: Double($0)) }
         let script = PresentCertificates.script(for: content)
         let result = try await login.run(script, on: machine, state: state, doing: "reading its certificates")
         return PresentCertificates.parse(result.text, for: content).filter { present in
             guard let wanted = content.certificate(named: present.name), damaged.isDisjoint(with: wanted.paths) else { return false }
+            if let start = try? CertificateDates.notBefore(pem: present.certificate), start > machineTime ?? .distantFuture { return false }
             return CertificateReuse.serves(present.certificate, for: wanted.request, secrets: secrets, now: context.run.now())
         }
     }

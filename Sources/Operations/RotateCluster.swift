@@ -22,7 +22,7 @@ public struct RotateCluster: Sendable {
     ) async throws -> [OperationResult] {
         _ = try await context.recoveredState(of: name)
         return try await context.locked(name, "rotate") { session in
-            var secrets = try await begin(kinds, in: session)
+            var secrets = try await begin(kinds, in: session, yes: yes)
             guard yes else { return try await update(with: secrets, in: session, drain: drain, yes: false, preview: preview) }
             if secrets.rotation?.stage == .introduced {
                 let state = try await session.known()
@@ -61,7 +61,7 @@ public struct RotateCluster: Sendable {
     // MARK: The beginning
 
     /// The cluster's secrets with a rotation: the one that is under way, or a new one.
-    private func begin(_ kinds: Set<KeyRotation.Kind>, in session: any StateSession) async throws -> ClusterSecrets {
+    private func begin(_ kinds: Set<KeyRotation.Kind>, in session: any StateSession, yes: Bool) async throws -> ClusterSecrets {
         let state = try await session.known()
         func refusal(_ code: SlipwayError.Code, _ cause: String, _ hint: String) -> SlipwayError {
             SlipwayError(code, at: Address(.secrets, state.name), doing: "planning the rotation", cause: cause, hint: hint)
@@ -69,7 +69,17 @@ public struct RotateCluster: Sendable {
         guard let stored = try await session.secrets() else {
             throw refusal(.failed, "the secrets have not been created yet", "create them with: slipway update cluster \(state.name) --yes")
         }
-        let secrets = try ClusterSecrets(decoding: stored)
+        var secrets = try ClusterSecrets(decoding: stored)
+        var kinds = kinds
+        if let rotation = secrets.rotation, rotation.kinds.contains(.authorities), secrets.latestCAStart > context.run.now() {
+            _ = try await context.observeComparingClocks(in: session)
+            context.say("certificate authorities are not valid yet, because a clock was ahead: creating them again")
+            secrets = try secrets.replacingFutureCAs(clusterName: state.name, now: context.run.now())
+            // Machines that were replaced already have pods that don't trust the new ones.
+            if yes, state.rolling != nil { try await session.record(.rolling(nil)) }
+            // Validation advises --authorities, whatever else is being rotated.
+            if kinds.isEmpty || kinds == [.authorities] { kinds = secrets.rotation?.kinds ?? [.authorities] }
+        }
         if let rotation = secrets.rotation {
             guard kinds.isEmpty || kinds == rotation.kinds else {
                 let words = rotation.kinds.map(\.rawValue).sorted().joined(separator: ", ")
@@ -88,14 +98,20 @@ public struct RotateCluster: Sendable {
                 .refused, "its certificate authorities have expired, and nothing works until they are rotated",
                 "rotate them first: slipway rotate cluster \(state.name) --authorities --yes")
         }
+        if kinds != [.authorities], let early = CertificateRenewal.start(ofCAs: secrets.caStart, of: state, now: context.run.now()) {
+            throw refusal(.refused, early.cause, "check this machine's clock; if it is right: \(early.command)")
+        }
         if kinds.contains(.serviceAccountKey) { try await checkTokens(state, secrets, refusal) }
         // Before anything new is stored: an older copy of the store would be refused by the first plan only. An earlier release of Slipway
         // may have forgotten how often the secrets had changed.
-        let seen = try await ClusterSession.open(context, session, place: state.place) { try await $0.observe() }
+        let seen =
+            if kinds.contains(.authorities) { try await context.observeComparingClocks(in: session) } else {
+                try await ClusterSession.open(context, session, place: state.place) { try await $0.observe() }
+            }
         let latest = (seen.hosts.values.compactMap(\.facts?.secrets) + [seen.cloud.latestSecrets].compactMap(\.self))
             .max { $0.generation < $1.generation }
         return try (latest.map(secrets.following) ?? secrets).introducing(kinds, clusterName: state.name, now: context.run.now())
-            .leavingEndedCAs(now: context.run.now())
+            .replacingFutureCAs(clusterName: state.name, now: context.run.now()).leavingEndedCAs(now: context.run.now())
     }
 
     /// Tokens in Secrets never end by themselves. Old releases have nothing else.
@@ -128,7 +144,10 @@ public struct RotateCluster: Sendable {
         if !restartsPods || !isRolling {
             results += try await update(with: secrets, in: session, drain: drain, yes: true, preview: preview)
             let state = try await session.known()
-            if rotation.stage == .introduced, rotation.kinds.contains(.authorities) { try await waitUntilPodsLearn(secrets, state) }
+            // Also in the second stage, where authorities that weren't valid yet may just have been replaced.
+            if [.introduced, .keysUsed].contains(rotation.stage), rotation.kinds.contains(.authorities) {
+                try await waitUntilPodsLearn(secrets, state)
+            }
             if rotation.stage == .keysUsed, rotation.kinds.contains(.encryptionKey) {
                 try await asking(state, secrets) { try await $0.rewriteSecrets() }
             }

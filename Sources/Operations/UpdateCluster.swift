@@ -34,8 +34,10 @@ extension PlanRun {
                 { open, desired, _ in
                     var plan = try await open.plan(desired, intent: .update, drain: drain)
                     // No update helps there.
-                    let until = try await open.secretsCache.existing()?.caExpiry
-                    let end = CertificateRenewal.end(ofCAs: until, of: desired.name, now: open.context.run.now())
+                    let (secrets, now) = (try await open.secretsCache.existing(), open.context.run.now())
+                    let end =
+                        CertificateRenewal.start(ofCAs: secrets?.latestCAStart, of: try await open.session.known(), now: now)
+                        ?? CertificateRenewal.end(ofCAs: secrets?.caExpiry, of: desired.name, now: now)
                     if let end { plan.warnings.append("\(end.cause): \(end.command)") }
                     return plan
                 }

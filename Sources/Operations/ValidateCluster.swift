@@ -27,11 +27,12 @@ public struct ValidateCluster: Sendable {
             let desired = (spec ?? state.desired).resolved(as: state.desired)
             let content = try ContentDesign(
                 desired: desired, state: state, secretsVersion: try await clients.secretsCache.existing()?.versionID)
+            let known = try await clients.secretsCache.existing()
             let report = Validation.report(
                 desired: desired, state: state, observation: observation, content: content, now: context.run.now()
             ).with(
-                endOfCAs: CertificateRenewal.end(
-                    ofCAs: try await clients.secretsCache.existing()?.caExpiry, of: name, now: context.run.now()))
+                endOfCAs: CertificateRenewal.start(ofCAs: known?.latestCAStart, of: state, now: context.run.now())
+                    ?? CertificateRenewal.end(ofCAs: known?.caExpiry, of: name, now: context.run.now()))
             let whole = try await older(than: observation, name, in: clients.infrastructure.cloud).map(report.led) ?? report
             return whole.with(keeper, isExpected: state.desired.spec.keeper != nil, now: asked)
         }

@@ -9,6 +9,8 @@ struct CASet: Sendable, Equatable {
     var etcd: CertificateAuthority
     var frontProxy: CertificateAuthority
 
+    var start: Date { max(kubernetes.notBefore, etcd.notBefore, frontProxy.notBefore) }
+
     subscript(name: CAName) -> CertificateAuthority {
         switch name {
         case .kubernetes: kubernetes

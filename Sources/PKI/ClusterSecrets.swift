@@ -59,6 +59,10 @@ public struct ClusterSecrets: Sendable, Equatable {
     public func authority(_ name: CAName) -> CertificateAuthority { authorities[name] }
     /// When the first of those that issue certificates ends.
     public var caExpiry: Date { min(authorities.kubernetes.notAfter, authorities.etcd.notAfter, authorities.frontProxy.notAfter) }
+    /// When the last of those that issue certificates becomes valid.
+    public var caStart: Date { authorities.start }
+    /// The same, counting those that a rotation holds besides.
+    public var latestCAStart: Date { max(caStart, rotation?.authorities?.start ?? caStart) }
     /// PEM (PKCS #8) of the P-256 key that signs the tokens of service accounts.
     public var serviceAccountKey: Secret { serviceAccount.key }
     /// The 32 bytes that Secrets are encrypted with in etcd.

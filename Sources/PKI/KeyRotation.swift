@@ -102,6 +102,39 @@ extension ClusterSecrets {
         return next
     }
 
+    /// The same without authorities that aren't valid yet, because a clock was ahead when they were made. Unchanged if there are none.
+    ///
+    /// Without a rotation the authorities in use are replaced at once, so call it only for a cluster that doesn't serve yet.
+    public func replacingFutureCAs(clusterName: String, now: Date) throws -> ClusterSecrets {
+        guard latestCAStart > now else { return self }
+        var next = self
+        next.generation += 1
+        let fresh = try CASet(clusterName: clusterName, now: now)
+        guard let rotation else {
+            next.authorities = fresh
+            return next
+        }
+        guard let other = rotation.authorities else {
+            // The last stage has no use for authorities that can't issue anything. The next rotation replaces them.
+            if rotation.stage == .ended { next.rotation = nil }
+            return rotation.stage == .ended ? next : self
+        }
+        if caStart <= now, rotation.stage != .authoritiesUsed {
+            next.rotation?.authorities = fresh
+        } else if other.start <= now, rotation.stage == .authoritiesUsed, other.kubernetes.notAfter > now {
+            // Machines still trust the old ones, which issue again until all have learned the fresh ones.
+            next.authorities = other
+            next.rotation?.authorities = fresh
+            next.rotation?.stage = .keysUsed
+        } else {
+            // Nothing works with authorities that haven't begun, as with ones that have ended. Expired ones take their place, so that
+            // the rotation goes the same way, and the future ones are never trusted again.
+            if caStart > now { next.authorities = other.start <= now && other.kubernetes.notAfter > now ? other : fresh }
+            next.rotation?.authorities = try CASet(clusterName: clusterName, now: now - CertificateAuthority.lifetime - .seconds(86_400))
+        }
+        return next
+    }
+
     /// Whether the authorities that are being left have ended.
     public func hasLeftEndedCAs(now: Date) -> Bool { rotation?.authorities.map { $0.kubernetes.notAfter <= now } ?? false }
 

@@ -1,6 +1,5 @@
 public import ClusterModel
-
-public import struct Foundation.Date
+public import Foundation
 
 /// When certificates that Slipway issued are due, and the authorities that issued them.
 public enum CertificateRenewal {
@@ -15,6 +14,23 @@ public enum CertificateRenewal {
         guard let until, isNear(date(until), now) else { return nil }
         let days = days(date(until), now)
         return Reason("certificates", old: days < 0 ? "expired" : "\(days) days left", new: "renewed")
+    }
+
+    /// The same for certificates that aren't valid yet, too.
+    public static func reason(for facts: HostFacts?, now: Date) -> Reason? {
+        guard let from = facts?.certificatesFrom else { return reason(facts?.certificatesUntil, now: now) }
+        return Reason("certificates", old: "not valid before \(date(from).formatted(.iso8601))", new: "renewed")
+    }
+
+    /// What is wrong with authorities that were made by a clock that was ahead, and the command that helps. Nil once they are valid.
+    public static func start(ofCAs from: Date?, of state: ClusterState, now: Date) -> (cause: String, command: String)? {
+        guard let from, from > now else { return nil }
+        return (
+            "the cluster has certificate authorities that are not valid before \(from.formatted(.iso8601)): "
+                + "the clock was ahead when they were created, or this machine's is behind",
+            state.etcd.isInitialised
+                ? "slipway rotate cluster \(state.name) --authorities --yes" : "slipway update cluster \(state.name) --yes"
+        )
     }
 
     static func hasEnded(_ until: Int?, now: Date) -> Bool { until.map { date($0) <= now } ?? false }

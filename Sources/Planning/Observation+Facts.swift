@@ -55,6 +55,7 @@ extension HostObservation {
     fileprivate var considered: HostObservation {
         guard case .reached(var facts) = self else { return self }
         facts.bootID = ""
+        facts.time = nil
         // `StepsBack` has looked at these.
         facts.secrets = nil
         facts.release = nil

@@ -25,7 +25,8 @@ extension Planner {
     static func restForCertificates(_ input: PlanningInput, intent: Plan.Intent) throws -> Plan? {
         let members = input.state.machines.values.filter { $0.role == .controlPlane && $0.providerID != nil }
         let hasEnded = members.contains { machine in
-            CertificateRenewal.hasEnded(input.observation.hosts[machine.name]?.facts?.certificatesUntil, now: input.now)
+            let facts = input.observation.hosts[machine.name]?.facts
+            return facts?.certificatesFrom != nil || CertificateRenewal.hasEnded(facts?.certificatesUntil, now: input.now)
         }
         guard hasEnded, members.count > 1, ControlPlaneRules.mark(input).isInitialised, ControlPlaneMembers.known(input.observation) == nil
         else { return nil }

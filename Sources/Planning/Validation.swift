@@ -318,7 +318,7 @@ public enum Validation {
 
         func certificates() -> ValidationReport.Condition {
             let problems = entries.compactMap { entry -> ValidationReport.Problem? in
-                guard let reason = CertificateRenewal.reason(observation.hosts[entry.name]?.facts?.certificatesUntil, now: now) else {
+                guard let reason = CertificateRenewal.reason(for: observation.hosts[entry.name]?.facts, now: now) else {
                     return nil
                 }
                 return problem(Address(.host, entry.name), "\(reason)")

@@ -107,6 +107,31 @@ import Testing
         #expect(try ObservationScript.facts(from: second.output).diskUsed == 75)
     }
 
+    @Test(arguments: [-1, 0]) func certificateThatIsNotValidYetIsReported(secondsSinceStart: Int) async throws {
+        defer { folder.remove() }
+        let start = 1_798_376_460
+        let certificate = """
+            -----BEGIN CERTIFICATE-----
+            MIIBbzCCARWgAwIBAgIUY+lRxq5KIrYN7gjjt2E8nul/Oi0wCgYIKoZIzj0EAwIw
+            DDEKMAgGA1UEAwwBdDAgFw0yNjEyMjcxMzAxMDBaGA8yMTI2MTIwMzEzMDEwMFow
+            DDEKMAgGA1UEAwwBdDBZMBMGByqGSM49AgEGCCqGSM49AwEHA0IABGC9qzhR1TjB
+            vAAL+wAsvhKmhdXUvF0KWAUoxU149HxcAfa7nCNHRAPqQi3EQkQCYHHUg1/8VrPP
+            ZBnAJ+dtle2jUzBRMB0GA1UdDgQWBBTf/FGKikF2sN48cQhM0xqaPLeYoTAfBgNV
+            HSMEGDAWgBTf/FGKikF2sN48cQhM0xqaPLeYoTAPBgNVHRMBAf8EBTADAQH/MAoG
+            CCqGSM49BAMCA0gAMEUCIDN7SAnDOljlxRzdNzShERh7DmRaEmYZK/mSNaCiqkUv
+            AiEA/oJef1Z7VwqEK2Z+M+Tn5I8l0WuzXkhwX7oA0/iurLA=
+            -----END CERTIFICATE-----
+
+            """
+        try folder.write(certificate, to: "pki/apiserver.crt")
+        try folder.write("0123abcd  \(folder.path)/pki/apiserver.crt\n", to: "etc/content.sha256")
+        let clock = "date() { if [ $# = 1 ]; then echo \(start + secondsSinceStart); else command date \"$@\"; fi; }\n"
+        let script = moved(ObservationScript.text).replacing("/etc/kubernetes/pki", with: "\(folder.path)/pki")
+        let facts = try ObservationScript.facts(from: try await Shell.run(clock + script).output)
+        #expect(facts.time == start + secondsSinceStart)
+        #expect(facts.certificatesFrom == (secondsSinceStart < 0 ? start : nil))
+    }
+
     @Test func aDeliveredMachineIsObserved() async throws {
         defer { folder.remove() }
         var content = try NodeContent.render(Fixture.input())

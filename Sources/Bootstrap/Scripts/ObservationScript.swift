@@ -36,6 +36,8 @@ public enum ObservationScript {
             recoveryKit: printed.recoveryKit.flatMap { $0.isEmpty ? nil : $0 }, backupAge: printed.backupAge.map { Seconds($0) },
             unsentBackupAge: printed.unsentBackupAge.map { Seconds($0) })
         facts.diskUsed = printed.diskUsed
+        facts.certificatesFrom = printed.certificatesFrom
+        facts.time = printed.time
         // What somebody has written there by hand is not the cluster's word.
         let isUnitWhole: Bool = !printed.damagedFiles.contains(NodePaths.unit(NodeService.apiserver.unit))
         if isUnitWhole, let issuers = printed.issuers, !issuers.isEmpty { facts.issuers = issuers }
@@ -65,6 +67,8 @@ public enum ObservationScript {
         var isFormingEtcd: Bool?
         var bootID: String
         var certificatesUntil: Int?
+        var certificatesFrom: Int?
+        var time: Int?
         var secrets: String?
         var release: String?
         var recoveryKit: String?

@@ -37,6 +37,10 @@ public struct HostFacts: Codable, Sendable, Equatable {
     public var bootID: String
     /// When the first of its certificates that Slipway issued expires, in seconds since 1970.
     public var certificatesUntil: Int?
+    /// When the last of its certificates becomes valid, in seconds since 1970. Nil if all are valid by the machine's own clock.
+    public var certificatesFrom: Int?
+    /// The machine's clock, in seconds since 1970.
+    public var time: Int?
     /// What its etcd member says; nil where none runs or it does not answer.
     public var etcd: EtcdFacts?
     /// Of the secrets that its content was made with; nil where an earlier release delivered it.

@@ -1,0 +1,154 @@
+import Bootstrap
+import ClusterModel
+import Foundation
+import PKI
+import Planning
+import SimulatedCloud
+import StateStore
+import TestSupport
+import Testing
+
+@testable import Operations
+
+/// The operator's clock is two days ahead, and is then put right.
+@Suite struct ClockTests {
+    private static let lead = 2 * 86_400.0
+    private static let version = KubernetesVersion(major: 1, minor: 36, patch: 3)
+
+    /// Simulated machines that also report their time, and whether their API server's certificate is valid by it.
+    private struct MachinesWithClocks: HostAccess {
+        let world: SimulatedWorld
+        let clock: TestClock
+
+        func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
+            let result = try await world.run(script, on: host, input: input, timeout: timeout)
+            guard script == ObservationScript.text else { return result }
+            var fields = "{\"time\":\(Int(clock.now.timeIntervalSince1970)),"
+            let pem = world.with { $0.machines[host.machine]?.files["/etc/kubernetes/pki/apiserver.crt"]?.text }
+            if let start = try pem.map({ try CertificateDates.notBefore(pem: $0) }), start > clock.now {
+                fields += "\"certificatesFrom\":\(Int(start.timeIntervalSince1970)),"
+            }
+            return HostResult(exitStatus: 0, output: Array(fields.utf8) + result.output.dropFirst(), errorOutput: [])
+        }
+
+        func upload(_ content: HostFileContent, to path: String, mode: UInt16, on host: HostEndpoint, timeout: Duration) async throws {
+            try await world.upload(content, to: path, mode: mode, on: host, timeout: timeout)
+        }
+
+        func close() async {}
+    }
+
+    private func context(_ bench: Bench, isAhead: Bool = false) -> OperationContext {
+        var context = bench.context
+        let (base, clock) = (context.infrastructure, bench.clock)
+        let hosts = MachinesWithClocks(world: bench.world, clock: clock)
+        context.infrastructure = { place in
+            var infrastructure = try base(place)
+            infrastructure.hosts = hosts
+            return infrastructure
+        }
+        if isAhead { context.run.now = { clock.now.addingTimeInterval(Self.lead) } }
+        return context
+    }
+
+    private func cluster(controlPlane: Int = 1) -> Cluster {
+        var cluster = Fixtures.cluster(workers: 1)
+        cluster.spec.kubernetesVersion = Self.version
+        cluster.spec.controlPlane.count = controlPlane
+        return cluster
+    }
+
+    private func withBench(_ body: (Bench) async throws -> Void) async throws {
+        try await Bench.with(world: SimulatedWorld(isIsolated: true, versions: [Self.version]), body)
+    }
+
+    private func secrets(_ bench: Bench) async throws -> ClusterSecrets {
+        try ClusterSecrets(decoding: try #require(try await bench.store.readSecrets("demo")))
+    }
+
+    private func futureCertificates(_ bench: Bench) throws -> [String] {
+        try bench.world.with { $0.machines }.flatMap { name, machine in
+            try machine.files.filter { _, file in
+                try file.text.contains("-----BEGIN CERTIFICATE-----") && CertificateDates.notBefore(pem: file.text) > bench.clock.now
+            }.map { "\(name) \($0.key)" }
+        }
+    }
+
+    private func remedies(_ bench: Bench) async throws -> [String] {
+        let report = try await ValidateCluster(context(bench))("demo")
+        return try #require(report.conditions.first { $0.name == "certificates" }).problems.map(\.remedy)
+    }
+
+    private func expectHealthy(_ bench: Bench) async throws {
+        #expect(try futureCertificates(bench) == [])
+        #expect(try await secrets(bench).latestCAStart <= bench.clock.now)
+        #expect(try await remedies(bench) == [])
+        #expect(try await bench.validate() == [:])
+    }
+
+    @Test func createDeliversNothingFromTheFutureAndResumes() async throws {
+        try await withBench { bench in
+            await #expect(throws: (any Error).self) {
+                _ = try await CreateCluster(context(bench, isAhead: true))(cluster(), yes: true) { _ in }
+            }
+            #expect(try await secrets(bench).caStart > bench.clock.now)
+            #expect(try futureCertificates(bench) == [])
+            _ = try await CreateCluster(context(bench))(cluster(), yes: true) { _ in }
+            try await expectHealthy(bench)
+        }
+    }
+
+    @Test func rotateRefusesBeforeItCreatesAuthorities() async throws {
+        try await withBench { bench in
+            try await bench.create(cluster())
+            let before = try await secrets(bench)
+            let error = try await expectError(.refused) {
+                _ = try await RotateCluster(context(bench, isAhead: true))("demo", [.authorities], yes: true) { _ in }
+            }
+            #expect(error.cause.contains("is ahead of"))
+            #expect(try await secrets(bench) == before)
+        }
+    }
+
+    @Test(arguments: 0...3) func rotationWithFutureAuthoritiesResumesFromEveryStage(stages: Int) async throws {
+        try await withBench { bench in
+            try await bench.create(cluster())
+            let old = try await secrets(bench)
+            let ahead = bench.clock.now.addingTimeInterval(Self.lead)
+            var begun = try old.introducing([.authorities], clusterName: "demo", now: ahead)
+            for _ in 0..<stages { begun = begun.advanced(now: ahead) }
+            _ = try await bench.context.locked("demo", "test") { try await $0.saveSecrets(begun.encoded()) }
+            #expect(try await remedies(bench) == ["run: slipway rotate cluster demo --authorities --yes"])
+            _ = try await RotateCluster(context(bench))("demo", [], yes: true) { _ in }
+            #expect(try await secrets(bench).rotation == nil)
+            #expect(try await secrets(bench).authority(.etcd) != old.authority(.etcd))
+            try await expectHealthy(bench)
+        }
+    }
+
+    /// As when the machines shared the wrong clock.
+    @Test(arguments: [1, 3]) func rotateReplacesFutureAuthoritiesInUse(controlPlane: Int) async throws {
+        try await withBench { bench in
+            var ahead = bench.context
+            ahead.run = context(bench, isAhead: true).run
+            _ = try await CreateCluster(ahead)(cluster(controlPlane: controlPlane), yes: true) { _ in }
+            #expect(try await remedies(bench).first == "run: slipway rotate cluster demo --authorities --yes")
+            _ = try await RotateCluster(context(bench))("demo", [.authorities], yes: true) { _ in }
+            try await expectHealthy(bench)
+        }
+    }
+
+    @Test func updateRenewsFutureCertificate() async throws {
+        try await withBench { bench in
+            try await bench.create(cluster())
+            let request = CertificateRequest(name: "early", authority: .kubernetes, commonName: "early", usages: [.client])
+            let early = try await secrets(bench).issue(request, now: bench.clock.now.addingTimeInterval(Self.lead))
+            bench.world.machine(Bench.controlPlaneNode) {
+                $0.files["/etc/kubernetes/pki/apiserver.crt"] = SimulatedFile(early.certificatePEM)
+            }
+            #expect(try await remedies(bench) == ["run: slipway update cluster demo --yes"])
+            _ = try await UpdateCluster(context(bench))("demo", yes: true) { _ in }
+            try await expectHealthy(bench)
+        }
+    }
+}
