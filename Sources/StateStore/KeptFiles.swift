@@ -7,7 +7,7 @@ import HostFiles
 public protocol KeptFiles: Sendable {
     /// Where they are, for people.
     var location: String { get }
-    /// All files in a folder and below it, with their sizes by path. Empty when there is no such folder.
+    /// All files in a folder and below it, with their sizes by path. Empty when there is no such folder. "" is the top folder.
     func sizes(_ folder: String) async throws -> [String: Int]
     /// Nil when there is no such file.
     func read(_ path: String) async throws -> [UInt8]?
@@ -56,7 +56,7 @@ private struct KeptFolder: KeptFiles {
 
     private func below(_ folder: String) throws -> [String: Int] {
         try files.list("\(root)/\(folder)").reduce(into: [:]) { found, name in
-            let path = "\(folder)/\(name)"
+            let path = folder.isEmpty ? name : "\(folder)/\(name)"
             if files.isFolder("\(root)/\(path)") {
                 found.merge(try below(path)) { $1 }
             } else if FileSystem.finished(name) == nil {
@@ -123,7 +123,7 @@ private struct KeptObjects: KeptFiles {
     let objects: any ObjectStore
 
     func sizes(_ folder: String) async throws -> [String: Int] {
-        try await objects.list("\(root)\(folder)/", delimiter: nil).entries.reduce(into: [:]) {
+        try await objects.list(folder.isEmpty ? root : "\(root)\(folder)/", delimiter: nil).entries.reduce(into: [:]) {
             $0[String($1.key.dropFirst(root.count))] = $1.size
         }
     }

@@ -54,6 +54,9 @@ public protocol StateStore: Sendable {
     /// What `sealedSecrets` once gave. Throws as `readSecrets` does.
     func openSecrets(_ sealed: [UInt8], cluster: String) async throws -> [String: Secret]
 
+    /// What `sealedSecrets` once gave, encrypted with the key that the store seals with now. Throws as `readSecrets` does.
+    func resealSecrets(_ sealed: [UInt8], cluster: String) async throws -> (sealed: [UInt8], key: KeyUse)
+
     /// Ids of the runs that left a log, oldest first if ids begin with a time.
     func runs(_ cluster: String) async throws -> [String]
 
@@ -87,6 +90,10 @@ public struct KeptState: Sendable, Equatable {
 
 extension StateStore {
     public func id() async throws -> String? { nil }
+
+    public func resealSecrets(_ sealed: [UInt8], cluster: String) async throws -> (sealed: [UInt8], key: KeyUse) {
+        throw SlipwayError(.failed, at: Address(.secrets, cluster), doing: "re-encrypting the secrets", cause: "this store has no key")
+    }
 }
 
 extension StateSession {

@@ -165,6 +165,33 @@ import Testing
         }
     }
 
+    @Test(arguments: [[], ["demo"]], [false, true])
+    func backupsOfDeletedClusterOpenWithNewKey(names: [String], isNameReused: Bool) async throws {
+        try await Shell.withCluster { shell in
+            await shell.expectDone("backup", "cluster", "demo")
+            await shell.expectDone("delete", "cluster", "demo", "--yes")
+            if isNameReused { #expect(await shell.run(LifeTests.create + ["--yes"]).code == 0) }
+            let run = await shell.run(["state", "rotate-key"] + names + ["--new-key-file", "\(shell.folder)/next"])
+            #expect(run.code == 0 && run.messages.contains("the backups of the deleted cluster demo"), "\(run.messages)")
+            try FileManager.default.removeItem(atPath: "\(shell.folder)/key")
+            try FileManager.default.moveItem(atPath: "\(shell.folder)/next", toPath: "\(shell.folder)/key")
+            if isNameReused { await shell.expectDone("delete", "cluster", "demo", "--yes") }
+            await shell.expectDone("restore", "cluster", "demo", "--yes")
+        }
+    }
+
+    @Test func backupWithLostKeyIsNamedAndBlocksNoRotation() async throws {
+        try await Shell.withCluster { shell in
+            await shell.expectDone("backup", "cluster", "demo")
+            await shell.expectDone("delete", "cluster", "demo", "--yes")
+            try FileManager.default.removeItem(atPath: "\(shell.folder)/key")
+            #expect(await shell.run(LifeTests.create + ["--yes"]).code == 0)
+            let run = await shell.run("state", "rotate-key")
+            #expect(run.code == 0 && run.messages.contains("keeps its old key"), "\(run.messages)")
+            #expect(await shell.run("state", "rotate-key", "unknown").code == 66)
+        }
+    }
+
     @Test func aPassphraseTakesThePlaceOfTheKeyFile() async throws {
         try await Shell.withCluster { original in
             let file = try original.write("correct horse battery\n", to: "passphrase")

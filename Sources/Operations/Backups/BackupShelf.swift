@@ -79,6 +79,34 @@ struct BackupShelf: Sendable {
         }
     }
 
+    /// The names that have backups, including those of deleted clusters.
+    static func names(in store: any StateStore) async throws -> [String] {
+        let paths = try await store.backups.list("").map { $0.split(separator: "/") }
+        return Set(paths.filter { $0.count == 3 && $0[2] == recordName }.map { String($0[0]) }).sorted()
+    }
+
+    /// Encrypts the secrets of deleted clusters' backups with the store's current key. Each stays readable until it is replaced whole.
+    /// - Parameter uid: of the cluster that has the name now, whose backups `refreshSecrets` covers.
+    /// - Returns: the new key, and the backups that no key here opens, each with the reason.
+    func resealSecrets(besides uid: String?, in store: any StateStore) async throws -> (key: String?, failures: [(String, SlipwayError)]) {
+        var key: String?
+        var failures: [(String, SlipwayError)] = []
+        var resealed: [[UInt8]: [UInt8]] = [:]
+        for record in try await records(uid: nil) where record.cluster.uid != uid {
+            guard let old = try await secrets(of: record) else { continue }
+            if resealed[old] == nil {
+                do {
+                    let new = try await store.resealSecrets(old, cluster: cluster)
+                    (resealed[old], key) = (new.sealed, new.key.id)
+                } catch let error as SlipwayError where [.refused, .notFound, .usage].contains(error.code) {
+                    failures.append((record.id, error))
+                }
+            }
+            if let new = resealed[old] { try await files.write(path(record.id, Self.secretsName), new) }
+        }
+        return (key, failures)
+    }
+
     func secrets(of record: BackupRecord) async throws -> [UInt8]? { try await files.read(path(record.id, Self.secretsName)) }
 
     /// The copy as a file that nobody else sees, and that is gone with this process.

@@ -46,7 +46,7 @@ struct StateRotateKey: AsyncParsableCommand {
             successor = try newKeyFile.map { .keyFile(try Places.current.key($0)) } ?? .sameKeyFile
         }
         try await CommandContext.with(store, lockTimeout: lockTimeout, successor: successor) { context in
-            for name in names { _ = try await Inspect(context).cluster(name) }
+            try await RotateKey(context).check(names)
             if case .sameKeyFile = successor {
                 let file = try store.access.key().keyFile
                 let keys = try file.rotate()

@@ -7,6 +7,10 @@ extension FileStateStore {
         return try await BlockingWork.run { try files.read(folder.secrets) }
     }
 
+    public func resealSecrets(_ sealed: [UInt8], cluster: String) async throws -> (sealed: [UInt8], key: KeyUse) {
+        try await BlockingWork.run { try key.reseal(sealed, cluster: cluster, files) }
+    }
+
     public func openSecrets(_ sealed: [UInt8], cluster: String) async throws -> [String: Secret] {
         try await BlockingWork.run { try key.open(try SecretsDocument(sealed, cluster: cluster), cluster: cluster, files) }
     }

@@ -55,6 +55,14 @@ public struct SecretsKey: Sendable {
         return try document.open(with: key, at: place, cluster: cluster)
     }
 
+    /// Opens a document, and seals its secrets again for the same lineage. Blocks.
+    func reseal(_ bytes: [UInt8], cluster: String, _ files: FileSystem = .store) throws -> (sealed: [UInt8], key: KeyUse) {
+        let document = try SecretsDocument(bytes, cluster: cluster)
+        let secrets = try open(document, cluster: cluster, files)
+        let seal = try seal(replacing: document, cluster: cluster, neededElsewhere: { nil }, files)
+        return (try SecretsDocument(sealing: secrets, lineage: document.lineage, with: seal).bytes(), seal.use)
+    }
+
     /// What seals the secrets of a cluster. Blocks.
     /// - Parameters:
     ///   - own: its secrets as they are; nil when it has none. Whoever cannot open those must not replace them.
