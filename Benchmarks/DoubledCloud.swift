@@ -4,12 +4,15 @@ import SimulatedCloud
 
 /// AWS whose instances are no machines: each that is made there is made in a simulated world, too, under the addresses that AWS
 /// gave it. Logins and the API find it in that world, where nothing takes time; all that is asked of the cloud is asked of AWS.
-struct DoubledCloud: Cloud {
+struct DoubledCloud: CloudWithDefaults, LoadBalancerService {
     let aws: AWSCloud
     let world: SimulatedWorld
 
     var provider: CloudProvider { aws.provider }
     var calls: [String: Int]? { aws.calls }
+    var loadBalancerService: (any LoadBalancerService)? { self }
+    var volumeService: (any VolumeService)? { aws }
+    var issuerService: (any IssuerService)? { aws }
 
     // MARK: What only AWS is asked for
 
@@ -20,12 +23,7 @@ struct DoubledCloud: Cloud {
     }
     func remarks(on spec: Cluster) async throws -> [String] { try await aws.remarks(on: spec) }
     func remarks(onDeleting cluster: ClusterIdentity) async throws -> [String] { try await aws.remarks(onDeleting: cluster) }
-    func volumes(_ cluster: ClusterIdentity) async throws -> [VolumeRecord] { try await aws.volumes(cluster) }
-    func lack(ofIssuer request: IssuerRequest) async throws -> String? { try await aws.lack(ofIssuer: request) }
-    func publishIssuer(_ request: IssuerRequest) async throws { try await aws.publishIssuer(request) }
-    func withdrawIssuers(_ cluster: ClusterIdentity, providers: [String], stores: [String]) async throws {
-        try await aws.withdrawIssuers(cluster, providers: providers, stores: stores)
-    }
+    func targets(_ cluster: ClusterIdentity) async throws -> [String: TargetState] { [:] }
     func instanceTypes() async throws -> [InstanceOffer] { try await aws.instanceTypes() }
     func observe(_ cluster: ClusterIdentity) async throws -> CloudObservation { try await aws.observe(cluster) }
     func clusters() async throws -> [ClusterFootprint] { try await aws.clusters() }

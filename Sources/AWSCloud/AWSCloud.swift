@@ -5,8 +5,11 @@ import Synchronization
 
 /// Machines and networks on AWS. What belongs to a cluster is known by its tags; but for ids nothing is remembered here: a call
 /// begins with what AWS has, and makes what is missing.
-public final class AWSCloud: Cloud {
+public final class AWSCloud: CloudWithDefaults, LoadBalancerService, VolumeService, IssuerService {
     public let provider = CloudProvider.aws
+    public var loadBalancerService: (any LoadBalancerService)? { self }
+    public var volumeService: (any VolumeService)? { self }
+    public var issuerService: (any IssuerService)? { self }
     let aws: AWSAccount
     let context: RunContext
     let say: @Sendable (String) -> Void

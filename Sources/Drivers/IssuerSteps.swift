@@ -15,16 +15,16 @@ struct IssuerSteps {
         let note = state.issuerNote.publishing(request.issuer)
         if note != state.issuers {
             // Whoever may not look creates nothing, and their delete could never confirm that what is noted is gone.
-            _ = try await cloud.lack(ofIssuer: request)
+            _ = try await cloud.issuerService?.lack(ofIssuer: request)
             try await context.record(.issuers(note))
         }
-        try await cloud.publishIssuer(request)
+        try await cloud.issuerService?.publishIssuer(request)
         return .changed
     }
 
     func withdraw(providers: [String], stores: [String]) async throws -> StepOutcome {
         let state = await context.state()
-        try await cloud.withdrawIssuers(state.identity, providers: providers, stores: stores)
+        try await cloud.issuerService?.withdrawIssuers(state.identity, providers: providers, stores: stores)
         var note = state.issuerNote
         note.providers.removeAll { providers.contains($0) }
         note.stores.removeAll { stores.contains($0) }

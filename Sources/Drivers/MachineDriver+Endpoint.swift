@@ -4,7 +4,7 @@ import ClusterModel
 /// A control plane node leaves the API's endpoint before its API server stops: a load balancer only notices when requests fail.
 extension MachineDriver {
     /// Returns when nobody is led to the machine any more.
-    func leave(_ endpoint: any Cloud, machine: String, state: ClusterState, context: StepContext) async throws {
+    func leave(_ endpoint: any LoadBalancerService, machine: String, state: ClusterState, context: StepContext) async throws {
         context.progress("leaving the API's endpoint")
         try await endpoint.leaveEndpoint(state.identity, machine: machine)
         let wait = TargetWait(endpoint)
@@ -16,14 +16,13 @@ extension MachineDriver {
     /// goes on, or does not run here, or no other machine could take the requests.
     func endpointToLeave(
         restarting services: [NodeService], on machine: String, facts: HostFacts, state: ClusterState
-    ) async throws -> (any Cloud)? {
+    ) async throws -> (any LoadBalancerService)? {
         // An API server talks to the etcd of its own machine alone.
         let serving: [NodeService] = [.etcd, .apiserver]
-        // Nothing stands before hosts that they could leave.
-        guard let endpoint, !endpoint.provider.traits.borrowsHosts, services.contains(where: { serving.contains($0) }),
+        guard let endpoint, services.contains(where: { serving.contains($0) }),
             serving.allSatisfy({ facts.services[$0] == "active" })
         else { return nil }
-        let others = state.machines.values.filter { $0.role == .controlPlane && $0.name != machine && $0.providerID != nil }
+        let others = state.machines.controlPlane.filter { $0.name != machine && $0.providerID != nil }
         for other in others.map(\.name).sorted() {
             do {
                 if try await endpoint.endpointRoutes(state.identity, to: other) { return endpoint }
@@ -38,7 +37,7 @@ extension MachineDriver {
     /// Does `restart` while nobody is led to the machine, and returns when the endpoint routes to it again. After a kill in between, the
     /// next plan sees that the endpoint lacks the machine.
     func outside(
-        _ endpoint: any Cloud, machine: String, state: ClusterState, context: StepContext, restart: () async throws -> Void
+        _ endpoint: any LoadBalancerService, machine: String, state: ClusterState, context: StepContext, restart: () async throws -> Void
     ) async throws {
         do {
             try await leave(endpoint, machine: machine, state: state, context: context)

@@ -8,8 +8,10 @@ public struct MachineDriver: Driver {
     let assets: @Sendable (String, Architecture) throws -> any AssetSource
     let secretsCache: SecretsCache
     let cloud: (any Cloud)?
-    /// Where the endpoint of the API is the cloud's; nil where the machines share its address among themselves.
-    var endpoint: (any Cloud)? { cloud?.sharesAPIAddress == false ? cloud : nil }
+    /// Whether the control plane machines share the API's address through a service of their own.
+    private var sharesAPIAddress: Bool { cloud?.sharesAPIAddress ?? true }
+    /// The load balancer in front of the API servers, if there is one.
+    var endpoint: (any LoadBalancerService)? { sharesAPIAddress ? nil : cloud?.loadBalancerService }
     let digests: NodeDigests
     /// Knows sooner than a login's patience that a machine will never answer.
     private let watch: BootWatch?
@@ -38,8 +40,7 @@ public struct MachineDriver: Driver {
     }
 
     public func perform(_ step: Step, in context: StepContext) async throws -> StepOutcome {
-        // `host/MACHINE` or `service/MACHINE/PART`.
-        let machine = String(step.address.name.prefix { $0 != "/" })
+        let machine = step.machineName
         let state = await context.state()
         guard case .machine(let action) = step.action else { throw step.foreign(to: .machine) }
         switch action {
@@ -65,7 +66,7 @@ public struct MachineDriver: Driver {
     /// Whether machines can fetch what they need.
     var reachesOutside: Bool { cloud?.provider.traits.alwaysHasEgress == true }
 
-    var serviceStart: ServiceStart { ServiceStart(login: login, images: images, endpoint: endpoint) }
+    var serviceStart: ServiceStart { ServiceStart(login: login, images: images, sharesAPIAddress: sharesAPIAddress, endpoint: endpoint) }
 
     /// - Parameter turn: asks the others first, where they have to go on without it.
     private func stopServices(
@@ -73,10 +74,10 @@ public struct MachineDriver: Driver {
     ) async throws -> StepOutcome {
         var services = services
         try await turn?.checkRest()
-        if let endpoint, services.contains(.apiAddress) {
+        if !sharesAPIAddress, services.contains(.apiAddress) {
             services.removeAll { $0 == .apiAddress }
             // First of all: nobody is to be led to what has stopped.
-            try await leave(endpoint, machine: machine, state: state, context: context)
+            if let endpoint { try await leave(endpoint, machine: machine, state: state, context: context) }
             // That may have taken minutes.
             if !services.isEmpty { try await turn?.checkRest() }
         }
@@ -95,7 +96,7 @@ public struct MachineDriver: Driver {
         let role = state.machines[machine]?.role ?? .worker
         // Nothing runs on a bastion that the system does not bring.
         let version = state.machines[machine]?.version ?? state.desired.spec.kubernetesVersion
-        let check = role.isOfNodes ? RequiredTools.check(for: role, version: version, sharesAPIAddress: endpoint == nil) : "true"
+        let check = role.isOfNodes ? RequiredTools.check(for: role, version: version, sharesAPIAddress: sharesAPIAddress) : "true"
         let result: HostResult
         if try await needsOwnHostKey(machine, state: state) {
             // Programs may come with the end of the first boot, which the new key waits for.
@@ -144,7 +145,7 @@ public struct MachineDriver: Driver {
 
     /// How to do without a machine, where others go on meanwhile.
     private func replacing(_ machine: String, state: ClusterState) -> String {
-        let controlPlane = state.machines.values.filter { $0.role == .controlPlane }.map(\.name)
+        let controlPlane = state.machines.controlPlane.map(\.name)
         let isSpare = state.machines[machine]?.isNode == true && controlPlane.contains { $0 != machine }
         guard isSpare, state.etcd.isInitialised else { return "" }
         if let host = state.machines[machine]?.host { return "; if \(host.address) is gone for good, remove its line from the spec" }

@@ -6,8 +6,8 @@ import Synchronization
 struct ServiceStart {
     let login: MachineLogin
     let images: ImageImport
-    /// As `MachineDriver.endpoint`.
-    var endpoint: (any Cloud)?
+    var sharesAPIAddress = true
+    var endpoint: (any LoadBalancerService)?
 
     /// How long a service may take to be healthy.
     static let patience: Duration = .seconds(180)
@@ -17,7 +17,7 @@ struct ServiceStart {
     func start(_ services: [NodeService], on machine: String, state: ClusterState, context: StepContext) async throws -> StepOutcome {
         if services.contains(.etcd) { try await refuseEmptyEtcd(on: machine, state: state) }
         guard let endpoint, services.contains(.apiAddress) else {
-            try await startUnits(services, on: machine, state: state, context: context)
+            try await startUnits(services.filter { sharesAPIAddress || $0 != .apiAddress }, on: machine, state: state, context: context)
             return .changed
         }
         // Before there is a healthy API server: the endpoint finds out by itself when that is so, and takes its time to.
@@ -28,7 +28,8 @@ struct ServiceStart {
     /// Returns when the endpoint routes to the machine.
     /// - Parameter services: start while the endpoint begins its checks.
     func join(
-        _ endpoint: any Cloud, machine: String, starting services: [NodeService] = [], state: ClusterState, context: StepContext
+        _ endpoint: any LoadBalancerService, machine: String, starting services: [NodeService] = [], state: ClusterState,
+        context: StepContext
     ) async throws {
         context.progress("joining the API's endpoint")
         try await endpoint.joinEndpoint(state.identity, machine: machine)
@@ -121,7 +122,7 @@ struct ServiceStart {
         context.progress("starting etcd")
         try await login.run(
             "systemctl reset-failed \(unit) 2>/dev/null; \(Self.startScript(unit))", on: machine, state: state, doing: "starting etcd")
-        let controlPlane = state.machines.values.filter { $0.role == .controlPlane && $0.address != nil }.map(\.name).sorted()
+        let controlPlane = state.machines.controlPlane.filter { $0.address != nil }.map(\.name)
         let lines = ProgressOnChange(context.progress)
         let hasQuorum = try await context.run.poll(every: .seconds(1), for: Self.patience, ridingOut: { lines.say($0.cause) }) {
             () async throws -> Bool? in

@@ -31,11 +31,6 @@ extension HostsCloud {
         try await publish(cluster)
     }
 
-    /// Nodes find ready API servers by themselves.
-    public func joinEndpoint(_ cluster: ClusterIdentity, machine: String) {}
-    public func leaveEndpoint(_ cluster: ClusterIdentity, machine: String) {}
-    public func endpointRoutes(_ cluster: ClusterIdentity, to machine: String) -> Bool { true }
-
     /// Each node reaches the API on its own loopback address. The range is the one that Slipway adds to the hosts' networks.
     func network(of cluster: ClusterIdentity) -> NetworkRecord {
         let pods = inventory.network.podCIDR

@@ -4,7 +4,7 @@ import Templates
 /// Hosts that people already have, as a cloud. To create a machine is to claim a host, and to delete it is to give the host back.
 ///
 /// There is no service to ask: spec and state say which hosts there are, and each host says whose it is.
-public actor HostsCloud: Cloud {
+public actor HostsCloud: CloudWithDefaults {
     /// How long a host may take to answer before it counts as silent.
     static let patience: Duration = .seconds(15)
     /// A jump host opens the ways to them one after the other, and the last one still has to answer in time.
@@ -13,6 +13,10 @@ public actor HostsCloud: Cloud {
     nonisolated let inventory: HostInventory
     nonisolated let logins: HostLogins
     nonisolated let say: @Sendable (String) -> Void
+
+    public nonisolated var loadBalancerService: (any LoadBalancerService)? { nil }
+    public nonisolated var volumeService: (any VolumeService)? { nil }
+    public nonisolated var issuerService: (any IssuerService)? { nil }
 
     /// Those of the state, with what was claimed and given back since.
     var members: [String: HostInventory.Member]

@@ -133,10 +133,6 @@ extension LocalCloud {
         }
     }
 
-    // The machines share the address of the API among themselves.
-    public func joinEndpoint(_ cluster: ClusterIdentity, machine: String) async throws {}
-    public func leaveEndpoint(_ cluster: ClusterIdentity, machine: String) async throws {}
-
     // MARK: Parts
 
     /// The machine's folder, complete and with an address of its own, seen by others from its last moment on. Finds the one

@@ -7,11 +7,14 @@ import HostFiles
 ///
 /// What it knows is in folders under `root`, for whose changes it holds kernel locks; whether a machine runs it asks the
 /// kernel. It keeps no state in memory: values of it, also in several processes, can be used side by side.
-public struct LocalCloud: Cloud {
+public struct LocalCloud: CloudWithDefaults, VolumeService {
     public static let defaultRoot = "/var/lib/slipway/local"
     public static let defaultCacheRoot = "/var/cache/slipway"
 
     public var provider: CloudProvider { .local }
+    public var loadBalancerService: (any LoadBalancerService)? { nil }
+    public var volumeService: (any VolumeService)? { self }
+    public var issuerService: (any IssuerService)? { nil }
 
     let records: Records
     let cacheRoot: String

@@ -12,7 +12,7 @@ extension ClusterSession {
         if let rotation = secrets.rotation { facts.endsOldKey = rotation.stage == .ended && rotation.kinds.contains(.serviceAccountKey) }
         guard let request = IssuerRequest(state.identity, spec: desired.spec, keys: try secrets.tokenKeys()) else { return facts }
         do {
-            facts.lack = try await cloud.lack(ofIssuer: request)
+            facts.lack = try await cloud.issuerService?.lack(ofIssuer: request)
         } catch let error as SlipwayError where error.code != .tryAgain {
             // The step that publishes it then fails with the whole error, and the rest of the plan goes on.
             facts.lack = "not known"

@@ -33,6 +33,7 @@ public struct DeleteCluster: Sendable {
             }
             // Another cluster is looked for by the stored spec alone, because the stored machines may have the same names as its own.
             var place = state?.place ?? (isPlaceGiven ? nil : stored?.desired.spec.place) ?? lostAt
+            if let state, isPlaceGiven { place = try await context.place(of: state, following: lostAt) }
             place.inventory?.forgetsSilentHosts = forgetsMachines
             return try await ClusterSession.open(context, session, place: place) { open in
                 let cloud = open.cloud
@@ -53,7 +54,8 @@ public struct DeleteCluster: Sendable {
                     try await Whereabouts.check(state, seen: seen, by: cloud, doing: "planning the delete", forgetting: true)
                 }
                 var plan = try Planner.delete(
-                    identity, state: state, observation: seen, volumes: try await cloud.volumes(identity), deletingVolumes: deletingVolumes,
+                    identity, state: state, observation: seen, volumes: try await cloud.volumeService?.volumes(identity) ?? [],
+                    deletingVolumes: deletingVolumes,
                     on: cloud.provider)
                 plan.warnings += try await cloud.remarks(onDeleting: identity)
                 if deletingBackups {

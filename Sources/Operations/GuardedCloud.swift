@@ -8,16 +8,17 @@ struct GuardedCloud: Cloud {
     var fence: Fence?
 
     /// A request to a cloud's API.
-    private static let request = Duration.seconds(30)
+    fileprivate static let request = Duration.seconds(30)
     /// Until a machine has come up or gone down.
-    private static let machine = Duration.seconds(300)
+    fileprivate static let machine = Duration.seconds(300)
 
-    private func looking<Value: Sendable>(_ look: @Sendable () async throws -> Value) async throws -> Value {
+    fileprivate func looking<Value: Sendable>(_ look: @Sendable () async throws -> Value) async throws -> Value {
         guard Plan.running == nil else { return try await look() }
         return try await RunContext.waiting(look)
     }
 
-    private func acting<Value: Sendable>(for time: Duration, _ act: @escaping @Sendable () async throws -> Value) async throws -> Value {
+    fileprivate func acting<Value: Sendable>(for time: Duration, _ act: @escaping @Sendable () async throws -> Value) async throws -> Value
+    {
         guard let fence else { return try await act() }
         return try await fence.acting(for: time, act)
     }
@@ -50,8 +51,6 @@ struct GuardedCloud: Cloud {
         try await looking { try await base.tags(cluster, machine: machine) }
     }
     func clusters() async throws -> [ClusterFootprint] { try await looking { try await base.clusters() } }
-    func lack(ofIssuer request: IssuerRequest) async throws -> String? { try await looking { try await base.lack(ofIssuer: request) } }
-    func volumes(_ cluster: ClusterIdentity) async throws -> [VolumeRecord] { try await looking { try await base.volumes(cluster) } }
 
     // MARK: As they are
 
@@ -59,14 +58,13 @@ struct GuardedCloud: Cloud {
     var sharesAPIAddress: Bool { base.sharesAPIAddress }
     var hostKeysAreSeeds: Bool { base.hostKeysAreSeeds }
     var calls: [String: Int]? { base.calls }
+    var loadBalancerService: (any LoadBalancerService)? { base.loadBalancerService.map { GuardedLoadBalancers(base: $0, cloud: self) } }
+    var volumeService: (any VolumeService)? { base.volumeService.map { GuardedVolumes(base: $0, cloud: self) } }
+    var issuerService: (any IssuerService)? { base.issuerService.map { GuardedIssuers(base: $0, cloud: self) } }
     /// Whoever asks would take an interrupt for another account.
     func account() async throws -> String? { try await base.account() }
     func obstacleToEgress() async -> String? { await base.obstacleToEgress() }
     func obstacle(to addon: String) async -> String? { await base.obstacle(to: addon) }
-    func targets(_ cluster: ClusterIdentity) async throws -> [String: TargetState] { try await base.targets(cluster) }
-    func endpointRoutes(_ cluster: ClusterIdentity, to machine: String) async throws -> Bool {
-        try await base.endpointRoutes(cluster, to: machine)
-    }
     func consoleTail(_ cluster: ClusterIdentity, name: String, lines: Int) async throws -> [String] {
         try await base.consoleTail(cluster, name: name, lines: lines)
     }
@@ -81,15 +79,6 @@ struct GuardedCloud: Cloud {
     }
     func deleteNetwork(_ cluster: ClusterIdentity) async throws {
         try await acting(for: Self.request) { try await base.deleteNetwork(cluster) }
-    }
-    func deleteVolume(_ cluster: ClusterIdentity, id: String) async throws {
-        try await acting(for: Self.machine) { try await base.deleteVolume(cluster, id: id) }
-    }
-    func publishIssuer(_ request: IssuerRequest) async throws {
-        try await acting(for: Self.request) { try await base.publishIssuer(request) }
-    }
-    func withdrawIssuers(_ cluster: ClusterIdentity, providers: [String], stores: [String]) async throws {
-        try await acting(for: Self.request) { try await base.withdrawIssuers(cluster, providers: providers, stores: stores) }
     }
     func createMachine(_ request: MachineRequest) async throws -> MachineRecord {
         try await acting(for: Self.machine) { try await base.createMachine(request) }
@@ -109,17 +98,52 @@ struct GuardedCloud: Cloud {
     func tagMachine(_ cluster: ClusterIdentity, name: String, tags: [String: String]) async throws {
         try await acting(for: Self.request) { try await base.tagMachine(cluster, name: name, tags: tags) }
     }
-    func joinEndpoint(_ cluster: ClusterIdentity, machine: String) async throws {
-        try await acting(for: Self.request) { try await base.joinEndpoint(cluster, machine: machine) }
-    }
-    func leaveEndpoint(_ cluster: ClusterIdentity, machine: String) async throws {
-        try await acting(for: Self.request) { try await base.leaveEndpoint(cluster, machine: machine) }
-    }
     func setRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR, machine: String) async throws {
         try await acting(for: Self.request) { try await base.setRoute(cluster, podCIDR: podCIDR, machine: machine) }
     }
     func deleteRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR) async throws {
         try await acting(for: Self.request) { try await base.deleteRoute(cluster, podCIDR: podCIDR) }
+    }
+}
+
+private struct GuardedLoadBalancers: LoadBalancerService {
+    let base: any LoadBalancerService
+    let cloud: GuardedCloud
+
+    func targets(_ cluster: ClusterIdentity) async throws -> [String: TargetState] { try await base.targets(cluster) }
+    func endpointRoutes(_ cluster: ClusterIdentity, to machine: String) async throws -> Bool {
+        try await base.endpointRoutes(cluster, to: machine)
+    }
+    func joinEndpoint(_ cluster: ClusterIdentity, machine: String) async throws {
+        try await cloud.acting(for: GuardedCloud.request) { try await base.joinEndpoint(cluster, machine: machine) }
+    }
+    func leaveEndpoint(_ cluster: ClusterIdentity, machine: String) async throws {
+        try await cloud.acting(for: GuardedCloud.request) { try await base.leaveEndpoint(cluster, machine: machine) }
+    }
+}
+
+private struct GuardedVolumes: VolumeService {
+    let base: any VolumeService
+    let cloud: GuardedCloud
+
+    func volumes(_ cluster: ClusterIdentity) async throws -> [VolumeRecord] { try await cloud.looking { try await base.volumes(cluster) } }
+    func deleteVolume(_ cluster: ClusterIdentity, id: String) async throws {
+        try await cloud.acting(for: GuardedCloud.machine) { try await base.deleteVolume(cluster, id: id) }
+    }
+}
+
+private struct GuardedIssuers: IssuerService {
+    let base: any IssuerService
+    let cloud: GuardedCloud
+
+    func lack(ofIssuer request: IssuerRequest) async throws -> String? {
+        try await cloud.looking { try await base.lack(ofIssuer: request) }
+    }
+    func publishIssuer(_ request: IssuerRequest) async throws {
+        try await cloud.acting(for: GuardedCloud.request) { try await base.publishIssuer(request) }
+    }
+    func withdrawIssuers(_ cluster: ClusterIdentity, providers: [String], stores: [String]) async throws {
+        try await cloud.acting(for: GuardedCloud.request) { try await base.withdrawIssuers(cluster, providers: providers, stores: stores) }
     }
 }
 

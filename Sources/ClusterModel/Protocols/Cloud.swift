@@ -9,6 +9,13 @@ public protocol Cloud: Sendable {
     /// How often each operation of its API was called from here, as `EC2.RunInstances`; nil where there is none to call.
     var calls: [String: Int]? { get }
 
+    /// Nil if the nodes reach the API without a load balancer.
+    var loadBalancerService: (any LoadBalancerService)? { get }
+    /// Nil if the cloud has no volumes that outlive machines.
+    var volumeService: (any VolumeService)? { get }
+    /// Nil if pods can't assume roles of the cloud.
+    var issuerService: (any IssuerService)? { get }
+
     /// The account or the host that machines are made in, in words: the same for the same one. Nil where nobody can say it.
     func account() async throws -> String?
 
@@ -71,41 +78,20 @@ public protocol Cloud: Sendable {
     /// Adds tags to the machine; existing keys are overwritten. Throws `.failed` for a machine that the cloud does not have.
     func tagMachine(_ cluster: ClusterIdentity, name: String, tags: [String: String]) async throws
 
-    /// Adds the control plane machine to those that the API's endpoint leads to. Safe to repeat; returns before the endpoint has
-    /// found it healthy. Does nothing where the machines share the address among themselves.
-    func joinEndpoint(_ cluster: ClusterIdentity, machine: String) async throws
-    /// Takes the machine out of those that the API's endpoint leads to. One that is not among them is not an error. Returns at once:
-    /// `targets` tells when nobody is led to it any more. Does nothing where the machines share the address among themselves.
-    func leaveEndpoint(_ cluster: ClusterIdentity, machine: String) async throws
-    /// Whether the API's endpoint leads new connections to the machine; always, where the machines share the address among themselves.
-    func endpointRoutes(_ cluster: ClusterIdentity, to machine: String) async throws -> Bool
-
-    /// The machines that load balancers of this cloud have as targets, by name: for the API, and for Services, whose load balancers
-    /// controllers in the cluster make. None where a load balancer takes a machine in, and lets go of it, at once.
-    func targets(_ cluster: ClusterIdentity) async throws -> [String: TargetState]
-
     /// Sends the pod range's packets to the machine. Replaces a route of the same range.
     func setRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR, machine: String) async throws
     func deleteRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR) async throws
-
-    /// Those that controllers of the cluster have made for its claims, sorted by id. None unless a cloud knows better.
-    func volumes(_ cluster: ClusterIdentity) async throws -> [VolumeRecord]
-    /// Deletes one of them with its data. Throws `.refused` for one that is not the cluster's own; none of this id is not an error.
-    func deleteVolume(_ cluster: ClusterIdentity, id: String) async throws
-
-    /// How what the cloud sees of the issuer of the cluster's tokens differs from the request; nil where it does not. Reads only.
-    /// Throws for somebody who may not see whether the cloud trusts it.
-    func lack(ofIssuer request: IssuerRequest) async throws -> String?
-    /// Has the cloud take tokens that these keys have signed, and no others. Does nothing where pods have no roles.
-    func publishIssuer(_ request: IssuerRequest) async throws
-    /// Removes what `publishIssuer` created. What is not there is not an error, and what others created stays.
-    func withdrawIssuers(_ cluster: ClusterIdentity, providers: [String], stores: [String]) async throws
 
     /// The last lines that the machine wrote to its console, oldest first. Empty when there are none.
     func consoleTail(_ cluster: ClusterIdentity, name: String, lines: Int) async throws -> [String]
 }
 
-extension Cloud {
+/// A cloud that uses the default for each member that it doesn't implement.
+///
+/// A type that wraps another cloud conforms to `Cloud` alone, so that the compiler reports every member that it fails to forward.
+public protocol CloudWithDefaults: Cloud {}
+
+extension CloudWithDefaults {
     public var sharesAPIAddress: Bool { provider.traits.sharesAPIAddress }
     public var hostKeysAreSeeds: Bool { provider.traits.hostKeysAreSeeds }
     public var calls: [String: Int]? { nil }
@@ -121,35 +107,12 @@ extension Cloud {
         try await observe(cluster)
     }
 
-    public func targets(_ cluster: ClusterIdentity) async throws -> [String: TargetState] { [:] }
-
-    public func volumes(_ cluster: ClusterIdentity) async throws -> [VolumeRecord] { [] }
-    public func deleteVolume(_ cluster: ClusterIdentity, id: String) async throws {}
-
-    public func lack(ofIssuer request: IssuerRequest) async throws -> String? { nil }
-    public func publishIssuer(_ request: IssuerRequest) async throws {}
-    public func withdrawIssuers(_ cluster: ClusterIdentity, providers: [String], stores: [String]) async throws {}
-
     public func tags(_ cluster: ClusterIdentity, machine: String?) async throws -> [String: String]? {
         let observed = try await observe(cluster)
         guard let machine else { return observed.network?.tags }
         return observed.machines.first { $0.name == machine }?.tags
     }
 
-    public func endpointRoutes(_ cluster: ClusterIdentity, to machine: String) async throws -> Bool {
-        try await observe(cluster).endpointMachines?.contains(machine) ?? true
-    }
-}
-
-/// How far a load balancer is with a machine. Of several the greatest counts.
-public enum TargetState: Int, Sendable, Comparable {
-    /// It was taken out, and connections still come.
-    case draining
-    case registered
-    /// It was put in, and nobody is led to it yet.
-    case initial
-
-    public static func < (one: TargetState, other: TargetState) -> Bool { one.rawValue < other.rawValue }
 }
 
 /// Keys of the tags that Slipway writes on everything it makes.

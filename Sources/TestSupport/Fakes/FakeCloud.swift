@@ -1,7 +1,7 @@
 public import ClusterModel
 
 /// A cloud that notes every call and fails those that its test has no answer for.
-public final class FakeCloud: Cloud {
+public final class FakeCloud: CloudWithDefaults, LoadBalancerService, VolumeService, IssuerService {
     public struct Answers: Sendable {
         public var preflight: (@Sendable (Cluster) async throws -> Void)?
         public var remarks: (@Sendable (Cluster) async throws -> [String])?
@@ -36,6 +36,9 @@ public final class FakeCloud: Cloud {
     }
 
     public var provider: CloudProvider { answers.provider }
+    public var loadBalancerService: (any LoadBalancerService)? { provider.traits.borrowsHosts ? nil : self }
+    public var volumeService: (any VolumeService)? { self }
+    public var issuerService: (any IssuerService)? { self }
     public var sharesAPIAddress: Bool { answers.sharesAPIAddress }
     public var hostKeysAreSeeds: Bool { answers.hostKeysAreSeeds }
     public func remarks(onDeleting cluster: ClusterIdentity) async throws -> [String] { answers.remarksOnDeleting }
@@ -67,6 +70,14 @@ public final class FakeCloud: Cloud {
     }
 
     public func lack(ofIssuer request: IssuerRequest) async throws -> String? { try await answers.lackOfIssuer?(request) }
+
+    public func publishIssuer(_ request: IssuerRequest) async throws {}
+    public func withdrawIssuers(_ cluster: ClusterIdentity, providers: [String], stores: [String]) async throws {}
+    public func volumes(_ cluster: ClusterIdentity) async throws -> [VolumeRecord] { [] }
+
+    public func endpointRoutes(_ cluster: ClusterIdentity, to machine: String) async throws -> Bool {
+        try await observe(cluster).endpointMachines?.contains(machine) ?? true
+    }
 
     public func remarks(on spec: Cluster) async throws -> [String] {
         try await noted("remarks \(spec.name)", answers.remarks)(spec)
