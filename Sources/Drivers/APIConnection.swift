@@ -77,10 +77,13 @@ public actor APIConnection {
     private func servers(of state: ClusterState, _ network: NetworkRecord) async throws -> [Server] {
         let inside: [Server] = state.apiMachines.compactMap { insideServer(on: $0) }
         guard inside.isEmpty else { return inside }
-        guard state.desired.spec.cloud.provider.traits.borrowsHosts else { return [Server(url: network.accessURL)] }
+        let traits = state.desired.spec.cloud.provider.traits
+        guard traits.borrowsHosts else { return [Server(url: network.accessURL)] }
         var servers: [Server] = []
         // One that was rebuilt from what is left of it has no host.
-        for machine in state.apiMachines where machine.host != nil { servers.append(try await server(on: machine, state: state)) }
+        for machine in state.apiMachines where machine.host != nil || !traits.listsHosts {
+            servers.append(try await server(on: machine, state: state))
+        }
         return servers
     }
 

@@ -5,7 +5,7 @@ public enum CloudProvider: String, Codable, Sendable, CaseIterable {
     case hosts
     /// A world in memory or in a file, for tests and rehearsals. Works, but is not offered.
     case simulated
-    /// The same world with the limits of hosts that people already have: see `CloudTraits.makesMachines`.
+    /// The same world, with machines that Slipway treats as hosts.
     case simulatedHosts = "simulated-hosts"
 
     /// Of a command without `--cloud`.
@@ -53,8 +53,6 @@ public struct CloudTraits: Sendable {
     public var sharesHost: Bool
     /// Whether the network is always made with egress.
     public var alwaysHasEgress: Bool
-    /// Whether a new machine can be had beside those that run. Where none can, machines are upgraded and restarted where they are.
-    public var makesMachines: Bool
     /// Whether machines are hosts that belong to somebody. They keep their own host keys and logins, and no address leads to the API:
     /// each node, and Slipway too, finds a ready API server by itself.
     public var borrowsHosts: Bool
@@ -71,6 +69,12 @@ public struct CloudTraits: Sendable {
     public var accessNote: String?
     /// Whether a part of the network that is not as the spec wants it has to be changed. Nil stands for a part that is absent.
     var changesNetworkPart: @Sendable (_ name: String, _ desired: String?, _ observed: String?) -> Bool
+
+    /// Whether a new machine can be created beside the running ones. Hosts are upgraded and restarted in place instead.
+    public var makesMachines: Bool { !borrowsHosts }
+
+    /// Whether the spec lists hosts in place of zones and instance types.
+    public var listsHosts: Bool { settingsField == Self.hosts.settingsField }
 
     /// Whether the cloud lets in those whom `access` names, and nobody else.
     public var enforcesAccess: Bool { accessNote == nil }

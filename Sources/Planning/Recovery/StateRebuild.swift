@@ -24,11 +24,11 @@ public struct StateRebuild: Sendable {
         let listed = desired.spec.listedHosts
         for record in cloud.machines {
             var entry = try Self.entry(record, of: cluster)
-            if desired.spec.cloud.provider.traits.borrowsHosts {
+            if !listed.isEmpty {
                 var host = listed[record.loginAddress] ?? desired.spec.withWholeLogin(HostSpec(address: record.loginAddress))
                 if host.zoneName != record.zone { host.zone = record.zone }
                 // The receipt knows the node's address. The spec may be older or newer than that.
-                if desired.spec.cloud.provider == .hosts,
+                if desired.spec.cloud.provider.traits.listsHosts,
                     !host.keeps(clusterAddress: record.address, network: desired.spec.cloud.hosts?.network)
                 {
                     host.clusterAddress = record.address

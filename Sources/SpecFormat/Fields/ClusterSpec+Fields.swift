@@ -75,8 +75,8 @@ extension ControlPlaneSpec {
     fileprivate static let fields: [SpecField<ControlPlaneSpec>] = [
         SpecField<ControlPlaneSpec>("count", \.count, .integer(from: 1), "Machines of the control plane, an odd number.")
             .implied(where: { $0.count == $0.hosts?.count }),
-        SpecField("zones", \.zones, .names, where: { !$1.traits.borrowsHosts }, "A zone."),
-        SpecField("instanceType", \.instanceType, .text, where: { !$1.traits.borrowsHosts }, "Size of the machines."),
+        SpecField("zones", \.zones, .names, where: { !$1.traits.listsHosts }, "A zone."),
+        SpecField("instanceType", \.instanceType, .text, where: { !$1.traits.listsHosts }, "Size of the machines."),
         SpecField(
             "update", \.self,
             [
@@ -99,12 +99,12 @@ extension PoolSpec {
 
     fileprivate static let fields: [SpecField<PoolSpec>] = [
         SpecField("name", \.name, .name, "The pool's name, part of its machines' names."),
-        SpecField("zones", \.zones, .names, where: { !$1.traits.borrowsHosts }, "A zone."),
+        SpecField("zones", \.zones, .names, where: { !$1.traits.listsHosts }, "A zone."),
         SpecField<PoolSpec>("count", \.count, .integer(from: 0), "Machines in all, spread over the zones.")
             .implied(where: { $0.count == $0.hosts?.count || $0.count == $0.minimum }),
         SpecField("min", \.minimum, .integer(from: 0), "With max: the fewest machines that the pool has. Default: count."),
         SpecField("max", \.maximum, .integer(from: 1), "The most machines that cluster-autoscaler gets from slipway serve."),
-        SpecField("instanceType", \.instanceType, .text, where: { !$1.traits.borrowsHosts }, "Size of the machines."),
+        SpecField("instanceType", \.instanceType, .text, where: { !$1.traits.listsHosts }, "Size of the machines."),
         SpecField("labels", \.labels, .labels, "Labels of the nodes."),
         SpecField(
             "taints", listOf: \.taints, blank: Taint(key: "", effect: .noSchedule), Taint.fields,
@@ -141,7 +141,7 @@ extension UpdateSpec {
             "strategy", \.strategy, .choice("update strategy"),
             "How machines that differ are changed. Default: \(SpecDefaults.update.strategy.rawValue)."),
         SpecField(
-            "maxSurge", \.maxSurge, .countOrPercent, where: { !$1.traits.borrowsHosts },
+            "maxSurge", \.maxSurge, .countOrPercent, where: { !$1.traits.listsHosts },
             "Machines created beyond the count while rolling."),
         SpecField("maxUnavailable", \.maxUnavailable, .countOrPercent, "Machines that may be missing while rolling."),
         SpecField("drainTimeout", \.drainTimeout, .duration, "How long a drain may take, for example 15m."),

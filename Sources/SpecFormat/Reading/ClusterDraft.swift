@@ -30,7 +30,7 @@ struct ClusterDraft {
             }
             if !given.contains(path.field("instanceType")) { spec.pools[index].instanceType = cloud.defaultInstanceType }
         }
-        if cloud.borrowsHosts { HostsFormat.fillMachines(of: &spec, given: given) }
+        if cloud.listsHosts { HostsFormat.fillMachines(of: &spec, given: given) }
         for (index, pool) in spec.pools.enumerated() where pool.scales && pool.minimum == nil { spec.pools[index].minimum = pool.count }
         spec.cloud = provider.format.filled(spec, given: given)
         cluster.spec = spec

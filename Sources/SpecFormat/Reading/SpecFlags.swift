@@ -61,7 +61,7 @@ public struct SpecFlags: Sendable, Equatable {
     /// The cluster, every default filled in, or everything that is wrong with the flags.
     /// - Parameter instanceTypes: the sizes that the cloud offers; nil for those that Slipway knows by itself.
     public func read(instanceTypes: [InstanceType]? = nil) -> Result<ReadSpec, SpecDiagnostics> {
-        guard cloud.flatMap({ CloudProvider(rawValue: $0) })?.traits.borrowsHosts != true else {
+        guard cloud.flatMap({ CloudProvider(rawValue: $0) })?.traits.listsHosts != true else {
             let refusal = Diagnostic(
                 .error, path: FieldPath.provider.description, message: "flags cannot describe a cluster on hosts",
                 suggestion: "use -f FILE with a spec that lists the hosts", flag: "--cloud")

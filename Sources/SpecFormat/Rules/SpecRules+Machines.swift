@@ -13,7 +13,7 @@ extension SpecRules {
         let count = controlPlane.count
         let countPath = controlPlaneCountPath
         // Zones and sizes of hosts have rules of their own.
-        let isMade = !cloud.borrowsHosts
+        let isMade = !cloud.listsHosts
         if isMade { checkZones(controlPlane.zones, at: .controlPlaneZones) }
         checkMachineNames(pool: MachineRole.controlPlanePool, zones: controlPlane.zones, at: .name)
         if count < 1 {
@@ -46,7 +46,7 @@ extension SpecRules {
 
     /// A default count follows from the zones or the hosts, so they are to blame for it.
     private var controlPlaneCountPath: FieldPath {
-        if cloud.borrowsHosts, !isWritten(.controlPlaneCount) { return .controlPlaneHosts }
+        if cloud.listsHosts, !isWritten(.controlPlaneCount) { return .controlPlaneHosts }
         return isWritten(.controlPlaneCount) || !isWritten(.controlPlaneZones) ? .controlPlaneCount : .controlPlaneZones
     }
 
@@ -86,7 +86,7 @@ extension SpecRules {
     private mutating func checkMachines(of pool: PoolSpec, at path: FieldPath) {
         let zonesPath = path.field("zones")
         let countPath = path.field("count")
-        let isMade = !cloud.borrowsHosts
+        let isMade = !cloud.listsHosts
         // Zones that a pool inherited were checked where they were written.
         if isMade, isWritten(zonesPath) || pool.zones != spec.controlPlane.zones { checkZones(pool.zones, at: zonesPath) }
         if pool.count < 0 {

@@ -27,7 +27,7 @@ struct SpecRules {
         checkAccess()
         let format = format
         format.check(&self)
-        if !cloud.borrowsHosts { refuseHostLists() }
+        if !cloud.listsHosts { refuseHostLists() }
         checkRequiredAccess()
         checkControlPlane()
         checkPools()

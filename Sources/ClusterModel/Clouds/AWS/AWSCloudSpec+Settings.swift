@@ -54,7 +54,7 @@ extension CloudTraits {
         // A /4 of it is a zone's subnet, and a subnet is a /28 at least.
         machineRangePrefixes: 16...24, reservedAddresses: nil, sharesAPIAddress: false,
         // User data can be read by whoever may describe instances, and by whatever runs on them.
-        hostKeysAreSeeds: true, sharesHost: false, alwaysHasEgress: true, makesMachines: true, borrowsHosts: false,
+        hostKeysAreSeeds: true, sharesHost: false, alwaysHasEgress: true, borrowsHosts: false,
         hasSpotInstances: true, machinesHaveRoles: true, isCheckedInPreview: true, buildsImageInPreflight: false,
         cloudController: "aws", accessNote: nil,
         changesNetworkPart: { name, desired, observed in

@@ -67,7 +67,7 @@ extension CloudTraits {
     static let hosts = CloudTraits(
         settingsField: "hosts", instanceTypes: [.host], defaultInstanceType: InstanceType.host.name, defaultZones: [HostSpec.defaultZone],
         zoneExample: "rack-1", machineRangePrefixes: 0...32, reservedAddresses: nil, sharesAPIAddress: false, hostKeysAreSeeds: false,
-        sharesHost: false, alwaysHasEgress: true, makesMachines: false, borrowsHosts: true, hasSpotInstances: false,
+        sharesHost: false, alwaysHasEgress: true, borrowsHosts: true, hasSpotInstances: false,
         machinesHaveRoles: false, isCheckedInPreview: false, buildsImageInPreflight: false, cloudController: nil,
         accessNote: "the hosts' own firewalls decide who reaches them: the ranges open and close nothing",
         changesNetworkPart: { _, desired, _ in desired != nil })

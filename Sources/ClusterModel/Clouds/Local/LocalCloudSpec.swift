@@ -38,7 +38,7 @@ extension CloudTraits {
         defaultZones: ["local-a"], zoneExample: "local-a", machineRangePrefixes: 16...28,
         // The network's own, its broadcast, the router's, the API's, and a few in reserve.
         reservedAddresses: 8, sharesAPIAddress: true, hostKeysAreSeeds: false, sharesHost: true, alwaysHasEgress: false,
-        makesMachines: true, borrowsHosts: false, hasSpotInstances: false, machinesHaveRoles: false, isCheckedInPreview: false,
+        borrowsHosts: false, hasSpotInstances: false, machinesHaveRoles: false, isCheckedInPreview: false,
         buildsImageInPreflight: true, cloudController: nil,
         accessNote: "local machines are reached from this host only: the ranges open nothing",
         changesNetworkPart: { _, desired, _ in desired != nil }
@@ -52,9 +52,14 @@ extension CloudTraits {
         return traits
     }()
 
+    /// Behaves like hosts, but has the spec of a simulated cluster, so that a test doesn't have to list addresses.
     static let simulatedHosts: CloudTraits = {
-        var traits = simulated
-        traits.makesMachines = false
+        var traits = hosts
+        traits.settingsField = simulated.settingsField
+        traits.instanceTypes = simulated.instanceTypes
+        traits.defaultInstanceType = simulated.defaultInstanceType
+        traits.defaultZones = simulated.defaultZones
+        traits.machineRangePrefixes = simulated.machineRangePrefixes
         return traits
     }()
 }
