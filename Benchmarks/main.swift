@@ -12,6 +12,7 @@ do {
         switch part {
         case "planning": try PlanningBench.run()
         case "rolls": try await RollBench.run()
+        case "growth": try await GrowthBench.run()
         case "calls": try await CallsBench.run()
         case "state": try await StateBench.run()
         case "aws": try await AWSBench.run()

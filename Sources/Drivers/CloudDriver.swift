@@ -12,8 +12,10 @@ public struct CloudDriver: Driver {
     private let storeID: String?
     /// Tags of the network are written in turns, so that an older high-water mark never follows a newer one.
     private let networkTags = SerialQueue()
-    /// All machines that this run is to make, in the order of the plan.
-    private let machines: [MachineDesign]
+    /// The machines that this run is to create.
+    private let unintended: UnintendedMachines
+    /// The same, by the name of the machine that each replaces.
+    private let successors: [String: MachineDesign]
     private let intents = SerialQueue()
 
     public init(
@@ -26,7 +28,8 @@ public struct CloudDriver: Driver {
         self.assets = assets
         self.store = store
         self.storeID = storeID
-        self.machines = machines
+        unintended = UnintendedMachines(machines)
+        successors = Dictionary(machines.compactMap { new in new.replaces.map { ($0, new) } }, uniquingKeysWith: { first, _ in first })
     }
 
     public func perform(_ step: Step, in context: StepContext) async throws -> StepOutcome {
@@ -77,7 +80,7 @@ public struct CloudDriver: Driver {
         case .withdrawIssuers(let providers, let stores):
             return try await IssuerSteps(cloud: cloud, context: context).withdraw(providers: providers, stores: stores)
         case .deleteVolume:
-            try await cloud.deleteVolume(cluster, id: step.address.name)
+            try await cloud.volumeService?.deleteVolume(cluster, id: step.address.name)
             return .changed
         }
     }
@@ -145,8 +148,10 @@ public struct CloudDriver: Driver {
     private func intend(_ pool: String, below ordinal: Int, context: StepContext) async throws {
         let secrets = try await secretsCache.secrets()
         let state = await context.state()
-        let ranges = Set(state.machines.values.map(\.podCIDR))
-        for design in machines where design.pool == pool && design.ordinal < ordinal && state.machines[design.name] == nil {
+        let earlier = await unintended.of(pool, below: ordinal, state: state)
+        guard !earlier.isEmpty else { return }
+        let ranges = Set(state.machines.values.lazy.map(\.design.podCIDR))
+        for design in earlier {
             // It waits until the machine that has its range is gone.
             guard !ranges.contains(design.podCIDR) else { continue }
             let hostKey = secrets.hostKey(for: design.name)
@@ -158,7 +163,7 @@ public struct CloudDriver: Driver {
 
     /// A pool that scales has the size that the state shows. So a successor enters the state before its machine leaves it.
     private func intendSuccessor(of name: String, spec: ClusterSpec, context: StepContext) async throws {
-        guard let successor = machines.first(where: { $0.replaces == name }),
+        guard let successor = successors[name],
             spec.pools.contains(where: { $0.name == successor.pool && $0.scales })
         else { return }
         try await intents.run { try await intend(successor.pool, below: successor.ordinal + 1, context: context) }
@@ -201,5 +206,19 @@ public struct CloudDriver: Driver {
             .refused, at: step.address, doing: "checking who owns it",
             cause: "its tag \(Tag.clusterUID) is \(tags[Tag.clusterUID] ?? "absent"), not \(state.uid)",
             hint: "the resource belongs to someone else and is left alone")
+    }
+}
+
+/// The machines of a plan that haven't entered the state yet.
+private actor UnintendedMachines {
+    private var byPool: [String: ArraySlice<MachineDesign>]
+
+    init(_ machines: [MachineDesign]) {
+        byPool = Dictionary(grouping: machines, by: \.pool).mapValues { $0.sorted { $0.ordinal < $1.ordinal }[...] }
+    }
+
+    func of(_ pool: String, below ordinal: Int, state: ClusterState) -> [MachineDesign] {
+        byPool[pool] = byPool[pool]?.drop { state.machines[$0.name] != nil }
+        return byPool[pool]?.prefix { $0.ordinal < ordinal }.filter { state.machines[$0.name] == nil } ?? []
     }
 }

@@ -19,48 +19,46 @@ extension ClusterDriver {
 
     func uncordon(_ name: String, cluster: any ClusterAccess, context: StepContext) async throws -> StepOutcome {
         try await update(name, cluster: cluster, context: context) { NodePatch.released($0) }
+        await watch.noteReleased(name)
         return .changed
     }
 
     func cordon(_ step: Step, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws -> StepOutcome {
         let name = step.address.name
         try await cordons.run {
-            var listed: [NodeObservation]?
             for case .poolAvailable(let pool, let least) in step.guards {
-                listed = try await checkAvailability(
-                    of: pool, least: least, without: name, state: state, cluster: cluster, context: context)
+                try await checkAvailability(of: pool, least: least, without: name, state: state, cluster: cluster, context: context)
             }
-            let nodes = if let listed { listed } else { try await cluster.nodes() }
-            let others = nodes.filter { $0.name != name && $0.isReady && $0.labels[NodeDesign.unbalancedLabel] == nil }.map(\.name)
-            let peers = state.machines[name]?.role == .worker ? others : []
-            try await TargetWait(cloud).untilOthersServe(besides: name, peers: peers, state: state, context: context)
-            // As long as there is no other one, load balancers route to its pods until these have moved.
+            if !step.guards.contains(where: { if case .poolAvailable = $0 { true } else { false } }) {
+                try await watch.refresh(from: cluster, state: state)
+            }
+            let isWorker = state.machines[name]?.role == .worker
+            try await TargetWait(cloud?.loadBalancerService).untilOthersServe(
+                besides: name, peers: { isWorker ? await watch.balancedNodes(besides: name) : [] }, state: state, context: context)
+            // If there is no other node, load balancers route to this one until its pods have moved.
+            let hasOthers = await watch.hasBalancedNode(besides: name)
             try await update(name, cluster: cluster, context: context) { [runID] in
-                NodePatch.cordoned($0, run: runID, isUnbalanced: !others.isEmpty)
+                NodePatch.cordoned($0, run: runID, isUnbalanced: hasOthers)
             }
+            await watch.noteCordoned(name)
         }
         return .changed
     }
 
     /// A node that serves is taken out only when enough others do.
-    /// - Returns: all nodes, as they were when enough did.
     private func checkAvailability(
         of pool: String, least: Int, without name: String, state: ClusterState, cluster: any ClusterAccess, context: StepContext
-    ) async throws -> [NodeObservation] {
+    ) async throws {
         let lines = ProgressOnChange(context.progress)
-        let members = Set(state.machines.values.filter { $0.pool == pool }.map(\.name))
         let enough = try await context.run.poll(
             every: .seconds(1), for: Self.availabilityPatience, ridingOut: { lines.say($0.cause) }
-        ) { () -> [NodeObservation]? in
-            let nodes = try await cluster.nodes()
-            // One that takes no pods anyway, as somebody has cordoned it, takes nothing away.
-            guard nodes.first(where: { $0.name == name })?.takesPods == true else { return nodes }
-            let ready = nodes.filter { members.contains($0.name) && $0.name != name && $0.takesPods }.count
-            if ready >= least { return nodes }
+        ) { () -> Bool? in
+            try await watch.refresh(from: cluster, state: state)
+            guard let ready = await watch.availableNodes(in: pool, besides: name), ready < least else { return true }
             lines.say("waiting: \(ready) other nodes of pool \(pool) are ready, and \(least) should be")
             return nil
         }
-        if let enough { return enough }
+        guard enough == nil else { return }
         throw SlipwayError(
             .refused, doing: "taking the node out of service",
             cause: "fewer than \(least) other nodes of pool '\(pool)' are ready to take pods",
@@ -76,10 +74,10 @@ extension ClusterDriver {
             if options.deletesVolumes != true { try await refuseVolumes(on: name, state: state, cluster: cluster) }
             // A control plane node is still to leave the API's endpoint, and waits then.
             let isUnbalanced = state.machines[name]?.role == .worker ? try await find(name, cluster)?.isUnbalanced == true : false
-            let targets = TargetWait(isUnbalanced ? cloud : nil)
+            let targets = TargetWait(isUnbalanced ? cloud?.loadBalancerService : nil)
             try await targets.untilDraining(name, state: state, context: context)
             let moved = options.awaitsPods == true ? try await podsToMove(from: name, cluster: cluster, context: context) : []
-            if options.awaitsPodsOnReturn == true { await returning.note(try await readyPods(on: name, cluster: cluster), of: name) }
+            if options.awaitsPodsOnReturn == true { try await prepareReturn(of: name, state: state, cluster: cluster, context: context) }
             let outcome = try await drained(name, options, state: state, cluster: cluster, context: context)
             try await waitForPods(moved, state: state, cluster: cluster, context: context)
             try await waitForVolumes(toLeave: name, cluster: cluster, context: context)
@@ -231,7 +229,7 @@ extension ClusterDriver {
             let found = try await problems(name)
             passes = found.isEmpty ? passes + 1 : 0
             if passes == 2 {
-                try await waitForPods(await returning.pods[name] ?? [], state: state, cluster: cluster, context: context)
+                if await returning.contains(name) { try await waitForReturn(of: name, state: state, cluster: cluster, context: context) }
                 if state.machines[name]?.isUpgrading == true { try await finishUpgrade(of: name, state: state, context: context) }
                 return .changed
             }
@@ -257,11 +255,6 @@ extension ClusterDriver {
         }
         try await context.record(.machineUpgraded(name: name))
     }
-}
-
-extension NodeObservation {
-    /// New pods may come here.
-    fileprivate var takesPods: Bool { isReady && !unschedulable && !taints.contains(NodeDesign.startupTaint) }
 }
 
 extension ClusterAccess {

@@ -5,6 +5,8 @@ import Foundation
 struct MovedPods: Codable, Sendable, Equatable {
     /// On a node that is drained: those that have to run again before it goes. A run that is killed leaves them to the next one.
     static let annotation = "slipway.dev/moved-pods"
+    /// The same on a node that is changed in place. It outlasts the cordon, because its pods are waited for once the node is back.
+    static let returningAnnotation = "slipway.dev/returning-pods"
 
     var namespace: String
     var controller: PodObservation.Controller
@@ -14,18 +16,22 @@ struct MovedPods: Codable, Sendable, Equatable {
     var title: String { "\(namespace)/\(controller.name)" }
     var path: String? { Self.path(of: controller, in: namespace) }
 
+    static func noted(in annotation: String, of node: NodeObservation?) -> [MovedPods] {
+        node?.annotations[annotation].flatMap { try? JSONDecoder().decode([MovedPods].self, from: Data($0.utf8)) } ?? []
+    }
+
     static func path(of controller: PodObservation.Controller, in namespace: String) -> String? {
         let resources = ["ReplicaSet": "replicasets", "StatefulSet": "statefulsets"]
         return resources[controller.kind].map { "/apis/\(controller.apiVersion)/namespaces/\(namespace)/\($0)/\(controller.name)" }
     }
 }
 
-/// By node, the pods that were evicted for a change in place. They are waited for once the node is back.
-actor ReturningPods {
-    private(set) var pods: [String: [MovedPods]] = [:]
+/// The nodes that this run has drained for a change in place.
+actor ReturningNodes {
+    private var names: Set<String> = []
 
-    /// A drain that is retried finds fewer pods than its first attempt did.
-    func note(_ moved: [MovedPods], of node: String) { pods[node, default: []] += moved }
+    func insert(_ name: String) { names.insert(name) }
+    func contains(_ name: String) -> Bool { names.contains(name) }
 }
 
 /// Before the next machine goes, the pods of this one run again: else each machine of a roll would take some with it.
@@ -33,9 +39,35 @@ extension ClusterDriver {
     /// Those on the node that can run elsewhere, by their controllers, and those that an earlier run has moved from it. All are noted on
     /// the node before any goes.
     func podsToMove(from node: String, cluster: any ClusterAccess, context: StepContext) async throws -> [MovedPods] {
+        try await notePods(on: node, in: MovedPods.annotation, cluster: cluster, context: context) { NodePatch.leaving($0, moved: $1) }
+    }
+
+    /// Before the drain of a change in place: waits for the pods that an interrupted run didn't wait for, and notes this node's own.
+    func prepareReturn(of node: String, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
+        for other in await watch.returned.sorted() where other != node {
+            guard await !returning.contains(other) else { continue }
+            try await waitForReturn(of: other, state: state, cluster: cluster, context: context)
+        }
+        await returning.insert(node)
+        _ = try await notePods(on: node, in: MovedPods.returningAnnotation, cluster: cluster, context: context) {
+            NodePatch.returning($0, pods: $1)
+        }
+    }
+
+    /// Waits for the pods that were evicted from a node that is back, and removes its note.
+    func waitForReturn(of node: String, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
+        let moved = MovedPods.noted(in: MovedPods.returningAnnotation, of: try await find(node, cluster))
+        guard !moved.isEmpty else { return }
+        try await waitForPods(moved, state: state, cluster: cluster, context: context)
+        try await update(node, cluster: cluster, context: context) { NodePatch.returning($0, pods: nil) }
+    }
+
+    private func notePods(
+        on node: String, in annotation: String, cluster: any ClusterAccess, context: StepContext,
+        patch: @Sendable (NodeObservation, _ note: String) -> JSONValue?
+    ) async throws -> [MovedPods] {
         guard let found = try await find(node, cluster) else { return [] }
-        let noted = found.annotations[MovedPods.annotation].flatMap { try? JSONDecoder().decode([MovedPods].self, from: Data($0.utf8)) }
-        var moved = Dictionary((noted ?? []).map { ($0.path, $0) }, uniquingKeysWith: { first, _ in first })
+        var moved = Dictionary(MovedPods.noted(in: annotation, of: found).map { ($0.path, $0) }, uniquingKeysWith: { first, _ in first })
         for pods in try await readyPods(on: node, cluster: cluster) where pods.ready > moved[pods.path]?.ready ?? 0 {
             moved[pods.path] = pods
         }
@@ -44,7 +76,7 @@ extension ClusterDriver {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         let note = String(decoding: try encoder.encode(all), as: UTF8.self)
-        try await update(node, cluster: cluster, context: context) { NodePatch.leaving($0, moved: note) }
+        try await update(node, cluster: cluster, context: context) { patch($0, note) }
         return all
     }
 

@@ -14,7 +14,9 @@ public struct ClusterDriver: Driver {
     let runID: String
     /// Two nodes that are cordoned at once must not count on each other.
     let cordons = SerialQueue()
-    let returning = ReturningPods()
+    let watch = NodeWatch()
+    let returning = ReturningNodes()
+    private let podNetwork = PodNetworkCheck()
     /// What is wrong with the control plane and one machine.
     let problems: @Sendable (_ machine: String) async throws -> [String]
 
@@ -78,7 +80,7 @@ public struct ClusterDriver: Driver {
         }
         guard ready == nil else { return .changed }
         let health = await cluster.health()
-        let controlPlaneNode = state.machines.values.filter { $0.role == .controlPlane }.map(\.name).min()
+        let controlPlaneNode = state.machines.controlPlane.map(\.name).min()
         throw SlipwayError(
             .failed, doing: "waiting for the API to be ready", cause: health.details.joined(separator: "; "),
             hint: "slipway ssh \(state.name) \(controlPlaneNode ?? "MACHINE") -- journalctl -u kube-apiserver -n 50",
@@ -110,7 +112,7 @@ public struct ClusterDriver: Driver {
             NodePatch.design(design, on: node)
         }
         // Last of all the taint: pods come only once labels, route, reachability and proxy are verified.
-        if try await hasNetwork(state, cluster) {
+        if try await podNetwork.isInstalled(at: context.run.now(), check: { try await hasNetwork(state, cluster) }) {
             if wasAdmitted { try await waitForNews(of: name, state: state, cluster: cluster, context: context) }
             _ = try await wait("ready", name, state: state, cluster: cluster, context: context, until: \.isReady)
             if state.desired.spec.network.connectsPods {
@@ -234,5 +236,17 @@ public struct ClusterDriver: Driver {
             lines.say("not \(what) yet" + (message.isEmpty ? "" : ": \(message)"))
             return nil
         }
+    }
+}
+
+/// Shares one check for a pod network among the admissions of a run, because the check may list all nodes.
+private actor PodNetworkCheck {
+    private var last: (isInstalled: Bool, time: Date)?
+
+    func isInstalled(at now: Date, check: @Sendable () async throws -> Bool) async throws -> Bool {
+        if let last, last.isInstalled || now.timeIntervalSince(last.time) < 10 { return last.isInstalled }
+        let isInstalled = try await check()
+        last = (isInstalled, now)
+        return isInstalled
     }
 }

@@ -15,7 +15,7 @@ struct ControlPlaneTurn {
     /// without a quorum.
     /// - Throws: `.refused` when others are not healthy in time.
     func begin(_ context: StepContext) async throws {
-        let others = state.machines.values.filter { $0.role == .controlPlane && $0.name != machine }
+        let others = state.machines.controlPlane.filter { $0.name != machine }
         guard state.machines[machine]?.role == .controlPlane, !others.isEmpty, state.etcd.isInitialised else { return }
         // One whose API server was never started lacks it, too: two of them would wait for each other.
         let own = try await sick([.etcd, .apiserver], on: machine)
@@ -74,7 +74,7 @@ struct ControlPlaneTurn {
         do {
             return try await ask(machine)
         } catch let error as SlipwayError {
-            for other in state.machines.values where other.role == .controlPlane && other.name != machine {
+            for other in state.machines.controlPlane where other.name != machine {
                 if let listed = try? await ask(other.name), listed.exitStatus == 0 { return listed }
             }
             throw error

@@ -148,7 +148,7 @@ extension EtcdDriver {
 
     /// Another machine than the one that the change is about, with a healthy member.
     private func voter(other name: String, state: ClusterState) async throws -> String {
-        let others = state.machines.values.filter { $0.role == .controlPlane && $0.name != name && $0.address != nil }.map(\.name).sorted()
+        let others = state.machines.controlPlane.filter { $0.name != name && $0.address != nil }.map(\.name)
         let (healthy, failure) = await healthy(others, state: state)
         if let first = healthy.first { return first }
         if let failure, failure.retry == .transient { throw failure }

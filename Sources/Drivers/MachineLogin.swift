@@ -68,7 +68,7 @@ public struct MachineLogin: Sendable {
     /// Waits until packets from a control plane node to the machine's pods arrive: its pod bridge answers.
     func waitUntilReachable(_ machine: String, podCIDR: IPv4CIDR, state: ClusterState, context: StepContext) async throws {
         guard let bridge = podCIDR.address(at: 1) else { return }
-        let controlPlane = state.machines.values.filter { $0.role == .controlPlane }.map(\.name).sorted()
+        let controlPlane = state.machines.controlPlane.map(\.name)
         // Another control plane node than the machine itself, and the next one when that one cannot be asked. After a restore all others
         // may be gone before the state says so: then it is asked itself, as where there is only one.
         let observers = controlPlane.filter { $0 != machine } + controlPlane.filter { $0 == machine }

@@ -44,6 +44,13 @@ enum NodePatch {
         return patch(node, metadata: metadata, spec: spec)
     }
 
+    /// Sets or removes the note of the pods that are waited for after a change in place.
+    static func returning(_ node: NodeObservation, pods note: String?) -> JSONValue? {
+        guard node.annotations[MovedPods.returningAnnotation] != note else { return nil }
+        return patch(
+            node, metadata: ["annotations": .object([MovedPods.returningAnnotation: note.map { .string($0) } ?? .null])], spec: [:])
+    }
+
     /// A node that takes no pods anyway stays so: whoever cordoned it takes that back.
     /// - Parameter isUnbalanced: whether load balancers are to lead to others from now on.
     static func cordoned(_ node: NodeObservation, run: String, isUnbalanced: Bool) -> JSONValue? {

@@ -11,6 +11,7 @@ struct FencedCluster: ClusterAccess {
     func health() async -> APIHealth { await base.health() }
     func version() async throws -> String { try await base.version() }
     func nodes() async throws -> [NodeObservation] { try await base.nodes() }
+    func nodeChanges(since version: String?) async throws -> NodeChanges? { try await base.nodeChanges(since: version) }
     func node(_ name: String) async throws -> NodeObservation? { try await base.node(name) }
     func pods(namespace: String?) async throws -> [PodObservation] { try await base.pods(namespace: namespace) }
     func pods(onNode node: String) async throws -> [PodObservation] { try await base.pods(onNode: node) }

@@ -12,6 +12,8 @@ extension SimulatedWorld {
         public var routes: [String: String] = [:]
         /// The machines that the API's endpoint leads to, sorted; nil for a network without one.
         public var endpointMachines: [String]?
+        /// Whether it has neither an endpoint nor a shared address.
+        var isOnHosts: Bool?
         /// As `CloudObservation.Network.parts`.
         public var parts: [String: String]?
         /// Nodes have no address outside: logins to them lead through a bastion.
@@ -121,6 +123,7 @@ extension SimulatedWorld {
         var copies: [String: SimulatedWorld.ObjectsOfEtcd]?
         /// What the cloud looked like before each of the last changes, for readers that are behind.
         var earlier: [Earlier] = []
+        var index = ContentsIndex()
 
         public init() {}
     }
@@ -134,11 +137,7 @@ extension SimulatedWorld {
 }
 
 extension SimulatedWorld.Contents {
-    /// Looks without copying: of a thousand machines few are control plane nodes, and each call of an API asks for them.
-    func controlPlane(_ cluster: ClusterIdentity) -> [SimulatedWorld.Machine] {
-        machines.values.indices.filter { machines.values[$0].record.role == .controlPlane }.map { machines.values[$0] }
-            .filter { $0.cluster == cluster }
-    }
+    func controlPlane(_ cluster: ClusterIdentity) -> [SimulatedWorld.Machine] { machines(.controlPlane, of: cluster) }
 
     /// Keeps how the cloud looks for those who read it later than now.
     mutating func remember(at now: Date, lag: Double) {
@@ -148,14 +147,20 @@ extension SimulatedWorld.Contents {
     }
 
     /// What the cloud says of a cluster: the truth of `lag` seconds ago.
-    func observation(of cluster: ClusterIdentity, now: Date, lag: Double) -> CloudObservation {
+    /// - Parameter names: the machines to include, or nil for all.
+    func observation(of cluster: ClusterIdentity, only names: Set<String>? = nil, now: Date, lag: Double) -> CloudObservation {
         let past = lag > 0 ? earlier.first { $0.until.addingTimeInterval(lag) > now } : nil
         let network = (past?.networks ?? networks)[cluster.uid]
-        let machines = (past?.machines ?? machines).values.filter { $0.cluster == cluster }
+        let all = past?.machines ?? machines
+        let machines = (names?.compactMap { all[$0] } ?? Array(all.values)).filter { $0.cluster == cluster }.map(\.record).sorted {
+            $0.name < $1.name
+        }
+        // Nodes on hosts reach every API server by themselves.
+        let isOnHosts = network?.isOnHosts == true
         return CloudObservation(
             network: network.map { .init(record: $0.record, isUp: $0.isUp, tags: $0.tags, parts: $0.parts) },
-            machines: machines.map(\.record).sorted { $0.name < $1.name }, routes: network?.routes ?? [:],
-            endpointMachines: network?.endpointMachines)
+            machines: machines, routes: network?.routes ?? [:],
+            endpointMachines: isOnHosts ? machines.filter { $0.role == .controlPlane }.map(\.name) : network?.endpointMachines)
     }
 }
 

@@ -20,6 +20,10 @@ public struct FailpointStore: StateStore {
     public var images: any KeptFiles { base.images }
     public var keepers: any KeptFiles { base.keepers }
     public func sealedSecrets(_ cluster: String) async throws -> [UInt8]? { try await base.sealedSecrets(cluster) }
+    public func resealSecrets(_ sealed: [UInt8], cluster: String) async throws -> (sealed: [UInt8], key: KeyUse) {
+        try await base.resealSecrets(sealed, cluster: cluster)
+    }
+
     public func openSecrets(_ sealed: [UInt8], cluster: String) async throws -> [String: Secret] {
         try await base.openSecrets(sealed, cluster: cluster)
     }

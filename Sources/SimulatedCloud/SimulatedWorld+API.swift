@@ -5,7 +5,7 @@ public import ClusterModel
 extension SimulatedWorld {
     /// The API at an address: of the cluster whose network has it.
     public func connect(_ endpoint: APIEndpoint) -> any ClusterAccess {
-        SimulatedAPI(world: self, url: endpoint.url, connectsTo: endpoint.connectsTo)
+        SimulatedAPI(world: self, url: endpoint.url, addresses: [(endpoint.url, endpoint.connectsTo)] + endpoint.others)
     }
 }
 
@@ -13,7 +13,8 @@ extension SimulatedWorld {
 private struct SimulatedAPI: ClusterAccess {
     let world: SimulatedWorld
     let url: String
-    let connectsTo: IPv4Address?
+    /// A client tries each of them.
+    let addresses: [(url: String, connectsTo: IPv4Address?)]
 
     private func unreachable() -> SlipwayError {
         SlipwayError(.unreachable, doing: "asking the API", cause: "no answer from \(url)", retry: .transient)
@@ -26,7 +27,7 @@ private struct SimulatedAPI: ClusterAccess {
             let members = contents.controlPlane(network.cluster).filter { $0.record.status == .running }
             // A control plane node's own API server is asked at the control plane node's address, and needs no one to hold the
             // cluster's.
-            let isHidden = network.isPrivate == true && contents.machines.values.contains { $0.record.role == .bastion }
+            let isHidden = network.isPrivate == true && !contents.machines(.bastion, of: network.cluster).isEmpty
             let own = isHidden ? [] : members.filter { isOwn($0.record) }
             let isShared = network.record.accessURL == url
             guard isShared || !own.isEmpty else { continue }
@@ -40,7 +41,7 @@ private struct SimulatedAPI: ClusterAccess {
 
     private func isOwn(_ machine: MachineRecord) -> Bool {
         let host = machine.accessAddress == nil ? "\(machine.address)" : machine.name
-        return "https://\(host):\(NodePorts.api)" == url && connectsTo == machine.accessAddress
+        return addresses.contains { $0.url == "https://\(host):\(NodePorts.api)" && $0.connectsTo == machine.accessAddress }
     }
 
     private func reading<Result: Sendable>(
@@ -55,7 +56,7 @@ private struct SimulatedAPI: ClusterAccess {
     }
 
     private func changing<Result: Sendable>(
-        _ what: String, _ body: @Sendable (inout SimulatedWorld.Network) throws -> Result
+        _ what: String, node: String? = nil, _ body: @Sendable (inout SimulatedWorld.Network) throws -> Result
     ) async throws -> Result {
         // What does not answer was not asked for anything.
         let isUp = try world.transaction { uid($0) != nil }
@@ -63,10 +64,15 @@ private struct SimulatedAPI: ClusterAccess {
         return try await world.change(.apiWrite, "api \(what)") { contents in
             guard let uid = uid(contents) else { throw unreachable() }
             contents.run(uid, world.moment)
-            guard var network = contents.networks[uid] else { throw unreachable() }
-            network.etcd.revision += 1
+            // Taken out, so that changing it doesn't copy all of its nodes.
+            guard var network = contents.networks.removeValue(forKey: uid) else { throw unreachable() }
+            defer { contents.networks[uid] = network }
             let result = try body(&network)
-            contents.networks[uid] = network
+            network.etcd.revision += 1
+            if let node {
+                contents.index.nodeLog[uid, default: []].append(node)
+                contents.touch(node)
+            }
             return result
         }
     }
@@ -91,8 +97,23 @@ private struct SimulatedAPI: ClusterAccess {
 
     func nodes() async throws -> [NodeObservation] { try await reading("nodes") { $0.nodes } }
     func node(_ name: String) async throws -> NodeObservation? {
-        try await reading("node \(name)") { network in network.nodes.first { $0.name == name } }
+        try await reading("node \(name)") { $0.node(name) }
     }
+
+    func nodeChanges(since version: String?) async throws -> NodeChanges? {
+        try await world.read(.apiRead, version == nil ? "api nodes" : "api node changes") { contents in
+            guard let uid = uid(contents) else { throw unreachable() }
+            contents.run(uid, world.moment)
+            guard let network = contents.networks[uid] else { throw unreachable() }
+            let (id, log) = ("\(contents.index.id)/", contents.index.nodeLog[uid] ?? [])
+            guard let version else { return NodeChanges(version: "\(id)\(log.count)", changed: network.nodes) }
+            guard version.hasPrefix(id), let seen = Int(version.dropFirst(id.count)) else { return nil }
+            let names = Set(log.dropFirst(seen)).sorted()
+            return NodeChanges(
+                version: "\(id)\(log.count)", changed: names.compactMap(network.node), deleted: names.filter { network.node($0) == nil })
+        }
+    }
+
     func pods(namespace: String?) async throws -> [PodObservation] {
         try await reading("pods") { network in network.pods.filter { namespace == nil || $0.namespace == namespace } }
     }
@@ -123,8 +144,8 @@ private struct SimulatedAPI: ClusterAccess {
     func close() async {}
 
     func patchNode(_ name: String, _ patch: JSONValue) async throws -> NodeObservation? {
-        try await changing("patch node \(name)") { network in
-            guard let index = network.nodes.firstIndex(where: { $0.name == name }) else { return nil }
+        try await changing("patch node \(name)", node: name) { network in
+            guard let index = network.index(ofNode: name) else { return nil }
             let version = network.nodes[index].resourceVersion
             if let wanted = patch["metadata"]?["resourceVersion"]?.text, wanted != version {
                 throw SlipwayError(.failed, doing: "patching the node", cause: "the object has been modified", retry: .transient)
@@ -143,7 +164,9 @@ private struct SimulatedAPI: ClusterAccess {
 
     func deleteNode(_ name: String) async throws {
         // Its pods stay until the API's collector misses the node, a minute later.
-        try await changing("delete node \(name)") { network in network.nodes.removeAll { $0.name == name } }
+        try await changing("delete node \(name)", node: name) { network in
+            if let index = network.index(ofNode: name) { network.nodes.remove(at: index) }
+        }
     }
 
     /// Names a call in the history.
@@ -273,7 +296,7 @@ private struct SimulatedAPI: ClusterAccess {
 extension SimulatedWorld.Network {
     /// Whether the cluster's address leads to the machine.
     fileprivate func points(to machine: SimulatedWorld.Machine, _ moment: Moment) -> Bool {
-        endpointMachines.map { $0.contains(machine.record.name) } ?? machine.isHealthy(.apiAddress, moment)
+        isOnHosts == true || endpointMachines.map { $0.contains(machine.record.name) } ?? machine.isHealthy(.apiAddress, moment)
     }
 }
 
@@ -286,33 +309,41 @@ extension SimulatedWorld.Contents {
 
     /// Every kubelet that runs has its node, and says how it is.
     private mutating func register(_ uid: String, _ moment: Moment) {
-        guard let nodes = networks[uid]?.nodes else { return }
-        let places = Dictionary(nodes.enumerated().map { ($0.element.name, $0.offset) }, uniquingKeysWith: { first, _ in first })
-        var new: [NodeObservation] = []
-        for machine in machines.values where machine.cluster.uid == uid {
-            let runs = machine.record.status == .running && machine.isHealthy(.kubelet, moment)
-            let place = places[machine.record.name]
-            guard runs || place != nil else { continue }
-            let isReady = runs && moment.isPast(machine.joinedAt)
-            let status = isReady ? "True" : runs ? "False" : "Unknown"
-            if let place, runs, let release = machine.kubeletRelease, nodes[place].kubeletVersion.dropFirst() != release {
-                networks[uid]?.nodes[place].kubeletVersion = "v\(release)"
+        for key in index.unsettled {
+            if let machine = machines[key] {
+                guard machine.cluster.uid == uid else { continue }
+                if networks[uid]?.register(machine, moment) == true { index.nodeLog[uid, default: []].append(machine.record.name) }
+                // Time alone changes the node of a kubelet that is starting.
+                let isReady = machine.isHealthy(.kubelet, moment) && moment.isPast(machine.joinedAt)
+                guard isReady || machine.services[.kubelet] != "active" else { continue }
             }
-            // Of a thousand nodes hardly any has changed.
-            if let place, nodes[place].conditions.count == 1, nodes[place].status(of: "Ready") == status { continue }
-            let ready = NodeObservation.Condition(
-                type: "Ready", status: status, message: runs ? "kubelet is posting ready status" : "kubelet stopped posting")
-            if let place {
-                networks[uid]?.nodes[place].conditions = [ready]
-                continue
-            }
-            new.append(
-                NodeObservation(
-                    name: machine.record.name, providerID: machine.record.providerID,
-                    labels: ["kubernetes.io/hostname": machine.record.name], taints: [NodeDesign.startupTaint], conditions: [ready],
-                    kubeletVersion: "v\(machine.binariesVersion)", addresses: ["\(machine.record.address)"], resourceVersion: "1"))
+            index.unsettled.remove(key)
         }
-        networks[uid]?.nodes += new.sorted { $0.name < $1.name }
+    }
+}
+
+extension SimulatedWorld.Network {
+    /// - Returns: whether the machine's node has changed.
+    fileprivate mutating func register(_ machine: SimulatedWorld.Machine, _ moment: Moment) -> Bool {
+        let name = machine.record.name
+        let runs = machine.record.status == .running && machine.isHealthy(.kubelet, moment)
+        let status = runs && moment.isPast(machine.joinedAt) ? "True" : runs ? "False" : "Unknown"
+        let ready = NodeObservation.Condition(
+            type: "Ready", status: status, message: runs ? "kubelet is posting ready status" : "kubelet stopped posting")
+        guard let index = index(ofNode: name) else {
+            guard runs else { return false }
+            let node = NodeObservation(
+                name: name, providerID: machine.record.providerID, labels: ["kubernetes.io/hostname": name],
+                taints: [NodeDesign.startupTaint], conditions: [ready], kubeletVersion: "v\(machine.binariesVersion)",
+                addresses: ["\(machine.record.address)"], resourceVersion: "1")
+            nodes.insert(node, at: position(of: name))
+            return true
+        }
+
+        let before = nodes[index]
+        if runs, let release = machine.kubeletRelease { nodes[index].kubeletVersion = "v\(release)" }
+        if before.conditions.count != 1 || before.status(of: "Ready") != status { nodes[index].conditions = [ready] }
+        return nodes[index] != before
     }
 }
 

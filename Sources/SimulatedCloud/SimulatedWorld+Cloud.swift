@@ -1,7 +1,11 @@
 import Bootstrap
 public import ClusterModel
 
-extension SimulatedWorld: Cloud {
+extension SimulatedWorld: CloudWithDefaults, LoadBalancerService {
+    public var loadBalancerService: (any LoadBalancerService)? { sharesAPIAddress || provider.traits.borrowsHosts ? nil : self }
+    public var volumeService: (any VolumeService)? { nil }
+    public var issuerService: (any IssuerService)? { nil }
+
     public func preflight(_ spec: Cluster) async throws {
         try await read(.preflight, spec.name) { _ in }
     }
@@ -23,6 +27,16 @@ extension SimulatedWorld: Cloud {
     public func observe(_ cluster: ClusterIdentity) async throws -> CloudObservation {
         let lag = conditions.lag
         return try await read(.observe, cluster.name) { $0.observation(of: cluster, now: run.now(), lag: lag) }
+    }
+
+    public func observe(_ cluster: ClusterIdentity, only machines: Set<String>) async throws -> CloudObservation {
+        let lag = conditions.lag
+        return try await read(.observe, cluster.name) { $0.observation(of: cluster, only: machines, now: run.now(), lag: lag) }
+    }
+
+    public func tags(_ cluster: ClusterIdentity, machine: String?) async throws -> [String: String]? {
+        let observed = try await observe(cluster, only: machine.map { [$0] } ?? [])
+        return machine == nil ? observed.network?.tags : observed.machines.first?.tags
     }
 
     public func clusters() async throws -> [ClusterFootprint] {
@@ -57,6 +71,7 @@ extension SimulatedWorld: Cloud {
             var network = Network(cluster: request.cluster, record: record, isUp: true, tags: request.tags)
             network.endpointMachines = sharesAPIAddress ? nil : []
             network.parts = parts
+            network.isOnHosts = provider.traits.borrowsHosts ? true : nil
             network.isPrivate = request.spec?.cloud.settings.isPrivate
             contents.networks[request.cluster.uid] = network
             return record
@@ -110,6 +125,7 @@ extension SimulatedWorld: Cloud {
             machine.files[NodePaths.authorizedKeys] = SimulatedFile(
                 Array(request.authorizedKeys.map { $0 + "\n" }.joined().utf8), keepsText: true)
             contents.machines[key] = machine
+            contents.touch(key)
             contents.made.append(request.name)
             return machine.record
         }
@@ -120,6 +136,7 @@ extension SimulatedWorld: Cloud {
             guard var machine = contents.machines[name] else { throw SimulatedWorld.missing("machine \(name)") }
             if machine.record.status != .running { machine.boot(moment) }
             contents.machines[name] = machine
+            contents.touch(name)
             return machine.record
         }
     }
@@ -127,6 +144,7 @@ extension SimulatedWorld: Cloud {
     public func stopMachine(_ cluster: ClusterIdentity, name: String) async throws {
         try await change(.stopMachine, "stopMachine \(name)") { contents in
             contents.machines[name]?.halt()
+            contents.touch(name)
             // Its capacity goes back to the cloud.
             if contents.machines[name]?.record.market == .spot { contents.machines[name]?.record.status = .terminated }
         }
@@ -146,7 +164,10 @@ extension SimulatedWorld: Cloud {
         try await change(.deleteMachine, "deleteMachine \(name)") { contents in
             let keys = contents.keys(of: name, cluster)
             guard !keys.isEmpty else { return }
-            for key in keys { contents.machines[key] = nil }
+            for key in keys {
+                contents.machines[key] = nil
+                contents.touch(key)
+            }
             contents.networks[cluster.uid]?.endpointMachines?.removeAll { $0 == name }
         }
     }
@@ -159,7 +180,7 @@ extension SimulatedWorld: Cloud {
     }
 
     public func joinEndpoint(_ cluster: ClusterIdentity, machine: String) async throws {
-        guard !sharesAPIAddress else { return }
+
         try await change(.joinEndpoint, "joinEndpoint \(machine)") { contents in
             guard let members = contents.networks[cluster.uid]?.endpointMachines else {
                 throw SimulatedWorld.missing("endpoint of \(cluster.name)")
@@ -170,11 +191,18 @@ extension SimulatedWorld: Cloud {
     }
 
     public func leaveEndpoint(_ cluster: ClusterIdentity, machine: String) async throws {
-        guard !sharesAPIAddress else { return }
+
         try await change(.leaveEndpoint, "leaveEndpoint \(machine)") { contents in
             contents.networks[cluster.uid]?.endpointMachines?.removeAll { $0 == machine }
         }
     }
+
+    public func endpointRoutes(_ cluster: ClusterIdentity, to machine: String) async throws -> Bool {
+        try await observe(cluster, only: []).endpointMachines?.contains(machine) ?? true
+    }
+
+    /// Its endpoint adds and removes machines without delay.
+    public func targets(_ cluster: ClusterIdentity) async throws -> [String: TargetState] { [:] }
 
     public func setRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR, machine: String) async throws {
         try await change(.setRoute, "setRoute \(machine)") { contents in

@@ -54,7 +54,8 @@ extension SimulatedWorld.Contents {
         guard let served = machine.servedHostKey ?? machine.record.tags[Tag.hostKey], host.acceptedFingerprints.contains(served) else {
             throw SlipwayError(.refused, at: Address(.host, host.machine), doing: "connecting", cause: "it has another host key")
         }
-        guard machine.letsIn(host.identity) else {
+        // Hosts keep the logins of their owner.
+        guard networks[machine.cluster.uid]?.isOnHosts == true || machine.letsIn(host.identity) else {
             throw SlipwayError(
                 .failed, at: Address(.host, host.machine), doing: "connecting", cause: "the host does not let root in with this key")
         }
@@ -122,6 +123,7 @@ enum MachineScript {
         var etcd = contents.networks[machine.cluster.uid]?.etcd ?? SimulatedEtcd()
         defer {
             contents.machines[name] = machine
+            contents.touch(name)
             contents.networks[machine.cluster.uid]?.etcd = etcd
         }
         if script == ObservationScript.text {
@@ -158,7 +160,7 @@ enum MachineScript {
             machine.start(words(script, after: "systemctl start --no-block"), &etcd, moment)
             return said(changed.map { $0 + "\n" }.joined())
         }
-        let others = contents.machines.values.contains { $0.cluster == machine.cluster && $0.record.name != name && $0.hasEtcdData }
+        let others = contents.controlPlane(machine.cluster).contains { $0.record.name != name && $0.hasEtcdData }
         if script.hasSuffix(EtcdFormation.wipeScript) {
             machine.loseEtcdData()
             if !others { etcd.forget() }

@@ -132,8 +132,9 @@ extension SimulatedWorld.Machine {
 extension SimulatedWorld.Contents {
     /// Whether a packet to a pod bridge arrives.
     func reaches(_ address: IPv4Address, of cluster: ClusterIdentity, _ moment: Moment) -> Bool {
+        let range = IPv4Address(rawValue: address.rawValue & ~UInt32(0) << (32 - NetworkSpec.machinePodPrefix))
         guard let network = networks[cluster.uid], network.isUp,
-            let route = network.routes.first(where: { IPv4CIDR($0.key)?.contains(address) == true }), let machine = machines[route.value]
+            let name = network.routes["\(range)/\(NetworkSpec.machinePodPrefix)"], let machine = machines[name]
         else { return false }
         return machine.record.status == .running && machine.isHealthy(.podBridge, moment)
     }

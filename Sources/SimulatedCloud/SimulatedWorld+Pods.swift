@@ -51,10 +51,11 @@ extension SimulatedWorld.Network {
 
     /// Pods get nodes, are ready a while later, and end in their time. Of a kubelet that is dead nobody hears of either.
     mutating func runPods(_ moment: Moment) {
-        guard !pods.isEmpty else { return }
+        guard podTimes?.isEmpty == false || pods.contains(where: { $0.node == nil || $0.isEnding }) else { return }
         for index in bindPods() { setTime(of: pods[index], moment.now.addingTimeInterval(Self.podStart)) }
-        let alive = Set(nodes.filter(\.isReady).map(\.name))
-        func isDue(_ pod: PodObservation) -> Bool { pod.node.map(alive.contains) ?? true && moment.isPast(podTimes?[pod.uid]) }
+        func isDue(_ pod: PodObservation) -> Bool {
+            pod.node.map { node($0)?.isReady == true } ?? true && moment.isPast(podTimes?[pod.uid])
+        }
         for index in pods.indices where !pods[index].isEnding && podTimes?[pods[index].uid] != nil && isDue(pods[index]) { setReady(index) }
         let gone = pods.filter { $0.isEnding && isDue($0) }
         for pod in gone { remove(pod) }

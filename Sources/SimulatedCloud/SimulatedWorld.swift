@@ -17,7 +17,7 @@ public final class SimulatedWorld: Sendable {
     public let scripts = CallHistory()
     public var assets: SimulatedAssets {
         var assets = source
-        assets.mirrorVersions = with { $0.mirrorVersions }
+        assets.mirrorVersions = contents.withLock { $0.mirrorVersions }
         return assets
     }
     private let source: SimulatedAssets
@@ -92,7 +92,10 @@ public final class SimulatedWorld: Sendable {
     /// Looks into a world in memory, or changes it as an accident would.
     @discardableResult
     public func with<Result>(_ body: (inout sending Contents) throws -> sending Result) rethrows -> sending Result {
-        try contents.withLock { try body(&$0) }
+        try contents.withLock { contents in
+            contents.index = ContentsIndex()
+            return try body(&contents)
+        }
     }
 
     /// Damages or fixes one machine.
@@ -192,8 +195,12 @@ public final class SimulatedWorld: Sendable {
     /// Alone with the world, wherever it is kept.
     func transaction<Result: Sendable>(_ act: (inout Contents) throws -> Result) throws -> Result {
         try contents.withLock { contents in
-            guard let file else { return try act(&contents) }
-            return try file.transaction(&contents, act)
+            func indexed(_ contents: inout Contents) throws -> Result {
+                contents.buildIndex()
+                return try act(&contents)
+            }
+            guard let file else { return try indexed(&contents) }
+            return try file.transaction(&contents, indexed)
         }
     }
 }

@@ -13,6 +13,31 @@ import Testing
         }
     }
 
+    @Test func nodeChangesStartWithAListAndContinueWithAWatch() async throws {
+        func node(_ name: String, _ version: Int, cordoned: Bool = false) -> String {
+            #"{"metadata":{"name":"\#(name)","resourceVersion":"\#(version)"},"spec":{"unschedulable":\#(cordoned)}}"#
+        }
+        let events = [("MODIFIED", node("a", 8)), ("DELETED", node("b", 9)), ("MODIFIED", node("a", 11, cordoned: true))]
+        let expired = #"{"type":"ERROR","object":{"kind":"Status","metadata":{},"reason":"Expired","code":410}}"#
+        func watch(_ version: Int) -> String { "GET /api/v1/nodes?watch=true&resourceVersion=\(version)&timeoutSeconds=1" }
+        try await scenario([
+            ("GET /api/v1/nodes?limit=500", [.json(#"{"metadata":{"resourceVersion":"7"},"items":[\#(node("a", 3)),\#(node("b", 4))]}"#)]),
+            (watch(7), [.json(events.map { #"{"type":"\#($0)","object":\#($1)}"# + "\n" }.joined())]),
+            (watch(11), [.json("")]), (watch(1), [.json(expired + "\n")]), (watch(2), [.status(410, "Expired", "too old")]),
+        ]) { client, _ in
+            let all = try await client.nodeChanges(since: nil)
+            #expect(all?.version == "7" && all?.changed.map(\.name) == ["a", "b"])
+            let changes = try await client.nodeChanges(since: "7")
+            #expect(changes?.version == "11" && changes?.changed.map(\.unschedulable) == [true] && changes?.deleted == ["b"])
+            let none = try await client.nodeChanges(since: "11")
+            #expect(none == NodeChanges(version: "11", changed: []))
+            for version in ["1", "2"] {
+                let changes = try await client.nodeChanges(since: version)
+                #expect(changes == nil)
+            }
+        }
+    }
+
     @Test func readsAllPages() async throws {
         try await scenario([
             ("GET /api/v1/nodes?limit=500", [.json(Recorded.list([Recorded.node], next: "eyJ2IjoiYSt/In0="))]),

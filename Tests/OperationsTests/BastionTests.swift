@@ -61,7 +61,7 @@ import Testing
             #expect(shown.plans.count == 1, "what is planned then nobody can know yet")
             _ = try await UpdateCluster(bench.context)("demo", yes: true) { shown.add($0) }
             let plans = shown.plans.dropFirst()
-            #expect(plans.count == 2 && plans.first?.isFirstPart == true && plans.last?.isFirstPart == nil)
+            #expect(plans.count == 2 && plans.first?.isDeferred == true && plans.last?.isDeferred == false)
             #expect(Set(plans.first?.steps.map(\.address.name) ?? []) == [Self.bastion, "demo-bastion-a-2"])
             #expect(plans.first?.warnings.contains { $0.contains("planned once it is there") } == true)
             #expect(plans.last.map { Set($0.steps.map(\.address.name)) }?.isSubset(of: ["\(Bench.worker)/node", Bench.worker]) == true)
@@ -156,7 +156,7 @@ import Testing
             // A tag says the fingerprint of its key only: the key itself is read once more.
             #expect(try await UpdateCluster(context)("demo", yes: true) { _ in }.plan.steps.map(\.address.name) == [Self.bastion])
             #expect(
-                try await bench.state().machines
+                try await bench.state().machines.mapValues(\.self)
                     == before.machines.mapValues { entry in
                         var entry = entry
                         if entry.isNode { entry.hostKey = nil }

@@ -8,10 +8,13 @@ import Testing
 
 /// What a roll asks of machines and of the API grows with the machines that it changes, not with their square.
 @Suite struct RollCallsTests {
-    private static let ten = CreatedCluster(Fixtures.cluster(workers: 10))
+    private static let ten = CreatedCluster(Fixtures.cluster(workers: 10)) { bench in
+        // The number of calls that wait for pods depends on timing.
+        bench.world.network(try await bench.uid) { $0.pods = [] }
+    }
 
     /// Replacements validate the first machine, changes in place each one.
-    @Test(arguments: [(UpdateStrategy.replace, 1, 227, 276), (.inPlace, 10, 133, 288)])
+    @Test(arguments: [(UpdateStrategy.replace, 1, 227, 276), (.inPlace, 10, 133, 308)])
     func aRollOfTenMachinesObservesOnce(_ strategy: UpdateStrategy, validated: Int, mostScripts: Int, mostCalls: Int) async throws {
         try await Self.ten.copy { bench in
             var spec = Fixtures.cluster(workers: 10)
@@ -20,7 +23,8 @@ import Testing
             _ = try await RollCluster(bench.context)("demo", spec: spec, yes: true) { _ in }
             let (scripts, reads) = (bench.world.scripts.all, bench.world.reads.all("api "))
             #expect(reads.count { $0 == "api pods" } == 1)
-            #expect(reads.count { $0 == "api nodes" } == 1 + 10, "for the plan, and for the pool's capacity before each cordon")
+            #expect(reads.count { $0 == "api nodes" } == 2, "for the plan and for the first cordon")
+            #expect(reads.count { $0 == "api node changes" } == 9)
             // A validation passes twice, and asks the control plane node and its own machine. A new one is asked before its files come.
             let new = bench.world.changes.all("createMachine").count
             let (asked, needed) = (scripts.count { $0 == ObservationScript.text }, 11 + validated * 4 + new)

@@ -5,6 +5,9 @@ public protocol ClusterAccess: Sendable {
     /// `gitVersion` of `/version`.
     func version() async throws -> String
     func nodes() async throws -> [NodeObservation]
+    /// The changes to nodes since an earlier result, or all nodes if `version` is nil.
+    /// - Returns: nil if the API no longer has the changes since that version.
+    func nodeChanges(since version: String?) async throws -> NodeChanges?
     /// One node, without asking for all others. Nil when there is none of the name.
     func node(_ name: String) async throws -> NodeObservation?
     func pods(namespace: String?) async throws -> [PodObservation]
@@ -50,6 +53,20 @@ public protocol ClusterAccess: Sendable {
 extension ClusterAccess {
     /// For those to whom a list costs nothing.
     public func node(_ name: String) async throws -> NodeObservation? { try await nodes().first { $0.name == name } }
+}
+
+public struct NodeChanges: Sendable, Equatable {
+    /// The resource version to pass to the next call. Nil if the API can't continue from here.
+    public var version: String?
+    /// The current state of each node that was added or modified.
+    public var changed: [NodeObservation]
+    public var deleted: [String]
+
+    public init(version: String?, changed: [NodeObservation], deleted: [String] = []) {
+        self.version = version
+        self.changed = changed
+        self.deleted = deleted
+    }
 }
 
 public struct ObjectKind: Sendable, Hashable {
@@ -177,6 +194,12 @@ public struct NodeObservation: Codable, Sendable, Equatable {
 
     public func status(of condition: String) -> String? { conditions.first { $0.type == condition }?.status }
     public var isReady: Bool { status(of: "Ready") == "True" }
+    /// Whether Slipway has opened it to pods.
+    public var isAdmitted: Bool { !taints.contains(NodeDesign.startupTaint) }
+    /// Whether it may be running a workload.
+    public var isServing: Bool { isReady && isAdmitted }
+    /// Whether new pods may be scheduled on it.
+    public var takesPods: Bool { isServing && !unschedulable }
 }
 
 public struct PodObservation: Codable, Sendable, Equatable {

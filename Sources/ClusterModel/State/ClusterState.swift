@@ -15,7 +15,7 @@ public struct ClusterState: Codable, Sendable, Equatable {
     public var etcd: EtcdMark
     public var network: NetworkRecord?
     /// By machine name. A machine enters before it is made and leaves when it is gone.
-    public var machines: [String: MachineEntry]
+    public var machines: MachineTable
     /// The highest ordinal ever given out, by pool. Never shrinks.
     public var highWater: [String: Int]
     /// True from the moment a delete began; nothing but delete works then.
@@ -55,7 +55,7 @@ public struct ClusterState: Codable, Sendable, Equatable {
     /// which stays until the other is ready.
     public func bastion(to machine: MachineEntry) -> MachineEntry? {
         guard machine.isNode, machine.accessAddress == nil, desired.spec.hasBastion else { return nil }
-        return machines.values.filter { $0.role == .bastion && $0.loginAddress != nil }.min { $0.ordinal < $1.ordinal }
+        return machines.bastions.filter { $0.loginAddress != nil }.min { $0.ordinal < $1.ordinal }
     }
 }
 
@@ -177,7 +177,7 @@ extension ClusterState {
 
     /// The oldest release that the control plane still has; nil once all of it has the spec's. Neither workers nor add-ons may be ahead of it.
     public var heldVersion: KubernetesVersion? {
-        machines.values.filter { $0.role == .controlPlane }.compactMap(\.version).min()
+        machines.controlPlane.compactMap(\.version).min()
     }
 
     /// The newest release on any node, as long as none of them has the spec's release. Nil once one has it.
@@ -190,7 +190,7 @@ extension ClusterState {
     /// until its last control plane machine is gone.
     public func networkSpec(_ spec: ClusterSpec) -> ClusterSpec {
         var spec = spec
-        let occupied = Set(machines.values.filter { $0.role == .controlPlane && $0.providerID != nil }.map(\.zone))
+        let occupied = Set(machines.controlPlane.filter { $0.providerID != nil }.map(\.zone))
         spec.controlPlane.zones += occupied.subtracting(spec.controlPlane.zones).sorted()
         return spec
     }

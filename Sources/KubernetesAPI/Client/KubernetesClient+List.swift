@@ -62,6 +62,13 @@ extension KubernetesClient {
     func list<Item: Decodable & Sendable>(
         _ type: Item.Type, at path: String, query: [(String, String)] = [], accepts: String = "application/json"
     ) async throws -> [Item] {
+        try await versionedList(type, at: path, query: query, accepts: accepts).items
+    }
+
+    /// The same, with the resource version that a watch can start from.
+    func versionedList<Item: Decodable & Sendable>(
+        _ type: Item.Type, at path: String, query: [(String, String)] = [], accepts: String = "application/json"
+    ) async throws -> (items: [Item], version: String?) {
         var items: [Item] = []
         var paging: [(String, String)] = [("limit", "\(Self.pageSize)")]
         var next: String?
@@ -80,7 +87,7 @@ extension KubernetesClient {
                 continue
             }
             items += page.items
-            guard let following = page.next else { return items }
+            guard let following = page.next else { return (items, page.resourceVersion) }
             guard following != next else { throw KubernetesAPIError.unreadable("a list that never ends") }
             next = following
         }

@@ -5,7 +5,7 @@ import StateStore
 extension ClusterSession {
     /// Observes and plans a keeper's repair. It passes over spare hosts that cannot be claimed: no person is there to fix them.
     func plan(_ desired: Cluster, for repair: KeeperRepair, failedHosts: [IPv4Address]) async throws -> Plan {
-        let known: [String: MachineEntry] = try await session.known().machines
+        let known = try await session.known().machines
         var unfit: Set<IPv4Address> = []
         // That ends: each turn leaves out hosts that the plan before it had.
         while true {

@@ -53,6 +53,7 @@ public final class FakeClusterAccess: ClusterAccess {
 
     public func version() async throws -> String { try await noted("version", answers.version)() }
     public func nodes() async throws -> [NodeObservation] { try await noted("nodes", answers.nodes)() }
+    public func nodeChanges(since version: String?) async throws -> NodeChanges? { NodeChanges(version: nil, changed: try await nodes()) }
     public func pods(namespace: String?) async throws -> [PodObservation] { try await noted("pods", answers.pods)(namespace) }
 
     public func pods(onNode node: String) async throws -> [PodObservation] { try await noted("pods on \(node)", answers.podsOnNode)(node) }

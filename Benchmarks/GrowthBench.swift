@@ -1,0 +1,67 @@
+import ClusterModel
+import Foundation
+import Operations
+import SimulatedCloud
+import StateStore
+import TestSupport
+
+/// How the processor time of whole commands grows with ten times as many workers. It covers the store, the observation, the planner, the
+/// safety checks, the drivers and the simulator.
+enum GrowthBench {
+    private static let goal = 12.0
+
+    static func run() async throws {
+        let (few, many) = (Size.rolled / 10, Size.rolled)
+        // The first run pays for whatever the process initializes once.
+        _ = try await life(workers: 1)
+        let (small, large) = (try await life(workers: few), try await life(workers: many))
+        for (small, large) in zip(small, large) {
+            Row.ratio(
+                "processor time at \(many) workers, \(large.command)", seconds(large.seconds),
+                to: "\(few) workers \(seconds(small.seconds))", large.seconds / small.seconds, atMost: goal
+            ).show()
+        }
+    }
+
+    private static func life(workers: Int) async throws -> [(command: String, seconds: Double)] {
+        let folder = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-bench-\(UUID().uuidString)").path
+        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
+        defer { try? FileManager.default.removeItem(atPath: folder) }
+        let clock = TestClock()
+        let world = SimulatedWorld(run: clock.context)
+        let context = OperationContext(
+            run: clock.context, store: FileStateStore(root: "\(folder)/state", keyFile: KeyFile(path: "\(folder)/key")),
+            infrastructure: { _ in
+                Infrastructure(cloud: world, hosts: world, assets: { _, _ in world.assets }, connect: { world.connect($0) })
+            })
+        var cluster = Fixtures.cluster(workers: workers, zones: ["local-a", "local-b", "local-c"])
+        cluster.spec.controlPlane.count = 3
+        cluster.spec.network.podCIDR = Fixtures.cidr("10.128.0.0/12")
+        cluster.spec.cloud.local = LocalCloudSpec(cidr: Fixtures.cidr("100.96.0.0/20"))
+
+        let create = try await processorTime { _ = try await CreateCluster(context)(cluster, yes: true) { _ in } }
+        world.with { contents in
+            for uid in contents.networks.keys { contents.networks[uid]?.deploy("web", replicas: 10) }
+        }
+        cluster.spec.pools[0].instanceType = "local.medium"
+        let roll = try await processorTime { _ = try await RollCluster(context)(cluster.name, spec: cluster, yes: true) { _ in } }
+        let resized = world.with { $0.machines.values.count { $0.record.instanceType == "local.medium" } }
+        guard resized == workers else { throw Surprise("\(resized) of \(workers) workers were resized") }
+        let delete = try await processorTime {
+            _ = try await DeleteCluster(context)(cluster.name, lostAt: cluster.spec.place, yes: true) { _ in }
+        }
+        guard world.isEmpty else { throw Surprise("the delete left something behind") }
+        return [("create", create), ("roll", roll), ("delete", delete)]
+    }
+
+    private static func processorTime(of work: () async throws -> Void) async rethrows -> Double {
+        func used() -> Double {
+            var time = timespec()
+            clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &time)
+            return Double(time.tv_sec) + Double(time.tv_nsec) / 1e9
+        }
+        let start = used()
+        try await work()
+        return used() - start
+    }
+}

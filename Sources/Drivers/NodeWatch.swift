@@ -1,0 +1,56 @@
+import ClusterModel
+
+/// What a run knows about all nodes. It lists them once and then reads only their changes, so that the cost of a cordon doesn't grow
+/// with the cluster.
+actor NodeWatch {
+    private var version: String?
+    /// By pool, the nodes that take pods.
+    private var available: [String: Set<String>] = [:]
+    /// Ready nodes that load balancers may route to.
+    private var balanced: Set<String> = []
+    /// Nodes that this run has cordoned. A watch may lag behind the run's own changes.
+    private var cordoned: Set<String> = []
+    /// Nodes that are back from a change in place, and whose evicted pods haven't been waited for.
+    private(set) var returned: Set<String> = []
+
+    /// Calls must not overlap.
+    func refresh(from cluster: any ClusterAccess, state: ClusterState) async throws {
+        var changes = version == nil ? nil : try await cluster.nodeChanges(since: version)
+        if changes == nil {
+            changes = try await cluster.nodeChanges(since: nil)
+            (available, balanced, returned) = ([:], [], [])
+        }
+        version = changes?.version
+        for name in changes?.deleted ?? [] {
+            forget(name)
+            cordoned.remove(name)
+        }
+        for node in changes?.changed ?? [] {
+            forget(node.name)
+            if node.isReady, node.labels[NodeDesign.unbalancedLabel] == nil { balanced.insert(node.name) }
+            guard node.takesPods else { continue }
+            if let pool = state.machines[node.name]?.pool { available[pool, default: []].insert(node.name) }
+            if node.annotations[MovedPods.returningAnnotation] != nil { returned.insert(node.name) }
+        }
+    }
+
+    /// How many other nodes of the pool take pods. Nil if this node takes none itself, so that nothing is lost with it.
+    func availableNodes(in pool: String, besides name: String) -> Int? {
+        guard let nodes = available[pool], nodes.contains(name), !cordoned.contains(name) else { return nil }
+        return nodes.count - 1 - cordoned.count(where: nodes.contains)
+    }
+
+    func hasBalancedNode(besides name: String) -> Bool { balanced.contains { $0 != name && !cordoned.contains($0) } }
+
+    func balancedNodes(besides name: String) -> [String] { balanced.subtracting(cordoned).filter { $0 != name }.sorted() }
+
+    func noteCordoned(_ name: String) { cordoned.insert(name) }
+
+    func noteReleased(_ name: String) { cordoned.remove(name) }
+
+    private func forget(_ name: String) {
+        for pool in Array(available.keys) { available[pool]?.remove(name) }
+        balanced.remove(name)
+        returned.remove(name)
+    }
+}

@@ -1,0 +1,40 @@
+public import ClusterModel
+import Foundation
+
+extension KubernetesClient {
+    /// Takes a second unless it lists: the API sends the missed events at once, but that is the shortest watch that it offers.
+    public func nodeChanges(since version: String?) async throws -> NodeChanges? {
+        try await reporting("listing the nodes") { () async throws -> NodeChanges? in
+            guard let version else {
+                let list = try await versionedList(NodeObject.self, at: APIPath.nodes)
+                return NodeChanges(version: list.version, changed: list.items.map(\.observation))
+            }
+            let query = [("watch", "true"), ("resourceVersion", version), ("timeoutSeconds", "1")]
+            do {
+                return Self.changes(in: try await send(APIRequest(.get, APIPath.nodes, query: query)).body, since: version)
+            } catch KubernetesAPIError.refused(let failure) where failure.status == 410 {
+                return nil
+            }
+        }
+    }
+
+    private struct NodeEvent: Decodable {
+        var type: String
+        var object: NodeObject
+    }
+
+    /// Nil if the stream is incomplete or has an error event, which is how the API reports an expired version.
+    private static func changes(in stream: Data, since version: String) -> NodeChanges? {
+        var latest: [String: NodeEvent] = [:]
+        var version: String? = version
+        for line in stream.split(separator: UInt8(ascii: "\n")) {
+            guard let event = try? JSONDecoder().decode(NodeEvent.self, from: line), event.type != "ERROR" else { return nil }
+            latest[event.object.metadata.name] = event
+            version = event.object.metadata.resourceVersion
+        }
+        let events = latest.sorted { $0.key < $1.key }
+        return NodeChanges(
+            version: version, changed: events.filter { $0.value.type != "DELETED" }.map(\.value.object.observation),
+            deleted: events.filter { $0.value.type == "DELETED" }.map(\.key))
+    }
+}

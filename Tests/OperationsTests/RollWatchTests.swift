@@ -1,0 +1,61 @@
+import ClusterModel
+import Engine
+import Operations
+import SimulatedCloud
+import TestSupport
+import Testing
+
+/// What a roll learns about other nodes while it runs.
+@Suite struct RollWatchTests {
+    private static func cluster(_ type: String = "local.small", strategy: UpdateStrategy = .replace) -> Cluster {
+        var cluster = Fixtures.cluster(workers: 5)
+        cluster.spec.pools[0].instanceType = type
+        cluster.spec.pools[0].update.strategy = strategy
+        return cluster
+    }
+
+    private static let created = CreatedCluster(cluster())
+
+    private func roll(_ bench: Bench, _ strategy: UpdateStrategy) async throws {
+        _ = try await RollCluster(bench.context)("demo", spec: Self.cluster("local.medium", strategy: strategy), yes: true) { _ in }
+    }
+
+    @Test func aNodeThatFailsBetweenTwoCordonsStopsTheRoll() async throws {
+        try await Self.created.copy { bench in
+            let cluster = try await bench.state().identity
+            let failure = await #expect(throws: RunFailure.self) {
+                var context = bench.context
+                // Through the cloud, so that the change arrives by the watch and not by a new list.
+                context.approve = { question in
+                    if question.contains("demo-nodes-a-2") { try? await bench.world.stopMachine(cluster, name: "demo-nodes-a-5") }
+                    return true
+                }
+                bench.world.monitor?.allow(.drainFirst)
+                _ = try await RollCluster(context)("demo", spec: Self.cluster("local.medium", strategy: .inPlace), yes: true) { _ in }
+            }
+            #expect(failure?.report.errors.map(\.cause) == ["fewer than 4 other nodes of pool 'nodes' are ready to take pods"])
+            #expect(bench.world.changes.all("resizeMachine").count == 1)
+        }
+    }
+
+    @Test func aResumedRollInPlaceWaitsForThePodsOfTheLastMachine() async throws {
+        try await Self.created.copy { bench in
+            let uid = try await bench.uid
+            // No node takes the evicted pod.
+            bench.world.network(uid) { network in
+                for index in network.nodes.indices { network.nodes[index].taints.append(Taint(key: "full", effect: .noSchedule)) }
+            }
+            for _ in 1...2 {
+                let failure = await #expect(throws: RunFailure.self) { try await roll(bench, .inPlace) }
+                #expect(failure?.report.errors.first?.hint?.contains("--skip-pod-wait") == true)
+                #expect(bench.world.changes.all("api evict").count == 1)
+            }
+            bench.world.network(uid) { network in
+                for index in network.nodes.indices { network.nodes[index].taints.removeAll { $0.key == "full" } }
+            }
+            try await roll(bench, .inPlace)
+            let notes = bench.world.with { $0.networks.values.flatMap(\.nodes).flatMap(\.annotations.keys) }
+            #expect(!notes.contains { $0.hasSuffix("-pods") })
+        }
+    }
+}
