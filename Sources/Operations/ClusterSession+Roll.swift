@@ -69,7 +69,7 @@ extension Plan {
             }
         }
         // The step may have failed after it had opened the node.
-        let admitted = input.observation.cluster.nodes.filter { $0.isReady && !$0.taints.contains(NodeDesign.startupTaint) }.map(\.name)
+        let admitted = input.observation.cluster.nodes.filter(\.isServing).map(\.name)
         return Set(begun.map(\.address.name)).subtracting(admitted).sorted().filter {
             report.outcomes[Step.id(Address(.node, $0), .admitNode)] == nil
         }

@@ -76,7 +76,7 @@ final class DisruptionGate: Sendable {
 
     private func isServing(_ name: String, wasDrained: Bool, state: ClusterState) async throws -> Bool {
         let access = try await api.access(state)
-        guard let node = try await access.node(name), node.isReady, !node.taints.contains(NodeDesign.startupTaint) else { return false }
+        guard let node = try await access.node(name), node.isServing else { return false }
         guard node.unschedulable else { return true }
         // Pods that tolerate the cordon come back after every drain.
         guard !wasDrained else { return false }

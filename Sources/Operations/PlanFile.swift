@@ -84,10 +84,10 @@ public struct PlanFile: Codable, Sendable, Equatable {
     /// Whether a plan made now only continues with this one, which was begun.
     func isContinued(by now: PlanFile) -> Bool {
         let steps = Dictionary(plan.steps.map { ($0.id, $0) }, uniquingKeysWith: { first, _ in first })
-        let things = Set(plan.steps.map(\.thing))
+        let things = Set(plan.steps.map(\.machineName))
         return [stored, desired].contains(now.stored)
             && now.plan.steps.allSatisfy { step in
-                guard let planned = steps[step.id] else { return step.onlyBringsUp && things.contains(step.thing) }
+                guard let planned = steps[step.id] else { return step.onlyBringsUp && things.contains(step.machineName) }
                 return (step.deletes ?? []).allSatisfy { planned.deletes?.contains($0) == true }
             }
     }
@@ -115,9 +115,6 @@ public struct PlanFile: Codable, Sendable, Equatable {
 }
 
 extension Step {
-    /// What it is about: of `service/MACHINE/PART` the machine.
-    fileprivate var thing: Substring { address.name.prefix { $0 != "/" } }
-
     /// Whether it takes a thing nearer to where a plan that makes or changes it leads. How that is divided into steps depends on how far
     /// the thing is.
     fileprivate var onlyBringsUp: Bool {

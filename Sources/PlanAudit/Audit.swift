@@ -19,7 +19,7 @@ struct Audit {
         deleted = plan.targets(of: .deleteMachine)
         created = plan.newMachines.filter { state.machines[$0.name] == nil }
         running = Set(observation.cloud.machines.filter { $0.status == .running }.map(\.name))
-        let ready = observation.cluster.nodes.filter { $0.isReady && !$0.taints.contains(NodeDesign.startupTaint) }
+        let ready = observation.cluster.nodes.filter(\.isServing)
         serving = running.intersection(ready.map(\.name)).filter { state.machines[$0]?.providerID != nil }
     }
 

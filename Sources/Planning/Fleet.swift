@@ -21,8 +21,8 @@ struct Fleet: Equatable {
 
     /// Why some of the requested work has to wait for the next plan.
     var deferrals: [Deferral] {
-        (bastions.comesFirst ? [.bastion] : [])
-            + (controlPlaneRoster.isFirstPart || rosters.contains(where: \.isFirstPart) ? [.machineOrder] : [])
+        let reasons = [bastions.comesFirst ? .bastion : nil, controlPlaneRoster.deferral] + rosters.map(\.deferral)
+        return Deferral.allCases.filter(reasons.contains)
     }
 
     /// Whether machines stay that only a rolling update changes or removes.
@@ -49,7 +49,7 @@ struct Fleet: Equatable {
         rosters = []
         // Workers are rolled after the control plane, also where that has to wait for the next plan: none may be ahead of an API server.
         var scope = scope
-        if case .roll = scope, controlPlaneRoster.isFirstPart { scope = .grow }
+        if case .roll = scope, controlPlaneRoster.deferral != nil { scope = .grow }
         for pool in desired.spec.pools {
             rosters.append(try PoolRoster(pool.name, spec: pool, input: input, scope: scope, ranges: &ranges))
         }

@@ -22,7 +22,7 @@ enum MachineHealth {
             if record?.status != .running {
                 record?.status == .stopped ? .stopped : .absent
             } else if case .unreachable = host {
-                isAdmitted && node?.isReady == true ? .unreachable : .hung
+                node?.isServing == true ? .unreachable : .hung
             } else if !isAdmitted {
                 .joining
             } else {
@@ -32,11 +32,6 @@ enum MachineHealth {
 
     /// Whether the machine has served before and doesn't fully work now. Its repair may never succeed, so no other machine waits for it.
     func isBroken(node: NodeObservation?) -> Bool { node?.isAdmitted == true && [.failing, .unreachable, .hung].contains(self) }
-}
-
-extension NodeObservation {
-    /// Whether it has been opened to pods.
-    var isAdmitted: Bool { !taints.contains(NodeDesign.startupTaint) }
 }
 
 extension Observation {

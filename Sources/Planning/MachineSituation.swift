@@ -36,12 +36,14 @@ struct MachineSituation {
     var isSilentHost: Bool { record?.isSilent == true && design.role == .worker && entry?.isNew != true }
 
     /// Whether its node is ready and admitted.
-    var isReady: Bool { node?.isReady == true && node?.isAdmitted == true }
+    var isReady: Bool { node?.isServing == true }
 
     var takesPods: Bool { record?.status == .running && isReady && node?.unschedulable == false }
 
     /// Whether it takes pods, or will once the cordon of an earlier run is removed.
-    var willTakePods: Bool { takesPods || (record?.status == .running && isReady && node?.isMarkedByRoll == true) }
+    var willTakePods: Bool { takesPods || (record?.status == .running && isReady && isMarkedByRoll) }
+
+    var isMarkedByRoll: Bool { node?.isMarkedByRoll == true }
 
     func isActive(_ service: NodeService) -> Bool { facts?.services[service] == "active" }
 }

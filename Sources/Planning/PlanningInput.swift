@@ -37,7 +37,7 @@ public struct PlanningInput: Sendable {
         state.keepVersions(before: desired)
         // A machine without a release of its own has this one from here on.
         state.desired.spec.kubernetesVersion = desired.spec.kubernetesVersion
-        self.state = state
+        self.state = state.followingHosts(of: desired.spec)
         let facts = PlanningInput.facts(of: observation, state: state, content: content)
         self.observation = facts
         seen = ObservationIndex(facts)
@@ -63,7 +63,7 @@ extension PlanningInput {
     /// what is the matter with one machine, as that its disk is bad, and goes with it.
     func nodeDesign(of machine: MachineDesign) -> NodeDesign {
         var design = content.node(machine)
-        let isAdmitted = seen.nodes[machine.name].map { !$0.taints.contains(NodeDesign.startupTaint) } ?? false
+        let isAdmitted = seen.nodes[machine.name]?.isAdmitted == true
         if !isAdmitted, let labels = machine.replaces.flatMap({ marksByHand(on: $0) })?.labels, !labels.isEmpty {
             design.kept = NodeMarks(labels: labels)
         }

@@ -62,7 +62,7 @@ import Testing
         }
         let first = try world.plan()
         let actions = first.steps.map(\.action.name)
-        #expect(first.isFirstPart == true && Set(actions) == [.stopServices, .connect, .installContent])
+        #expect(first.isDeferred && Set(actions) == [.stopServices, .connect, .installContent])
         #expect(actions.count { $0 == .stopServices } == 3 && actions.count { $0 == .installContent } == 3)
         try world.converge()
         #expect(try world.plan().isEmpty)

@@ -143,7 +143,7 @@ import Testing
         let claims = plan.steps.filter { $0.action.name == .createMachine }
         _ = try step(.deleteMachine, old, in: plan)
         #expect(claims.isEmpty)
-        #expect(plan.isFirstPart == true)
+        #expect(plan.isDeferred)
         try world.converge()
         let new = try machine(on: 12, world)
         #expect(new.pool == name)
@@ -208,7 +208,7 @@ import Testing
             let admit = try step(.admitNode, try step(.createMachine, in: plan).address.name, in: plan)
             #expect(ancestors(of: try step(.drainNode, in: plan), in: plan).contains(admit.id))
             for step in plan.steps { world.perform(step) }
-            parts.append(plan.isFirstPart == true)
+            parts.append(plan.isDeferred)
         } while parts.last == true && parts.count < 3
         #expect(parts == [true, false])
         #expect(taken(world, by: "nodes") == [13, 11])

@@ -47,7 +47,7 @@ import Testing
         let plan = try world.plan()
         let last = try #require(plan.steps.last)
         #expect(last.action == .record(.useIssuer(url: Self.url)))
-        #expect(plan.isFirstPart == true)
+        #expect(plan.isDeferred)
         #expect(last.after.contains(Step.id(Address(.cluster, "demo"), .publishIssuer)))
         let roll = try Planner.roll(world.input, .differing)
         #expect(!roll.steps.contains { $0.action.name == .useIssuer })

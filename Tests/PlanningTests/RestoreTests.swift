@@ -76,9 +76,9 @@ import Testing
         world.observation.cluster.nodes.append(NodeObservation(name: gone, annotations: [NodeDesign.labelsAnnotation: "pool"]))
         var blind = world
         blind.observation.cluster = ClusterObservation(api: APIHealth(status: .unreachable))
-        #expect(try Planner.converge(blind.input, intent: intent).isFirstPart == true)
+        #expect(try Planner.converge(blind.input, intent: intent).isDeferred)
         let rest = try Planner.converge(world.input, intent: intent)
-        #expect(rest.isFirstPart == nil && rest.steps.map(\.id) == ["node/\(gone)#delete-node"])
+        #expect(!rest.isDeferred && rest.steps.map(\.id) == ["node/\(gone)#delete-node"])
     }
 
     /// An older copy of the store came back, which does not know of the restore.

@@ -40,7 +40,7 @@ import Testing
         world.observation.cloud.machines.removeAll { $0.name == gone }
         world.reboot()
         let first = try world.plan()
-        #expect(first.isFirstPart == true && first.steps.contains { $0.action.name == .startEtcd })
+        #expect(first.isDeferred && first.steps.contains { $0.action.name == .startEtcd })
         try world.converge()
         #expect(world.state.machines.values.count { $0.role == .controlPlane } == 1)
         #expect(try world.plan().isEmpty)
@@ -51,6 +51,6 @@ import Testing
         try world.converge()
         world.reboot()
         let plan = try world.plan()
-        #expect(plan.isFirstPart == nil && !plan.steps.contains { $0.action.name == .startEtcd })
+        #expect(!plan.isDeferred && !plan.steps.contains { $0.action.name == .startEtcd })
     }
 }

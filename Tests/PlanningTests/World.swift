@@ -37,7 +37,7 @@ struct World {
         for _ in 1...4 {
             let plan = try plan()
             for step in plan.steps { perform(step) }
-            guard plan.isFirstPart == true else { return }
+            guard plan.isDeferred else { return }
         }
     }
 

@@ -8,8 +8,12 @@ public enum Deferral: String, Codable, Sendable, CaseIterable {
     case controlPlaneResize = "control-plane-resize"
     case restore
     case issuerSwitch = "issuer-switch"
-    /// Machines have to join, leave or start before others can be changed.
-    case machineOrder = "machine-order"
+    /// A host has to leave before it can join again, or before it can be the spare of the next replacement.
+    case hostInUse = "host-in-use"
+    /// A machine has to be created or started before it can be changed in place.
+    case machineNotRunning = "machine-not-running"
+    /// Lost control plane machines have to be replaced before others leave.
+    case controlPlaneRepair = "control-plane-repair"
     /// The network keeps a zone until the last control plane machine has left it.
     case networkZones = "network-zones"
 
@@ -22,7 +26,9 @@ public enum Deferral: String, Codable, Sendable, CaseIterable {
         case .apiDown, .controlPlaneResize: "the API is down, and only it knows which pods run where"
         case .restore: "the restored nodes are unknown until the API is back"
         case .issuerSwitch: "all API servers have to accept the new issuer first"
-        case .machineOrder: "the next machines depend on the outcome of this plan"
+        case .hostInUse: "a host has to be given back before it can be used again"
+        case .machineNotRunning: "a machine has to run before it can be changed in place"
+        case .controlPlaneRepair: "the lost control plane machines have to be replaced first"
         case .networkZones: "the network changes after the machines have moved"
         }
     }

@@ -1,4 +1,4 @@
-/// What a command does after the plan that its preview shows.
+/// The later phases of a command, which the plan in its preview doesn't cover.
 public struct Forecast: Codable, Sendable, Equatable {
     /// Machines that later plans of the same command disrupt.
     public var disruptions: [Disruption]

@@ -18,8 +18,8 @@ public struct Plan: Codable, Sendable, Equatable {
     public var warnings: [String]
     /// What the user may want to know of how it will go.
     public var notes: [String]?
-    /// True if the command continues with another plan. Plans that earlier releases saved have this without `deferrals`.
-    public private(set) var isFirstPart: Bool?
+    /// `isDeferred` in JSON. Plans that earlier releases saved have this key without `deferrals`.
+    private var opensTheWay: Bool?
     /// Why the rest can't be planned yet. Nil if this plan is complete.
     public private(set) var deferrals: [Deferral]?
     /// Set only in the preview of a command that continues after this plan.
@@ -35,8 +35,7 @@ public struct Plan: Codable, Sendable, Equatable {
 
     private enum CodingKeys: String, CodingKey {
         case formatVersion, intent, cluster, steps, tokens, warnings, notes, deletesVolumes, needsRoll, givesHostsBack, networkSummary
-        case deferrals, forecast
-        case isFirstPart = "opensTheWay"
+        case deferrals, forecast, opensTheWay
     }
 
     public init(
@@ -50,7 +49,7 @@ public struct Plan: Codable, Sendable, Equatable {
         self.tokens = tokens
         self.warnings = warnings
         self.notes = notes
-        isFirstPart = deferrals.isEmpty ? nil : true
+        opensTheWay = deferrals.isEmpty ? nil : true
         self.deferrals = deferrals.isEmpty ? nil : deferrals
         self.deletesVolumes = deletesVolumes
         self.needsRoll = needsRoll ? true : nil
@@ -62,6 +61,9 @@ public struct Plan: Codable, Sendable, Equatable {
     @TaskLocal public static var running: Plan?
 
     public var isEmpty: Bool { steps.isEmpty }
+
+    /// Whether the command continues with another plan.
+    public var isDeferred: Bool { opensTheWay == true }
 
     public func isDeferred(by reason: Deferral) -> Bool { deferrals?.contains(reason) == true }
 

@@ -74,7 +74,7 @@ extension KeeperLook {
         let entries = state.machines.values.sorted { $0.name < $1.name }
         let machines = entries.map { entry -> Machine in
             let node = nodes[entry.name]
-            let isTainted = node?.taints.contains(NodeDesign.startupTaint) == true
+            let isTainted = node?.isAdmitted == false
             return Machine(
                 name: entry.name, pool: entry.pool, role: entry.role,
                 condition: Self.condition(of: entry, record: records[entry.name], node: node, host: seen.hosts[entry.name]),

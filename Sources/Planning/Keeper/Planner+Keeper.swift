@@ -23,7 +23,7 @@ extension Planner {
             plan = try converge(input, intent: .repair)
         }
         guard plan.needsRoll != true else { throw refusal("machines differ from the spec", see: "rolling-update") }
-        guard plan.isFirstPart != true, input.knowsWorkload else { throw refusal("more has to be done first") }
+        guard !plan.isDeferred, input.knowsWorkload else { throw refusal("more has to be done first") }
 
         let living = repair.made.compactMap { input.state.machines[$0] }.filter { !$0.isLost(seen: input.seen.machines[$0.name]) }
         let room = repair.kind == .stopped || repair.kind == .shrink ? 0 : max(0, repair.machines.count - living.count)

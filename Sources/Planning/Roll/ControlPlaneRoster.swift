@@ -22,8 +22,8 @@ struct ControlPlaneRoster: Equatable {
     private(set) var warnings: [String] = []
 
     /// Whether some of what was asked for is left to the next plan: machines go or are rolled once those that are lost have left etcd,
-    /// and are changed in place once they serve.
-    private(set) var isFirstPart = false
+    /// Why some of the work has to wait for the next plan.
+    private(set) var deferral: Deferral?
 
     /// Whether every control plane node has the spec's release in the end.
     var isUpgraded: Bool {
@@ -66,7 +66,7 @@ struct ControlPlaneRoster: Equatable {
             if let hosts, listed.count + hosts.free(besides: input.takenHosts).count < spec.count, input.state.etcd.isInitialised {
                 try Self.refuseRejoiningTheOnly(left, unlisted: unlisted, canJoin: !hosts.free(besides: input.takenHosts).isEmpty)
                 unlisted = Array(unlisted.prefix(left.count < spec.count ? 0 : 1))
-                isFirstPart = true
+                deferral = .hostInUse
             }
             for victim in unlisted + Self.surplus(of: listed, dead: dead, spec: spec, scope: scope, input: input) {
                 // Without a quorum nobody can leave: one that is only stopped may be what it lacks, and is started first.
@@ -102,7 +102,7 @@ struct ControlPlaneRoster: Equatable {
         }
         kept = left.map(\.design)
         if scope.removes, isRepaired, left.count > max(1, spec.count) || left.contains(where: isUnlisted) {
-            isFirstPart = true
+            deferral = .controlPlaneRepair
             warnings.append("control plane machines above the count go once those that are lost have left etcd")
         }
 
@@ -110,7 +110,7 @@ struct ControlPlaneRoster: Equatable {
             MachineRole.controlPlanePool, role: .controlPlane, zones: spec.zones, instanceType: spec.instanceType, input: input,
             occupied: left.map(\.zone))
         let lacking = max(0, spec.count - left.count)
-        if scope.removes, lacking > names.room { isFirstPart = true }
+        if scope.removes, lacking > names.room { deferral = .hostInUse }
         for _ in 0..<min(names.room, scope == .repair ? min(lost.count, lacking) : lacking) {
             var design = try names.next(ranges: &ranges)
             // Only a roll starts an upgrade. Once it has begun, an older etcd may no longer be able to join.
@@ -121,10 +121,10 @@ struct ControlPlaneRoster: Equatable {
         outdated = left.compactMap { entry in
             Outdated.reason(entry, spec, input.desired.spec).map { Outdated(name: entry.name, reason: $0) }
         }
-        guard case .roll(let selection) = scope, hosts == nil || !isFirstPart else { return }
+        guard case .roll(let selection) = scope, hosts == nil || deferral == nil else { return }
         guard !isRepaired else {
             if left.contains(where: { selection.reason($0, differs: Outdated.reason($0, spec, input.desired.spec)) != nil }) {
-                isFirstPart = true
+                deferral = .controlPlaneRepair
                 warnings.append("machines are rolled once the control plane nodes that are lost have been replaced")
             }
             return
@@ -138,7 +138,7 @@ struct ControlPlaneRoster: Equatable {
                     // What a cloud was asked for once is asked for again as it was.
                     guard entry.providerID != nil else {
                         // It comes with its earlier release, and gets the spec's before any worker does.
-                        if entry.version != nil { isFirstPart = true }
+                        if entry.version != nil { deferral = .machineNotRunning }
                         continue
                     }
                     try changeInPlace(InPlaceChange(old, instanceType: spec.instanceType, input: input))
@@ -177,7 +177,9 @@ struct ControlPlaneRoster: Equatable {
         throw SlipwayError(
             .refused, at: Address(.machine, only.name), doing: "planning",
             cause: "this is the only control plane node, and no host is free to take its place",
-            hint: "list \(host.address) as it was; or move the control plane to a free host first")
+            hint: "a node can't change its zone or its address in the cluster, so list it with "
+                + "{address: \(host.address), clusterAddress: \(only.address ?? host.address), zone: \(host.zoneName)}; "
+                + "or move the control plane to a free host first")
     }
 
     private mutating func changeInPlace(_ change: InPlaceChange) throws {
@@ -190,7 +192,7 @@ struct ControlPlaneRoster: Equatable {
         guard change.turn == .afterStart else { return changes.append(change) }
         kept = kept.map { $0.name == name ? change.started : $0 }
         outdated.removeAll { $0.name == name }
-        if change.started != change.design { isFirstPart = true }
+        if change.started != change.design { deferral = .machineNotRunning }
     }
 
     private mutating func refuseReplacingTheOnly(_ entry: MachineEntry, _ selection: RollSelection, differs: Reason?) throws {

@@ -29,11 +29,16 @@ extension Converge {
     mutating func planChanges(_ roster: PoolRoster, after settled: [String]) throws {
         let pool = input.desired.spec.pools.first { $0.name == roster.pool }
         let token = Token.unavailable(pool: roster.pool)
+        // A broken machine takes no turn, and nothing waits for it.
+        for change in roster.changes where roster.broken.contains(change.machine.entry.name) {
+            _ = try plan(change, pool: pool, stopping: [.kubelet], after: settled)
+        }
+        let changes = roster.changes.filter { !roster.broken.contains($0.machine.entry.name) }
         // A DaemonSet never rolls out while a node is down, so these come before the add-ons.
-        let early = roster.changes.prefix(while: \.machine.isDown).count
+        let early = changes.prefix(while: \.machine.isDown).count
         // What an earlier run began ends first.
         var canary = validationsOfUnfinishedWorkers(in: roster.pool)
-        for (index, change) in roster.changes.enumerated() {
+        for (index, change) in changes.enumerated() {
             let validated = try plan(
                 change, pool: pool, stopping: [.kubelet], after: settled + canary + (index < early ? [] : addonsUpgraded), takes: [token],
                 guards: [.poolAvailable(pool: roster.pool, least: roster.least)])

@@ -25,8 +25,10 @@ struct PoolRoster: Equatable {
     private(set) var replaced: Set<String> = []
     /// Machines of `kept` that are changed in place, in this order.
     private(set) var changes: [InPlaceChange] = []
-    /// Whether some of the work is only planned once machines serve, or once hosts are free.
-    private(set) var isFirstPart = false
+    /// Machines of `changes` that are out of service already and may never recover. Empty if the only serving machine has to wait for them.
+    private(set) var broken: Set<String> = []
+    /// Why some of the work has to wait for the next plan.
+    private(set) var deferral: Deferral?
     /// Machines that were to be changed in place and are started instead. Stopped ones are another size by then.
     private var started: [MachineDesign] = []
     /// Machines of `kept` that would have to be replaced or changed, and why.
@@ -128,7 +130,7 @@ struct PoolRoster: Equatable {
         }
         var replaceable: [String: [Member]] = Dictionary(grouping: vacant) { spec.scales ? "" : $0.entry.design.zone }
         if scope.removes, lacking > names.room {
-            isFirstPart = true
+            deferral = .hostInUse
             // Nothing can come before a host has left: its place is empty in between.
             least = max(0, least - (lacking - names.room))
         }
@@ -145,7 +147,7 @@ struct PoolRoster: Equatable {
             added.append(design)
         }
         outdated = members.compactMap { member in member.outdated.map { Outdated(name: member.entry.name, reason: $0) } }
-        guard case .roll(let selection) = scope, !isFirstPart else {
+        guard case .roll(let selection) = scope, deferral == nil else {
             kept = members.map(\.situation.design)
             return
         }
@@ -174,7 +176,7 @@ struct PoolRoster: Equatable {
             if !member.isCreated { ranges.handOn(member.entry.podCIDR, by: .lost) }
         }
         members.removeAll { hosts?.lists($0.entry.design) != true }
-        isFirstPart = !moving.isEmpty
+        if !moving.isEmpty { deferral = .hostInUse }
         return moving
     }
 
@@ -199,7 +201,11 @@ struct PoolRoster: Equatable {
         least = max(0, count - max(budget.allowed, unhealthy))
         // A silent host is not waited for, as long as another one serves.
         let silent = (members + chosen.map(\.0)).count { $0.situation.isSilentHost && !$0.isHealthy }
-        least = max(min(1, least), least - silent)
+        if spec.update.strategy == .inPlace, (members + chosen.map(\.0)).count(where: \.serves) > 1 {
+            // A machine that an interrupted roll has taken down isn't broken: it still has its turn.
+            broken = Set(chosen.map(\.0).filter { $0.isFailing && !$0.situation.isReady && !$0.situation.isMarkedByRoll }.map(\.entry.name))
+        }
+        least = max(min(1, least), least - silent - broken.count)
         // Those that do not serve cost nothing, and go first; of these first those that are down, which hold up DaemonSets.
         let idle = Dictionary(grouping: chosen.filter { !$0.0.serves }) { $0.0.retirement($0.1, input).isDown }
         var ordered = idle[true, default: []] + idle[false, default: []]
@@ -214,7 +220,7 @@ struct PoolRoster: Equatable {
                 case .now: changes.append(change)
                 case .afterStart:
                     started.append(change.started)
-                    if change.started != change.design { isFirstPart = true }
+                    if change.started != change.design { deferral = .machineNotRunning }
                 case .never: members.append(member)
                 }
                 continue
@@ -223,7 +229,7 @@ struct PoolRoster: Equatable {
             let isSilent = member.situation.isSilentHost
             guard names.room > 0, !isSilent else {
                 members.append(member)
-                if !isSilent { isFirstPart = true }
+                if !isSilent { deferral = .hostInUse }
                 continue
             }
             let zone = names.zone(replacing: member.entry, input: input)

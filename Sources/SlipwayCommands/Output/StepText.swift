@@ -43,9 +43,9 @@ enum StepText {
         case .machine(.installBinaries(let version)): return "Kubernetes \(version)"
         case .machine(.installContent): return "units, configuration and certificates"
         case .machine(.keepRecoveryKit): return "recovery kit (spec and secrets, for root alone)"
-        case .machine(.startEtcd): return "start etcd on \(machine(step)), if its data is there"
-        case .machine(.startServices(let services)): return "start \(list(services)) on \(machine(step))"
-        case .machine(.stopServices(let services)): return "stop \(list(services)) on \(machine(step))"
+        case .machine(.startEtcd): return "start etcd on \(step.machineName), if its data is there"
+        case .machine(.startServices(let services)): return "start \(list(services)) on \(step.machineName)"
+        case .machine(.stopServices(let services)): return "stop \(list(services)) on \(step.machineName)"
         case .etcd(.joinEtcd): return "\(name) joins etcd, at first without a vote"
         case .etcd(.leaveEtcd): return "\(name) as a member of etcd"
         case .etcd(.handOverEtcd): return "move etcd leadership off \(name)"
@@ -98,6 +98,4 @@ enum StepText {
 
     private static func list(_ services: [NodeService]) -> String { services.map(\.rawValue).joined(separator: ", ") }
 
-    /// `service/MACHINE/PART`
-    private static func machine(_ step: Step) -> Substring { step.address.name.prefix { $0 != "/" } }
 }

@@ -83,11 +83,11 @@ import Testing
         world.reboot()
         world.desired.spec.pools[0].count = 1
         let first = try world.plan()
-        #expect(first.isFirstPart == true && first.steps.count { $0.action.name == .startMachine } == 4)
+        #expect(first.isDeferred && first.steps.count { $0.action.name == .startMachine } == 4)
         #expect(!first.steps.contains { $0.action.name == .deleteMachine })
         for step in first.steps { world.perform(step) }
         let rest = try world.plan()
-        #expect(rest.isFirstPart == nil)
+        #expect(!rest.isDeferred)
         #expect(rest.steps.count { $0.action.name == .drainNode } == 2 && rest.steps.count { $0.action.name == .deleteMachine } == 2)
     }
 

@@ -158,7 +158,7 @@ import Testing
         blind.observation.cluster = ClusterObservation(api: APIHealth(status: .notReady))
         let first = try blind.plan()
         let removals: Set<Action.Name> = [.leaveEtcd, .stopMachine, .deleteMachine]
-        #expect(first.isFirstPart == true && !first.steps.contains { removals.contains($0.action.name) }, "\(first.steps.map(\.id))")
+        #expect(first.isDeferred && !first.steps.contains { removals.contains($0.action.name) }, "\(first.steps.map(\.id))")
         for step in first.steps { blind.perform(step) }
         blind.observation = world.observation
         try blind.converge()

@@ -1,0 +1,110 @@
+import ClusterModel
+
+/// Forms or joins etcd, and starts the control plane on top of it.
+extension Converge {
+    mutating func planEtcd() {
+        let members = controlPlane.map(\.design.name)
+        let etcd = Address(.etcd, name)
+        let controlPlaneSteps = controlPlane.flatMap { prepared[$0.design.name] ?? [] }
+        switch mark {
+        case .none, .initialising:
+            let token = "\(name)-\(input.state.uid)"
+            // An earlier run may have formed etcd with more machines. Those go first, so that none of them keeps that etcd alive.
+            let surplus = (control.dead + control.leaving).map { Step.id(Address(.machine, $0.entry.name), .deleteMachine) }
+            var before = controlPlaneSteps + ground + surplus
+            let forming = EtcdMark.initialising(token: token, members: members)
+            // Written in two places; a kill in between leaves one of them behind.
+            if input.state.etcd != forming || taggedMark != forming {
+                before.append(
+                    builder.add(
+                        Address(.state, "etcd-initialising"), .record(.markEtcd(mark: forming)), after: before,
+                        reason: Reason("etcd", old: "never started", new: "may form once")))
+            }
+            let forms = builder.add(
+                etcd, .etcd(.formEtcd(token: token, members: members)), after: before, tokens: [.etcdMembership],
+                guards: [.neverInitialised],
+                reason: Reason("etcd members", new: members.joined(separator: ", ")))
+            let marked = builder.add(
+                Address(.state, "etcd-initialised"), .record(.markEtcd(mark: .initialised(token: token))), after: [forms],
+                reason: Reason("etcd", old: "forming", new: "never formed again"))
+            for machine in controlPlane { prepared[machine.design.name, default: []].append(marked) }
+            formed = marked
+        case .initialised(let token):
+            if input.state.etcd != mark || taggedMark != mark {
+                let behind = input.state.etcd != mark ? "the state" : "the network's tag"
+                builder.add(
+                    Address(.state, "etcd-initialised"), .record(.markEtcd(mark: .initialised(token: token))), after: ground,
+                    reason: Reason("etcd", old: "not yet noted in \(behind)", new: "initialised"))
+            }
+            for machine in controlPlane where !isJoining(machine) && (!machine.isActive(.etcd) || machine.needsStart) {
+                start([.etcd], part: "etcd", on: machine, after: prepared[machine.design.name] ?? [])
+            }
+            for machine in controlPlane where isJoining(machine) { planJoin(machine) }
+        }
+    }
+
+    /// Not a member yet, or not with a vote.
+    func isJoining(_ machine: MachineSituation) -> Bool {
+        guard let members = ControlPlaneRules.members(input) else { return machine.entry?.providerID == nil }
+        let own = members.first { $0.name == machine.design.name }
+        return own == nil || own?.isLearner == true || (machine.facts.map { !$0.hasEtcdData || $0.isFormingEtcd } ?? false)
+    }
+
+    private mutating func planJoin(_ machine: MachineSituation) {
+        let name = machine.design.name
+        let address = Address(.etcd, name)
+        if machine.facts?.hasEtcdData == false, ControlPlaneRules.memberNames(input)?.contains(name) == true {
+            // It lost its data while the others have theirs: it comes back as another member.
+            membership = [
+                builder.add(
+                    address, .etcd(.leaveEtcd), after: membership + ground, tokens: [.etcdMembership], guards: [.etcdQuorum],
+                    reason: Reason("etcd member", old: "its data is gone"))
+            ]
+        }
+        let started = controlPlane.flatMap { $0.design.name == name ? [] : (prepared[$0.design.name] ?? []) }
+        let joined = builder.add(
+            address, .etcd(.joinEtcd), after: (prepared[name] ?? []) + membership + started, tokens: [.etcdMembership],
+            guards: [.etcdQuorum],
+            reason: Reason("etcd member", old: "none", new: "learner, then voter"))
+        membership = [joined]
+        prepared[name, default: []].append(joined)
+    }
+
+    mutating func planControlPlane() {
+        for machine in controlPlane {
+            start([.apiAddress, .apiserver], part: "api", on: machine, after: prepared[machine.design.name] ?? [])
+        }
+        // One that runs and does not answer holds up those that are changed after it, and nobody else: the others serve.
+        let isHeldUp = controlPlane.contains(where: isSilent)
+        // Workers need the API, not all of its servers. While a majority serves, they don't wait for the others to be repaired or replaced.
+        let serving = controlPlane.count(where: isServing)
+        let isDegraded = input.observation.cluster.api.status == .ready && serving < controlPlane.count && serving * 2 > controlPlane.count
+        let awaited = isDegraded ? [] : controlPlane.filter { !isHeldUp || !isSilent($0) && !isServing($0) }
+        let changes = awaited.flatMap { prepared[$0.design.name] ?? [] }
+        if !changes.isEmpty || input.observation.cluster.api.status != .ready {
+            apiReady = [
+                builder.add(
+                    Address(.cluster, name), .cluster(.waitForAPI), after: changes,
+                    reason: Reason("API", new: "answers at the cluster's address"))
+            ]
+        }
+        for machine in controlPlane {
+            let after = (prepared[machine.design.name] ?? []) + apiReady
+            // Nodes register without them, so nothing waits for them.
+            start([.controllerManager, .scheduler, .etcdBackup], part: "controllers", on: machine, after: after, holdsUpOthers: false)
+        }
+    }
+
+    /// It runs by its cloud's word and answers nobody, while another control plane node does.
+    func isSilent(_ machine: MachineSituation) -> Bool {
+        machine.unreachable != nil && controlPlane.contains { $0.facts != nil }
+    }
+
+    mutating func planManifests() {
+        guard input.observation.cluster.manifestsDigest != input.content.manifestsDigest else { return }
+        manifests = builder.add(
+            Address(.manifests, name), .cluster(.applyManifests(digest: input.content.manifestsDigest)), after: apiReady,
+            reason: Reason(
+                "roles and bindings", old: input.observation.cluster.manifestsDigest.map(short), new: short(input.content.manifestsDigest)))
+    }
+}
