@@ -170,7 +170,7 @@ struct ClusterSession: Sendable {
         if let observation { return (try planner(observation), observation) }
         let bare = try await observeWithoutWorkload()
         // A refusal may depend on which machine was chosen, so only that of the second try counts.
-        if let plan = try? planner(bare), plan.isEmpty, plan.warnings.isEmpty, plan.notes == nil, plan.isFirstPart != true {
+        if let plan = try? planner(bare), plan.isEmpty, plan.warnings.isEmpty, plan.notes == nil, !plan.isDeferred {
             return (plan, bare)
         }
         let whole = try await addingWorkload(to: bare)
@@ -180,10 +180,14 @@ struct ClusterSession: Sendable {
     /// What is wrong with the control plane and with one machine. Other machines may be on their way in or out.
     /// - Parameter ignored: machines that were already broken when the plan was made, and that it removes.
     private func problems(_ machine: String, ignoring ignored: Set<String>) async throws -> [String] {
-        let state = try await session.known()
+        var state = try await session.known()
+        // Without the other workers, the cost of this check doesn't grow with the cluster.
+        state.machines = state.machines.droppingWorkers(except: machine)
+        // A successor enters the state before its turn if one with a higher ordinal is created first.
+        for other in state.machines.controlPlane where other.providerID == nil && other.name != machine { state.machines[other.name] = nil }
         let content = try ContentDesign(
             desired: state.desired, state: state, secretsVersion: try await secretsCache.existing()?.versionID, digests: digests)
-        let concerned = Set(state.machines.values.filter { $0.role == .controlPlane }.map(\.name) + [machine])
+        let concerned = Set(state.machines.controlPlane.map(\.name) + [machine])
         let report = Validation.report(
             desired: state.desired, state: state, observation: try await clients.observe(state, only: concerned).ofServing,
             content: content, now: context.run.now())
@@ -197,8 +201,8 @@ struct ClusterSession: Sendable {
         }.map { "\($0.address): \($0.cause)" }
     }
 
-    /// The number of machines is not what it should be while some are replaced; certificates, add-ons and their pods have time.
-    private static let conditionsForLater: Set<String> = ["machines", "certificates", "addons", "system-pods"]
+    /// The number of machines and the network's zones differ from the spec until a roll ends. Certificates, add-ons and their pods can wait.
+    private static let conditionsForLater: Set<String> = ["network", "machines", "certificates", "addons", "system-pods"]
 
     /// Should the state be lost, the network's tag says whether the cluster may be deleted.
     private func protectTags(_ state: ClusterState, seen: CloudObservation) async throws {

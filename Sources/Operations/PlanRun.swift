@@ -59,10 +59,12 @@ extension OperationContext {
         // A saved plan has its own component versions.
         if command.appliesSpec, command.checksCloud, command.savedPlan == nil {
             desired = try await readingMirrorVersions(of: desired, state: state)
+            desired = try await identifyingMovedHosts(in: desired, state: state)
         }
         try OpenToWorld.check(desired, stored: state.desired, allowed: run.consents.contains(.openToWorld))
         if command.checksCloud { try checkKeeper(of: desired) }
         if run.needsImages { try await ImageShelf(state.name, in: store).check(desired, stored: state.desired) }
+        if yes, command.appliesSpec { try await replaceUnusedFutureCAs(in: session) }
         return try await ClusterSession.open(self, session, place: state.place(towards: desired)) { open in
             if command.checksCloud, yes || open.cloud.provider.traits.isCheckedInPreview {
                 try await open.cloud.preflight(desired.sized(by: state))
@@ -91,7 +93,7 @@ struct Phases {
             show(plan)
             results.append(try await applyReplanning(&plan, planner: planner, show: show))
             // A bastion, then etcd, then the API: each reveals more. A host may have to leave before it joins again.
-            for _ in 1...4 + 2 * desired.spec.listedHosts.count where plan.isFirstPart == true {
+            for _ in 1...4 + 2 * desired.spec.listedHosts.count where plan.isDeferred {
                 plan = try await planner(open, desired, plan)
                 guard !plan.isEmpty else { continue }
                 show(plan)
@@ -118,7 +120,7 @@ struct Phases {
         }
         guard run.planners.count > 1 else { return plan }
         let isLast = index == run.planners.count - 1
-        if plan.isEmpty, plan.isFirstPart != true {
+        if plan.isEmpty, !plan.isDeferred {
             // If no plan was shown at all, the user would miss the warning about a machine that is left as it is.
             return isLast && isFirstShown && !plan.warnings.isEmpty ? plan : nil
         }
@@ -133,7 +135,7 @@ struct Phases {
             return (try? await run.planners.last?(open, desired, nil))?.isDeferred(by: .controlPlaneResize) == true
         }
         let broken = seen.brokenMachines(of: try await session.known())
-        return plan.isFirstPart != true
+        return !plan.isDeferred
             && plan.steps.contains { [.connect, .startServices, .admitNode].contains($0.action.name) && broken.contains($0.machineName) }
     }
 
@@ -179,13 +181,15 @@ struct Phases {
             return OperationResult(plan: plan, report: nil)
         }
         let name = run.planners.count > 1 ? "\(command.name)-\(plan.intent.rawValue)" : command.name
+        let seen = try await open.lastObservation()
         let report: RunReport
         do {
             report = try await open.runCleaningUpOnFailure(audited, operation: name, removes: run.consents.contains(.removeFailedMachines))
         } catch let failure as RunFailure {
-            throw failure.advising(command.commandAcceptingLosses(on: desired.name))
+            throw failure.namingCommandForFlags(command.commandAcceptingLosses(on: desired.name))
+                .advisingToReplace(brokenIn: seen, after: plan, state: state)
         }
-        if command.rollsAll, plan.isFirstPart == true { try await notePoolsChangedInPlace(by: plan) }
+        if command.rollsAll, plan.isDeferred { try await notePoolsChangedInPlace(by: plan) }
         return OperationResult(plan: plan, report: report)
     }
 
@@ -197,20 +201,6 @@ struct Phases {
         let done = pools(plan.changedInPlace).subtracting(pools(left))
         guard !done.isEmpty, let rolling = state.rolling else { return }
         try await session.record(.rolling(rolling.filter { !done.contains($0.key) }))
-    }
-}
-
-extension RunFailure {
-    /// For a command without drain flags, names the command that has them wherever a hint suggests one.
-    fileprivate func advising(_ command: String?) -> RunFailure {
-        guard let command else { return self }
-        var failure = self
-        for index in report.errors.indices {
-            failure.report.errors[index].hint = report.errors[index].hint?.replacing(/--force-drain|--skip-pod-wait/) {
-                "\(command) \($0.output)"
-            }
-        }
-        return failure
     }
 }
 

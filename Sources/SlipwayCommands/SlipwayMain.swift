@@ -28,14 +28,17 @@ public enum SlipwayMain {
     }
 
     /// Runs one command line. Never exits the process: whoever calls does, with the code that comes back.
-    static func main(_ arguments: [String], in surroundings: Surroundings) async -> Int32 {
+    static func main(
+        _ arguments: [String], in surroundings: Surroundings,
+        parse: ([String]) async throws -> any ParsableCommand = { try await Slipway.asyncParseAsRoot($0) }
+    ) async -> Int32 {
         // A reader that closed its end, as `slipway get ... | head` does, is no reason to die in mid-write.
         signal(SIGPIPE, SIG_IGN)
         var surroundings = surroundings
         if JSONLines.areWanted(by: arguments) { surroundings.console.json = JSONLines() }
         return await Surroundings.$current.withValue(surroundings) {
             do {
-                var command = try await Slipway.asyncParseAsRoot(RepeatedOptions.joined(arguments))
+                var command = try await parse(RepeatedOptions.joined(arguments))
                 if var asynchronous = command as? any AsyncParsableCommand {
                     try await asynchronous.run()
                 } else {

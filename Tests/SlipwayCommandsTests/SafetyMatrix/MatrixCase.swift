@@ -10,7 +10,7 @@ import Testing
 struct MatrixCase: Sendable, CustomStringConvertible {
     enum Command: String, CaseIterable {
         case create, update, apply, roll, rollControlPlane, rollMachine, rollAll, reconcile, upgrade, rotate, backup, restore
-        case stop, start, delete
+        case stop, start, delete, serve
 
         /// The subcommand that it runs.
         var verb: String { rawValue.hasPrefix("roll") ? "rolling-update" : rawValue }
@@ -39,10 +39,10 @@ struct MatrixCase: Sendable, CustomStringConvertible {
             let backupsBefore = backups(in: shell)
             shell.world.changes.clear()
             let line = await arguments(machine: machine, file: file, in: shell)
-            let preview = command == .backup ? nil : await shell.run(line + ["-o", "json"])
+            let preview = [.backup, .serve].contains(command) ? nil : await shell.run(line + ["-o", "json"])
             if !shell.world.changes.all.isEmpty { found.append("preview: it changed the cluster") }
             let applied = line + (command == .backup ? [] : ["--yes"])
-            let run = await shell.run(applied)
+            let run = command == .serve ? await shell.runKeeper() : await shell.run(applied)
             let hasNewBackup = !Set(backups(in: shell)).isSubset(of: backupsBefore)
 
             if [preview?.code, run.code].contains(70) { found.append("bug: \(run.messages.suffix(300))") }
@@ -130,6 +130,17 @@ struct MatrixCase: Sendable, CustomStringConvertible {
         if situation.isLasting, hasAPI, makesMachines, replaces, shell.world.with({ $0.machines[machine] != nil }) {
             found.append("blocked: \(machine) wasn't replaced (exit code \(run.code))")
         }
+        if command == .serve, change == .none, makesMachines, [.workerGone, .workerStopped, .workerHung].contains(situation) {
+            let working = shell.world.with { $0.machines.values.filter { $0.record.status == .running && !$0.hangs }.map(\.record.role) }
+            if working.count(where: { $0 == .worker }) != MatrixCluster.workerCount { found.append("blocked: \(machine) wasn't repaired") }
+        }
+        if situation == .workerKubeletBroken, [.roll, .reconcile].contains(command), [.size, .sizeInPlace, .release].contains(change) {
+            let others = shell.world.with { $0.machines.values.filter { $0.record.role == .worker && $0.record.name != machine } }
+            let isDone = others.allSatisfy {
+                change == .release ? $0.kubeletRelease == "\(MatrixCluster.releases[1])" : $0.record.instanceType == cluster.sizes.large
+            }
+            if !isDone { found.append("blocked: the other workers weren't rolled: \(run.messages.suffix(300))") }
+        }
         if situation.isLasting, hasAPI, change == .more, [.update, .roll, .reconcile].contains(command) {
             let admitted = shell.world.with { $0.networks.values.flatMap(\.nodes) }.filter { !$0.taints.contains(NodeDesign.startupTaint) }
             if admitted.count <= cluster.controlPlaneCount + MatrixCluster.workerCount { found.append("blocked: no new worker joined") }
@@ -154,7 +165,10 @@ struct MatrixCase: Sendable, CustomStringConvertible {
             return report.code == 0 || isNamed ? [] : ["outcome: validate fails: \(report.output.suffix(300))"]
         }
         // For what is missing (66) or exists already (73), the advice replaces the command instead of unblocking it.
-        guard !situation.isLasting, ![66, 73].contains(run.code) else { return [] }
+        guard ![66, 73].contains(run.code) else { return [] }
+        // Only their owner can repair a host or the only control plane node.
+        let isReplaceable = cluster.provider.traits.makesMachines && (cluster.controlPlaneCount > 1 || !situation.affectsControlPlane)
+        guard isReplaceable || !situation.isLasting else { return [] }
         var answer = run
         var followed: [[String]] = []
         while let advice = Self.advice(in: answer.messages) {
@@ -162,9 +176,9 @@ struct MatrixCase: Sendable, CustomStringConvertible {
             followed.append(advice)
             answer = await shell.run(advice)
             if answer.code == 0 { answer = await shell.run(line) }
-            if answer.code == 0 { break }
+            if answer.code == 0 { return [] }
         }
-        return []
+        return situation.isLasting ? ["advice: none gets past the broken machine: \(followed) \(answer.messages.suffix(400))"] : []
     }
 
     /// The first command in an error's hint that changes something and needs no further input.
@@ -172,7 +186,7 @@ struct MatrixCase: Sendable, CustomStringConvertible {
         guard let hint = messages.components(separatedBy: "try: ").dropFirst().last?.replacing(/\s+/, with: " ") else { return nil }
         for text in hint.components(separatedBy: "slipway ").dropFirst() {
             var words = text.prefix { !";,()".contains($0) }.split(separator: " ").prefix(10).map(String.init)
-            while !words.isEmpty, (try? Slipway.parseAsRoot(words)) == nil { words.removeLast() }
+            while !words.isEmpty, (try? CachingParser.shared.parse(words)) == nil { words.removeLast() }
             guard let verb = words.first, !["get", "validate", "ssh", "plan"].contains(verb), !words.contains("FILE") else { continue }
             return words + (words.contains("--yes") || ["set", "backup", "state"].contains(verb) ? [] : ["--yes"])
         }

@@ -83,6 +83,7 @@ struct MatrixCluster: Sendable, Hashable, CustomStringConvertible {
         let world = SimulatedWorld(copying: original.world, run: clock.context, monitor: SafetyMonitor())
         var shell = Shell(folder: folder, world: world, clock: clock)
         shell.width = 120
+        shell.parser = .shared
         return try await body(shell)
     }
 }

@@ -165,6 +165,23 @@ import Testing
         }
     }
 
+    @Test func aRollOutOfAZoneDoesNotWaitForTheLoadBalancer() async throws {
+        let cluster = MatrixCluster(provider: .aws, controlPlaneCount: 3)
+        #expect(
+            try await MatrixCase(command: .rollAll, situation: .healthy, change: .controlPlaneZone, cluster: cluster).violations() == [])
+    }
+
+    @Test func aSuccessorIsNotHeldUpByOneThatIsOnlyIntended() async throws {
+        let cluster = MatrixCluster(provider: .aws, controlPlaneCount: 3)
+        #expect(try await MatrixCase(command: .upgrade, situation: .controlPlaneHung, change: .none, cluster: cluster).violations() == [])
+    }
+
+    @Test(arguments: [(CloudProvider.local, MatrixCluster.Change.sizeInPlace), (.hosts, .release)])
+    func aBrokenWorkerDoesNotStopARollInPlace(_ provider: CloudProvider, _ change: MatrixCluster.Change) async throws {
+        let cluster = MatrixCluster(provider: provider, controlPlaneCount: 1)
+        #expect(try await MatrixCase(command: .roll, situation: .workerKubeletBroken, change: change, cluster: cluster).violations() == [])
+    }
+
     // MARK: Releases
 
     @Test func aReleaseWithoutAssetsIsNotStored() async throws {

@@ -8,7 +8,7 @@ import Testing
 
 /// Runs commands in combinations of situations, pending changes and providers, and checks the safety rules in each.
 ///
-/// `SLIPWAY_TEST_CASE=update/workerHung/more/aws-3` runs a single case.
+/// `SLIPWAY_TEST_CASE=update/workerHung/more/aws-3` runs a single case, and `SLIPWAY_TEST_SEED` chooses another long sample.
 @Suite struct SafetyMatrixTests {
     private static let all: [MatrixCase] = MatrixCase.Command.allCases.flatMap { command in
         MatrixSituation.allCases.flatMap { situation in
@@ -23,11 +23,12 @@ import Testing
     /// apart because a refusal would hide the change. The remaining cases combine a broken machine with other work.
     private static var daily: [MatrixCase] {
         let chosen = all.filter { item in
-            // These three ignore the spec, and the forms of a roll differ only in which machines they select.
-            if item.change != .none, [.stop, .backup, .delete].contains(item.command) { return false }
+            // These four ignore the spec, and the forms of a roll differ only in which machines they select.
+            if item.change != .none, [.stop, .backup, .delete, .serve].contains(item.command) { return false }
             let concernsStore = item.situation.isStale || [.onlyPreviewed, .createdAgain, .interruptedRotation].contains(item.situation)
             if concernsStore, [.rollControlPlane, .rollMachine, .rollAll].contains(item.command) { return false }
             if item.change == .none || item.situation == .healthy { return true }
+
             guard item.situation.isLasting || item.situation == .controlPlaneGone, [.update, .reconcile].contains(item.command) else {
                 return false
             }
@@ -46,7 +47,7 @@ import Testing
 
     private static var selected: [MatrixCase] {
         if let name = ProcessInfo.processInfo.environment["SLIPWAY_TEST_CASE"] { return all.filter { $0.description.hasPrefix(name) } }
-        var generator = SeededGenerator(seed: 1)
+        var generator = SeededGenerator(seed: ProcessInfo.processInfo.environment["SLIPWAY_TEST_SEED"].flatMap { UInt64($0) } ?? 1)
         return Length.isLong ? Array(all.shuffled(using: &generator).prefix(1500)) : daily
     }
 
@@ -68,7 +69,7 @@ import Testing
         // `SafetyExampleTests` covers `state move`.
         let storeOnly = ["replace", "set", "edit", "state", "unlock"]
         // These apply their plans the way that update does.
-        let updates = ["serve", "load", "login"]
+        let updates = ["load", "login"]
         let interactive = ["ssh"]
         let known = Set(readOnly + storeOnly + updates + interactive + MatrixCase.Command.allCases.map(\.verb))
         #expect(Set(Slipway.configuration.subcommands.map { $0._commandName }) == known)

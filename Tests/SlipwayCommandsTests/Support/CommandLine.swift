@@ -25,6 +25,7 @@ struct Shell: Sendable {
     var answers: [String] = []
     /// The same for what is asked unseen.
     var hiddenAnswers: [String] = []
+    var parser: CachingParser?
 
     struct Run: Sendable {
         var code: Int32
@@ -92,7 +93,11 @@ struct Shell: Sendable {
             infrastructure: { [world, hosts] _, _ in
                 Infrastructure(cloud: world, hosts: hosts ?? world, assets: { _, _ in world.assets }, connect: { world.connect($0) })
             }, stage: { try Simulation.stage($0, $1) })
-        let run = Run(code: await SlipwayMain.main(arguments, in: surroundings), output: output.all, messages: messages.all)
+        let code =
+            if let parser { await SlipwayMain.main(arguments, in: surroundings, parse: parser.parse) } else {
+                await SlipwayMain.main(arguments, in: surroundings)
+            }
+        let run = Run(code: code, output: output.all, messages: messages.all)
         if !color, height == nil {
             #expect(!(run.output + run.messages).contains("\u{1B}"), "escape codes on a plain page", sourceLocation: sourceLocation)
         }

@@ -1,0 +1,49 @@
+import ClusterModel
+import Engine
+import Planning
+
+/// Advice that a driver can't give, because it knows neither the command nor the health of machines before the run.
+extension RunFailure {
+    /// For a command without drain flags, names the command that has them wherever a hint suggests one.
+    func namingCommandForFlags(_ command: String?) -> RunFailure {
+        guard let command else { return self }
+        var failure = self
+        for index in report.errors.indices {
+            failure.report.errors[index].hint = report.errors[index].hint?.replacing(/--force-drain|--skip-pod-wait/) {
+                "\(command) \($0.output)"
+            }
+        }
+        return failure
+    }
+
+    /// Adds a way out to the errors of machines that were broken before the run, because another attempt may fail in the same way.
+    func advisingToReplace(brokenIn seen: Observation, after plan: Plan, state: ClusterState) -> RunFailure {
+        // Without the API, as during a restore, any worker that has served may have been broken.
+        let unknown = seen.cluster.api.status == .ready ? [] : state.machines.values.filter { $0.role == .worker && $0.isNew != true }
+        let broken = seen.brokenMachines(of: state).union(unknown.map(\.name)).subtracting(plan.targets(of: .deleteMachine))
+        var failure = self
+        for (index, error) in report.errors.enumerated() {
+            guard let address = error.address, [.host, .service, .node].contains(address.kind),
+                let machine = state.machines[String(address.name.prefix { $0 != "/" })], broken.contains(machine.name),
+                let advice = Self.replacement(of: machine, in: state.desired)
+            else { continue }
+            failure.report.errors[index].hint = (error.hint.map { "\($0); " } ?? "") + "if the machine stays broken, \(advice)"
+        }
+        return failure
+    }
+
+    /// Nil for the only control plane machine, which has the cluster's data.
+    private static func replacement(of machine: MachineEntry, in cluster: Cluster) -> String? {
+        let (name, spec) = (cluster.name, cluster.spec)
+        let isControlPlane = machine.role == .controlPlane
+        guard !isControlPlane || spec.controlPlane.count > 1 else { return nil }
+        guard spec.cloud.provider.traits.makesMachines else {
+            return "remove its host from the spec: slipway update cluster \(name) -f FILE --yes"
+        }
+        let roll = "slipway rolling-update cluster \(name) --machine \(machine.name) --yes"
+        let strategy = isControlPlane ? spec.controlPlane.strategy : spec.pools.first { $0.name == machine.pool }?.update.strategy
+        guard strategy == .inPlace else { return "replace it: \(roll)" }
+        let group = isControlPlane ? "controlPlane" : "pools.\(machine.pool)"
+        return "allow its replacement: slipway set cluster \(name) \(group).update.strategy=replace; then: \(roll)"
+    }
+}

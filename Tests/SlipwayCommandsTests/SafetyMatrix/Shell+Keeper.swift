@@ -1,0 +1,22 @@
+import ClusterModel
+import SimulatedCloud
+import StateStore
+import TestSupport
+
+@testable import Operations
+
+extension Shell {
+    /// Runs the rounds of `slipway serve demo --yes` that fall into a quarter of an hour, which is enough to replace a hung worker.
+    func runKeeper() async -> Run {
+        let store = FileStateStore(root: "\(folder)/state", keyFile: KeyFile(path: "\(folder)/key"))
+        let keeper = Keeper(store: store, run: clock.context, acts: true, stop: Interrupt(), emit: { _ in }) { [world, clock] interrupt in
+            let infrastructure = Infrastructure(
+                cloud: world, hosts: world, assets: { _, _ in world.assets }, connect: { world.connect($0) })
+            let context = OperationContext(run: clock.context, store: store, infrastructure: { _ in infrastructure }, interrupt: interrupt)
+            return Keeper.Ways(context) {}
+        }
+        let cluster = KeptCluster("demo", by: keeper)
+        for _ in 0..<15 where await cluster.round() { try? await clock.context.sleep(.seconds(60)) }
+        return Run(code: 0, output: "", messages: cluster.status.detail)
+    }
+}
