@@ -51,6 +51,9 @@ struct Stage: Sendable {
                 clock: clock)
             if let before = scenario.before {
                 _ = try await CreateCluster(stage.context())(before, yes: true) { _ in }
+                stage.world.with { contents in
+                    for uid in contents.networks.keys { contents.networks[uid]?.deploy("web", replicas: 2) }
+                }
             }
             if case .restore(let lost) = scenario.wish {
                 _ = try await BackupCluster(stage.context())(scenario.wanted.name)

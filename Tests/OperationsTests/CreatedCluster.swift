@@ -17,6 +17,7 @@ struct CreatedCluster: Sendable {
         made = Task {
             try await Bench.with(world: SimulatedWorld(provider: provider, isIsolated: true, versions: versions)) { bench in
                 _ = try await bench.create(cluster)
+                bench.world.network(try await bench.uid) { $0.deploy("shop", replicas: 2) }
                 try await change(bench)
                 return (world: SimulatedWorld(copying: bench.world), files: try FolderCopy(of: bench.folder))
             }

@@ -95,7 +95,8 @@ import Testing
     @Test func aHungWorkerThatComesBackDuringThePassIsDrained() async throws {
         try await withCluster { bench throws in
             let keeper = bench.keeper()
-            bench.world.network(try await bench.uid) { $0.deploy("web", replicas: 3) }
+            bench.world.network(try await bench.uid) { $0.deploy("web", replicas: 1) }
+            let pods = bench.world.with { $0.networks.values.flatMap(\.pods) }.count { $0.node == Bench.worker }
             bench.freeze(Bench.worker)
             bench.world.fail { [world = bench.world] what, _ in
                 guard what.hasPrefix("createMachine") else { return nil }
@@ -103,7 +104,7 @@ import Testing
                 return nil
             }
             #expect(try await bench.turn(keeper, times: 2, after: 600) == .watching, "\(keeper.status.detail)")
-            #expect(bench.world.changes.all("api evict").count == 1)
+            #expect(pods > 0 && bench.world.changes.all("api evict").count == pods)
             #expect(try await bench.validate() == [:])
         }
     }

@@ -203,7 +203,7 @@ import Testing
             _ = try await restore(bench)
             let network = try #require(bench.world.with { $0.networks[uid] })
             #expect(!network.nodes.contains { $0.name == Bench.worker } && !network.pods.contains { $0.node == Bench.worker })
-            #expect(network.pods.count == 2)
+            #expect(network.pods.count { $0.labels["app"] == "web" } == 2)
         }
     }
 

@@ -20,7 +20,10 @@ import Testing
     }
 
     private static let made = CreatedCluster(spec()) { bench in
-        bench.world.network(try await bench.uid) { $0.deploy("web", replicas: 6, minAvailable: 5) }
+        bench.world.network(try await bench.uid) { network in
+            network.pods = []
+            network.deploy("web", replicas: 6, minAvailable: 5)
+        }
     }
 
     private func withCluster<Result>(_ body: (Bench) async throws -> Result) async throws -> Result { try await Self.made.copy(body) }

@@ -84,6 +84,26 @@ import Testing
         }
     }
 
+    @Test func secretsAreRewrittenAfterAnInterruptedRollOfAll() async throws {
+        try await Self.made.copy { bench in
+            let secret: JSONValue = ["kind": "Secret", "metadata": ["name": "db", "namespace": "default"]]
+            bench.world.network(try await bench.uid) { $0.objects["Secret/default/db"] = secret }
+            func fail(at call: String) {
+                bench.world.fail { what, _ in what.hasPrefix(call) ? SlipwayError(.failed, doing: what, cause: "killed") : nil }
+            }
+            fail(at: "api rewrite")
+            await #expect(throws: (any Error).self) { try await rotate(bench, [.encryptionKey, .serviceAccountKey]) }
+            fail(at: "createMachine")
+            await #expect(throws: (any Error).self) {
+                try await RollCluster(bench.context)("demo", options: RollCluster.Options(selection: .all), yes: true) { _ in }
+            }
+            try #require(try await bench.state().rolling != nil && bench.world.changes.all("api rewrite").isEmpty)
+            bench.world.fail(nil)
+            _ = try await rotate(bench)
+            #expect(bench.world.changes.all("api rewrite") == ["api rewrite /api/v1/namespaces/default/secrets/db"])
+        }
+    }
+
     @Test func aLoginKeyReplacesNoMachineAndRestartsNothing() async throws {
         try await Self.made.copy { bench in
             let machines = bench.world.with { Set($0.machines.keys) }

@@ -1,0 +1,34 @@
+import ClusterModel
+import Operations
+import SimulatedCloud
+import StateStore
+import TestSupport
+import Testing
+
+@Suite struct PreviewedCreateTests {
+    /// A later update builds what the preview stores.
+    @Test func anUnreachableAssetSourceDropsNoAddOn() async throws {
+        try await Bench.with(world: SimulatedWorld()) { bench in
+            let context = OperationContext(
+                run: bench.clock.context, store: bench.store,
+                infrastructure: { [world = bench.world] _ in
+                    Infrastructure(cloud: world, hosts: world, assets: { _, _ in UnreachableSource() }, connect: { world.connect($0) })
+                })
+            _ = try await CreateCluster(context)(Fixtures.cluster(), yes: false) { _ in }
+            #expect(try await bench.update().plan.targets(of: .applyAddon).contains(AddonSpec.dns))
+        }
+    }
+}
+
+private struct UnreachableSource: AssetSource {
+    let name = "unreachable"
+    private let error = SlipwayError(.unreachable, doing: "asking the asset source", cause: "no answer")
+
+    func newestVersion() async throws -> KubernetesVersion { throw error }
+    func newestVersion(ofMinor minor: Int) async throws -> KubernetesVersion? { throw error }
+    func versions(for release: KubernetesVersion) async throws -> MirrorVersions? { nil }
+    func binary(_ binary: NodeBinary) async throws -> AssetFile { throw error }
+    func pauseImage(named name: String, for version: KubernetesVersion) async throws -> AssetFile { throw error }
+    func has(_ image: ContainerImage) async throws -> Bool { throw error }
+    func image(_ image: ContainerImage) async throws -> AssetFile { throw error }
+}
