@@ -15,9 +15,11 @@ enum MachineHealth {
     /// Logins fail, and its node doesn't serve.
     case hung
 
-    init(record: MachineRecord?, host: HostObservation?, node: NodeObservation?) {
+    init(role: MachineRole, record: MachineRecord?, host: HostObservation?, node: NodeObservation?) {
         let isAdmitted = node?.isAdmitted == true
-        let services = [NodeService.etcd, .apiserver].compactMap { host?.facts?.services[$0] }
+        // A worker's image may have an unused unit for etcd.
+        let required: [NodeService] = role == .controlPlane ? [.etcd, .apiserver] : []
+        let services = required.compactMap { host?.facts?.services[$0] }
         self =
             if record?.status != .running {
                 record?.status == .stopped ? .stopped : .absent
@@ -38,8 +40,10 @@ extension Observation {
     /// The machines that have served before and don't fully work now.
     public func brokenMachines(of state: ClusterState) -> Set<String> {
         let seen = ObservationIndex(self)
-        return Set(state.machines.keys).filter { name in
-            MachineHealth(record: seen.machines[name], host: hosts[name], node: seen.nodes[name]).isBroken(node: seen.nodes[name])
+        let broken = state.machines.filter { name, machine in
+            let node = seen.nodes[name]
+            return MachineHealth(role: machine.role, record: seen.machines[name], host: hosts[name], node: node).isBroken(node: node)
         }
+        return Set(broken.map(\.key))
     }
 }

@@ -15,7 +15,7 @@ struct MachineSituation {
         entry = input.state.machines[design.name]
         record = input.seen.machines[design.name]
         node = input.seen.nodes[design.name]
-        health = MachineHealth(record: record, host: input.observation.hosts[design.name], node: node)
+        health = MachineHealth(role: design.role, record: record, host: input.observation.hosts[design.name], node: node)
         switch input.observation.hosts[design.name] {
         case .reached(let facts): self.facts = facts
         case .unreachable(let reason): unreachable = reason
