@@ -59,10 +59,12 @@ extension ClusterDriver {
             return nil
         }
         guard enough == nil else { return }
+        let down = await watch.unavailable(among: state.machines.values.filter { $0.pool == pool }.map(\.name).sorted())
+        let named = down.isEmpty ? "them" : down.prefix(5).joined(separator: ", ") + (down.count > 5 ? " and others" : "")
         throw SlipwayError(
             .refused, doing: "taking the node out of service",
             cause: "fewer than \(least) other nodes of pool '\(pool)' are ready to take pods",
-            hint: "fix them first: slipway validate cluster \(state.name)")
+            hint: "fix \(named) first: slipway validate cluster \(state.name)")
     }
 
     // MARK: Drain
@@ -77,8 +79,11 @@ extension ClusterDriver {
             let targets = TargetWait(isUnbalanced ? cloud?.loadBalancerService : nil)
             try await targets.untilDraining(name, state: state, context: context)
             let moved = options.awaitsPods == true ? try await podsToMove(from: name, cluster: cluster, context: context) : []
-            if options.awaitsPodsOnReturn == true { try await prepareReturn(of: name, state: state, cluster: cluster, context: context) }
-            let outcome = try await drained(name, options, state: state, cluster: cluster, context: context)
+            var evicted = moved
+            if options.awaitsPodsOnReturn == true {
+                evicted = try await prepareReturn(of: name, state: state, cluster: cluster, context: context)
+            }
+            let outcome = try await drained(name, options, moving: evicted, state: state, cluster: cluster, context: context)
             try await waitForPods(moved, state: state, cluster: cluster, context: context)
             try await waitForVolumes(toLeave: name, cluster: cluster, context: context)
             try await targets.untilGone(name, state: state, context: context)
@@ -101,11 +106,12 @@ extension ClusterDriver {
     }
 
     private func drained(
-        _ name: String, _ options: DrainOptions, state: ClusterState, cluster: any ClusterAccess, context: StepContext
+        _ name: String, _ options: DrainOptions, moving: [MovedPods], state: ClusterState, cluster: any ClusterAccess, context: StepContext
     ) async throws -> StepOutcome {
         let lines = ProgressOnChange(context.progress)
         var drain = Drain(options: options, start: context.run.now())
         var lastAnswer = context.run.now()
+        var lastPods: LastPods?
         while true {
             do {
                 let look = try await RunContext.waiting { () -> Look? in
@@ -119,6 +125,8 @@ extension ClusterDriver {
                 case .done: return .changed
                 case .wait: break
                 case .evict(let due):
+                    lastPods = lastPods ?? LastPods(moved: moving, pods: look.pods, drainTimeout: options.timeout, start: lastAnswer)
+                    let due = try await lastPods?.evictable(among: due, cluster: cluster, now: lastAnswer) ?? due
                     for (pod, answer) in try await evict(due, cluster: cluster) { drain.answered(pod, answer, now: context.run.now()) }
                 case .delete(let pods):
                     for pod in pods { context.progress("\(pod.title) can't be evicted: deleting it, because of --force-drain") }

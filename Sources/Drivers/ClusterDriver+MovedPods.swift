@@ -43,13 +43,13 @@ extension ClusterDriver {
     }
 
     /// Before the drain of a change in place: waits for the pods that an interrupted run didn't wait for, and notes this node's own.
-    func prepareReturn(of node: String, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
+    func prepareReturn(of node: String, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws -> [MovedPods] {
         for other in await watch.returned.sorted() where other != node {
             guard await !returning.contains(other) else { continue }
             try await waitForReturn(of: other, state: state, cluster: cluster, context: context)
         }
         await returning.insert(node)
-        _ = try await notePods(on: node, in: MovedPods.returningAnnotation, cluster: cluster, context: context) {
+        return try await notePods(on: node, in: MovedPods.returningAnnotation, cluster: cluster, context: context) {
             NodePatch.returning($0, pods: $1)
         }
     }

@@ -40,6 +40,8 @@ actor NodeWatch {
         return nodes.count - 1 - cordoned.count(where: nodes.contains)
     }
 
+    func unavailable(among names: [String]) -> [String] { names.filter { name in !available.values.contains { $0.contains(name) } } }
+
     func hasBalancedNode(besides name: String) -> Bool { balanced.contains { $0 != name && !cordoned.contains($0) } }
 
     func balancedNodes(besides name: String) -> [String] { balanced.subtracting(cordoned).filter { $0 != name }.sorted() }

@@ -34,7 +34,25 @@ import Testing
                 _ = try await RollCluster(context)("demo", spec: Self.cluster("local.medium", strategy: .inPlace), yes: true) { _ in }
             }
             #expect(failure?.report.errors.map(\.cause) == ["fewer than 4 other nodes of pool 'nodes' are ready to take pods"])
+            #expect(failure?.report.errors.map(\.hint) == ["fix demo-nodes-a-5 first: slipway validate cluster demo"])
             #expect(bench.world.changes.all("resizeMachine").count == 1)
+        }
+    }
+
+    @Test(arguments: [UpdateStrategy.replace, .inPlace])
+    func anApplicationOnOneNodeKeepsAReadyPod(_ strategy: UpdateStrategy) async throws {
+        try await Self.created.copy { bench in
+            bench.world.network(try await bench.uid) { network in
+                for index in network.pods.indices { network.pods[index].node = Bench.worker }
+            }
+            bench.world.fail { [world = bench.world] call, isDone in
+                if isDone, call.hasPrefix("api evict") {
+                    #expect(world.with { $0.networks.values.flatMap(\.pods) }.contains { $0.isReady })
+                }
+                return nil
+            }
+            try await roll(bench, strategy)
+            #expect(bench.world.changes.all("api evict").count >= 2)
         }
     }
 
