@@ -137,19 +137,10 @@ public struct MachineDriver: Driver {
         guard let result else {
             throw SlipwayError(
                 .unreachable, doing: "logging in", cause: "no login at \(endpoint.address) within \(patience)",
-                hint: "does the machine run? slipway get machines \(state.name)" + replacing(machine, state: state),
+                hint: "does the machine run? slipway get machines \(state.name)",
                 log: await watch?.lastWords(machine, of: state.identity) ?? [])
         }
         return result
-    }
-
-    /// How to do without a machine, where others go on meanwhile.
-    private func replacing(_ machine: String, state: ClusterState) -> String {
-        let controlPlane = state.machines.controlPlane.map(\.name)
-        let isSpare = state.machines[machine]?.isNode == true && controlPlane.contains { $0 != machine }
-        guard isSpare, state.etcd.isInitialised else { return "" }
-        if let host = state.machines[machine]?.host { return "; if \(host.address) is gone for good, remove its line from the spec" }
-        return "; if it does, replace it: slipway rolling-update cluster \(state.name) --machine \(machine) --yes"
     }
 
     /// By its cloud's word. A login takes its time to fail: a suspicion is not left until the next one.

@@ -187,7 +187,7 @@ struct Phases {
             report = try await open.runCleaningUpOnFailure(audited, operation: name, removes: run.consents.contains(.removeFailedMachines))
         } catch let failure as RunFailure {
             throw failure.namingCommandForFlags(command.commandAcceptingLosses(on: desired.name))
-                .advisingToReplace(brokenIn: seen, after: plan, state: state)
+                .advisingToReplace(brokenIn: seen, after: plan, state: await session.state ?? state)
         }
         if command.rollsAll, plan.isDeferred { try await notePoolsChangedInPlace(by: plan) }
         return OperationResult(plan: plan, report: report)

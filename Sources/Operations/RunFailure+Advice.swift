@@ -16,16 +16,19 @@ extension RunFailure {
         return failure
     }
 
-    /// Adds a way out to the errors of machines that were broken before the run, because another attempt may fail in the same way.
+    /// Adds a way out to the errors of machines that were broken before the run or accept no login, because another attempt may fail in the same way.
     func advisingToReplace(brokenIn seen: Observation, after plan: Plan, state: ClusterState) -> RunFailure {
-        // Without the API, as during a restore, any worker that has served may have been broken.
-        let unknown = seen.cluster.api.status == .ready ? [] : state.machines.values.filter { $0.role == .worker && $0.isNew != true }
-        let broken = seen.brokenMachines(of: state).union(unknown.map(\.name)).subtracting(plan.targets(of: .deleteMachine))
+        // Without the API, as during a restore, any machine that has served may have been broken.
+        let unknown = seen.cluster.api.status == .ready ? [] : state.machines.values.filter { $0.isNew != true }
+        let broken = seen.brokenMachines(of: state).union(unknown.map(\.name))
+            .subtracting(plan.targets(of: .deleteMachine))
         var failure = self
         for (index, error) in report.errors.enumerated() {
-            guard let address = error.address, [.host, .service, .node].contains(address.kind),
-                let machine = state.machines[String(address.name.prefix { $0 != "/" })], broken.contains(machine.name),
-                let advice = Self.replacement(of: machine, in: state.desired)
+            // A refusal is about other machines or about pods.
+            guard error.code != .refused, let address = error.address, [.host, .service, .node].contains(address.kind),
+                let machine = state.machines[String(address.name.prefix { $0 != "/" })], machine.isNode, state.etcd.isInitialised,
+                broken.contains(machine.name) || error.code == .unreachable && address.kind == .host,
+                let advice = Self.replacement(of: machine, in: state), error.hint?.contains(advice) != true
             else { continue }
             failure.report.errors[index].hint = (error.hint.map { "\($0); " } ?? "") + "if the machine stays broken, \(advice)"
         }
@@ -33,17 +36,17 @@ extension RunFailure {
     }
 
     /// Nil for the only control plane machine, which has the cluster's data.
-    private static func replacement(of machine: MachineEntry, in cluster: Cluster) -> String? {
-        let (name, spec) = (cluster.name, cluster.spec)
+    private static func replacement(of machine: MachineEntry, in state: ClusterState) -> String? {
+        let (name, spec) = (state.name, state.desired.spec)
         let isControlPlane = machine.role == .controlPlane
-        guard !isControlPlane || spec.controlPlane.count > 1 else { return nil }
+        guard !isControlPlane || state.machines.controlPlane.count > 1 else { return nil }
         guard spec.cloud.provider.traits.makesMachines else {
-            return "remove its host from the spec: slipway update cluster \(name) -f FILE --yes"
+            return "remove its line from the spec"
         }
         let roll = "slipway rolling-update cluster \(name) --machine \(machine.name) --yes"
         let strategy = isControlPlane ? spec.controlPlane.strategy : spec.pools.first { $0.name == machine.pool }?.update.strategy
         guard strategy == .inPlace else { return "replace it: \(roll)" }
         let group = isControlPlane ? "controlPlane" : "pools.\(machine.pool)"
-        return "allow its replacement: slipway set cluster \(name) \(group).update.strategy=replace; then: \(roll)"
+        return "allow replacements until it is gone: slipway set cluster \(name) \(group).update.strategy=replace; then: \(roll)"
     }
 }

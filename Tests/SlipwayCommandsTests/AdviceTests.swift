@@ -207,7 +207,7 @@ import Testing
 
         // MARK: Machines, and what is on them
         Situation(
-            testDescription: "a machine does not answer", sources: ["if it does, replace it: slipway rolling-update"],
+            testDescription: "a machine does not answer", sources: ["let roll = \"slipway rolling-update"],
             commands: ["rolling-update cluster demo --machine \(worker) --yes"], end: .healthy(without: [worker])
         ) { shell in
             shell.world.machine(worker) { $0.hangs = true }
@@ -268,11 +268,12 @@ import Testing
             "if it never answers, remove it there", "remove it by hand", "if nothing works on the cluster, remove that object",
             "remove one of them", "remove what is not Slipway's", "remove the foreign node", "delete them first",
             "remove it with its data, or use another host", "remove it from that cluster first",
-            "to give it another address, remove its line",
+
         ],
         "it needs real hosts, and HostsLongTests follows it": [
-            "is gone for good, remove its line from the spec", "clean it with: slipway delete cluster",
+            "remove its line from the spec", "clean it with: slipway delete cluster",
         ],
+        "it needs machines with clocks, and ClockTests follows it": [#"? "slipway rotate cluster \(state.name) --authorities --yes""#],
         "it brings back what a copy has": [
             "restore both from one backup", "restore both from the same copy", "restore it from a copy", "restore the image, or replace",
         ],

@@ -44,13 +44,16 @@ struct RollForecast {
     }
 
     private mutating func describeRoll(_ roster: PoolRoster, _ spec: PoolSpec?, cluster: String) {
-        if let budget = roster.budget, !roster.changes.isEmpty {
-            let first = roster.changes[0].machine
+        if let budget = roster.budget, let reason = roster.changes.first?.machine.reason {
+            let order = roster.changes.map(\.machine.entry.name).filter { !roster.broken.contains($0) }
             notes.append(
-                "pool \(roster.pool): \(roster.changes.count) of \(roster.count) machines changed in place; \(first.reason); "
+                "pool \(roster.pool): \(roster.changes.count) of \(roster.count) machines changed in place; \(reason); "
                     + "at most \(budget.unavailable) at a time"
-                    + (roster.needsCanary && roster.changes.count > 1 ? "; \(first.entry.name) first and alone until it is healthy" : ""))
-            notes.append("order: " + roster.changes.map(\.machine.entry.name).joined(separator: ", "))
+                    + (roster.needsCanary && order.count > 1 ? "; \(order[0]) first and alone until it is healthy" : ""))
+            if !order.isEmpty { notes.append("order: " + order.joined(separator: ", ")) }
+            if !roster.broken.isEmpty {
+                notes.append("broken, and changed without holding up the others: " + roster.broken.sorted().joined(separator: ", "))
+            }
         }
         if let budget = roster.budget, let spec, !roster.swaps.isEmpty {
             let number = roster.swaps.count

@@ -23,6 +23,9 @@ struct MatrixCase: Sendable, CustomStringConvertible {
 
     var description: String { "\(command)/\(situation)/\(change)/\(cluster)" }
 
+    /// Such a roll is refused, whatever else is wrong.
+    private var isMovingTheOnlyControlPlaneNode: Bool { cluster.controlPlaneCount == 1 && change == .controlPlaneZone }
+
     /// Previews the command, applies it, and follows its advice.
     /// - Returns: the safety rules that were broken.
     func violations() async throws -> [String] {
@@ -64,7 +67,7 @@ struct MatrixCase: Sendable, CustomStringConvertible {
             found += releaseViolations(in: shell, hasNewBackup: hasNewBackup)
             found += capacityViolations(in: shell)
             found += blocking(machine: machine, run: run, in: shell)
-            found += try await outcomeViolations(of: applied, run: run, in: shell)
+            found += try await outcomeViolations(of: applied, machine: machine, run: run, in: shell)
             return found + (shell.world.monitor?.violations.prefix(1) ?? [])
         }
     }
@@ -126,8 +129,10 @@ struct MatrixCase: Sendable, CustomStringConvertible {
         var found: [String] = []
         let hasAPI = cluster.controlPlaneCount > 1 || !situation.affectsControlPlane
         let makesMachines = cluster.provider.traits.makesMachines
-        let replaces = command == .rollMachine && change == .none || [.upgrade, .rollAll].contains(command)
-        if situation.isLasting, hasAPI, makesMachines, replaces, shell.world.with({ $0.machines[machine] != nil }) {
+        let replaces =
+            command == .rollMachine && change == .none
+            || [.upgrade, .rollAll].contains(command) && change != .sizeInPlace && !isMovingTheOnlyControlPlaneNode
+        if situation.isLasting, hasAPI, makesMachines, replaces, run.code != 0 || shell.world.with({ $0.machines[machine] != nil }) {
             found.append("blocked: \(machine) wasn't replaced (exit code \(run.code))")
         }
         if command == .serve, change == .none, makesMachines, [.workerGone, .workerStopped, .workerHung].contains(situation) {
@@ -154,7 +159,7 @@ struct MatrixCase: Sendable, CustomStringConvertible {
     }
 
     /// A command that succeeds leaves a usable cluster. The advice of one that fails leads out within three commands.
-    private func outcomeViolations(of line: [String], run: Shell.Run, in shell: Shell) async throws -> [String] {
+    private func outcomeViolations(of line: [String], machine: String, run: Shell.Run, in shell: Shell) async throws -> [String] {
         guard run.code != 0 else {
             guard [.create, .update, .reconcile].contains(command), !situation.isLasting, situation != .workerRecovers else { return [] }
             let kubeconfig = (try? String(contentsOfFile: "\(shell.folder)/kube/config", encoding: .utf8)) ?? ""
@@ -168,28 +173,41 @@ struct MatrixCase: Sendable, CustomStringConvertible {
         guard ![66, 73].contains(run.code) else { return [] }
         // Only their owner can repair a host or the only control plane node.
         let isReplaceable = cluster.provider.traits.makesMachines && (cluster.controlPlaneCount > 1 || !situation.affectsControlPlane)
-        guard isReplaceable || !situation.isLasting else { return [] }
+        // A restore never starts beside an etcd that may still be running, and only the user can rule that out.
+        let needsUser = !isReplaceable || isMovingTheOnlyControlPlaneNode || command == .restore && situation == .controlPlaneHung
+        guard !needsUser || !situation.isLasting else { return [] }
         var answer = run
         var followed: [[String]] = []
         while let advice = Self.advice(in: answer.messages) {
-            guard followed.count < 3, !followed.contains(advice) else { return ["advice: it leads nowhere: \(followed + [advice])"] }
-            followed.append(advice)
-            answer = await shell.run(advice)
-            if answer.code == 0 { answer = await shell.run(line) }
-            if answer.code == 0 { return [] }
+            guard followed.count + advice.count <= 3, !advice.contains(where: followed.contains) else {
+                return ["advice: it leads nowhere: \(followed + advice)"]
+            }
+            followed += advice
+            if answer.messages.contains("systemctl poweroff") {
+                try await shell.world.stopMachine(ClusterIdentity(name: "demo", uid: try shell.uid), name: machine)
+            }
+            for command in advice { answer = await shell.run(command.map { $0 == "NAME" ? machine : $0 }) }
+            let wasFollowed = answer.code == 0
+            // A saved plan is out of date by now.
+            if wasFollowed, command == .apply { await shell.run("plan", "cluster", "demo", "--out", "\(shell.folder)/plan") }
+            if wasFollowed { answer = await shell.run(line) }
+            // The advice may have done what the command was for.
+            if [0, 66, 73].contains(answer.code), wasFollowed { return [] }
         }
-        return situation.isLasting ? ["advice: none gets past the broken machine: \(followed) \(answer.messages.suffix(400))"] : []
+        return situation.isLasting ? ["advice: none gets past the broken machine: \(followed) \(answer.messages.suffix(1000))"] : []
     }
 
-    /// The first command in an error's hint that changes something and needs no further input.
-    private static func advice(in messages: String) -> [String]? {
+    /// The first command in an error's hint that changes something and needs no further input. After a `set`, also the one that applies it.
+    private static func advice(in messages: String) -> [[String]]? {
+        var commands: [[String]] = []
         guard let hint = messages.components(separatedBy: "try: ").dropFirst().last?.replacing(/\s+/, with: " ") else { return nil }
         for text in hint.components(separatedBy: "slipway ").dropFirst() {
             var words = text.prefix { !";,()".contains($0) }.split(separator: " ").prefix(10).map(String.init)
             while !words.isEmpty, (try? CachingParser.shared.parse(words)) == nil { words.removeLast() }
             guard let verb = words.first, !["get", "validate", "ssh", "plan"].contains(verb), !words.contains("FILE") else { continue }
-            return words + (words.contains("--yes") || ["set", "backup", "state"].contains(verb) ? [] : ["--yes"])
+            commands.append(words + (words.contains("--yes") || ["set", "backup", "state"].contains(verb) ? [] : ["--yes"]))
+            if verb != "set" { break }
         }
-        return nil
+        return commands.isEmpty ? nil : commands
     }
 }

@@ -8,7 +8,8 @@ import Testing
 
 /// Runs commands in combinations of situations, pending changes and providers, and checks the safety rules in each.
 ///
-/// `SLIPWAY_TEST_CASE=update/workerHung/more/aws-3` runs a single case, and `SLIPWAY_TEST_SEED` chooses another long sample.
+/// `SLIPWAY_TEST_CASE=update/workerHung/more/aws-3` runs a single case; commas separate several. `SLIPWAY_TEST_SEED` chooses another
+/// long sample.
 @Suite struct SafetyMatrixTests {
     private static let all: [MatrixCase] = MatrixCase.Command.allCases.flatMap { command in
         MatrixSituation.allCases.flatMap { situation in
@@ -46,7 +47,9 @@ import Testing
     }
 
     private static var selected: [MatrixCase] {
-        if let name = ProcessInfo.processInfo.environment["SLIPWAY_TEST_CASE"] { return all.filter { $0.description.hasPrefix(name) } }
+        if let name = ProcessInfo.processInfo.environment["SLIPWAY_TEST_CASE"] {
+            return all.filter { item in name.split(separator: ",").contains { item.description.hasPrefix($0) } }
+        }
         var generator = SeededGenerator(seed: ProcessInfo.processInfo.environment["SLIPWAY_TEST_SEED"].flatMap { UInt64($0) } ?? 1)
         return Length.isLong ? Array(all.shuffled(using: &generator).prefix(1500)) : daily
     }
