@@ -13,6 +13,17 @@ public struct ValidateCluster: Sendable {
 
     /// - Throws: `.notFound` when the store does not know the cluster; what the cloud throws when it cannot be asked.
     public func callAsFunction(_ name: String, spec: Cluster? = nil) async throws -> ValidationReport {
+        try await inspect(name, spec: spec).report
+    }
+
+    /// A report, and the data that it was made from.
+    public struct Inspection: Sendable {
+        public var report: ValidationReport
+        public let state: ClusterState
+        public let observation: Observation
+    }
+
+    public func inspect(_ name: String, spec: Cluster? = nil) async throws -> Inspection {
         // A keeper's silence is measured at this time: the look at the cluster may take minutes.
         let asked = context.run.now()
         async let status = KeeperFiles(name, in: context.store).status(uid: nil)
@@ -34,7 +45,9 @@ public struct ValidateCluster: Sendable {
                 endOfCAs: CertificateRenewal.start(ofCAs: known?.latestCAStart, of: state, now: context.run.now())
                     ?? CertificateRenewal.end(ofCAs: known?.caExpiry, of: name, now: context.run.now()))
             let whole = try await older(than: observation, name, in: clients.infrastructure.cloud).map(report.led) ?? report
-            return whole.with(keeper, isExpected: state.desired.spec.keeper != nil, now: asked)
+            return Inspection(
+                report: whole.with(keeper, isExpected: state.desired.spec.keeper != nil, now: asked), state: state, observation: observation
+            )
         }
     }
 

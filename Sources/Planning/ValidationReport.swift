@@ -16,7 +16,17 @@ public struct ValidationReport: Codable, Sendable, Equatable {
         public var remedy: String
     }
 
+    /// Something that needs attention although the cluster works.
+    public struct Warning: Codable, Sendable, Equatable {
+        /// A stable name for scripts, such as `pending-roll` or `unfinished`.
+        public var name: String
+        public var address: String
+        public var cause: String
+        public var remedy: String
+    }
+
     public var cluster: String
     public var isHealthy: Bool
     public var conditions: [Condition]
+    public var warnings: [Warning] = []
 }
