@@ -43,6 +43,10 @@ for unit in kubelet k3s k3s-agent rke2-server rke2-agent k0scontroller k0sworker
     fi
 done
 [ -z "$(processes_in kubepods)" ] || echo 'foreign pods run on it'
+# With an old address on the bridge, no pod would get one.
+for link in cni0 slipway0; do
+    [ ! -e "/sys/class/net/$link" ] || echo "foreign the network link $link exists (ip link delete $link)"
+done
 # Prints a file that is a sign of another cluster. What an owner keeps beside a node's files stays when the host is given back, and must
 # not keep it from joining again.
 cluster_file() {

@@ -5,6 +5,11 @@
 set -eu
 link=slipway0
 
+# Hardening tools turn these off again. Writing ip_forward resets other settings, so it is written only if it differs.
+for setting in /proc/sys/net/ipv4/ip_forward /proc/sys/net/bridge/bridge-nf-call-iptables; do
+    [ ! -e $setting ] || [ "$(cat $setting)" = 1 ] || echo 1 >$setting
+done
+
 # VXLAN has no login, so its port is closed first. The table mangle comes before whatever the host's own firewall accepts. Pods would be
 # masqueraded as their host, so they may not send to that port either; and the host routes no neighbour to pods, but for Services.
 # The table filter only lets pods' packets past the host's own firewall.

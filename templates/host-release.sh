@@ -97,7 +97,7 @@ remove_cgroups() {
 is_node_data() {
     case $1 in
     *.slipway-new | */systemd/system/*.new | */systemd/system/*.wants/* | */slipway-keeper.conf* | */stamp-slipway-*) ;;
-    */logind.conf.d/99-kubelet.conf | */logind.conf.d/zz-slipway.conf) ;;
+    */logind.conf.d/99-kubelet.conf | */logind.conf.d/zz-slipway.conf | */sysctl.d/zz-slipway.conf*) ;;
     */containerd/io.containerd.* | */containerd/tmpmounts | */containerd/containerd.sock*) ;;
     */kubelet/pods | */kubelet/plugins | */kubelet/plugins_registry | */kubelet/pod-resources | */kubelet/device-plugins) ;;
     */kubelet/pki | */kubelet/checkpoints | */kubelet/*_state | */kubelet/image_manager | */kubelet/config.json) ;;

@@ -7,6 +7,9 @@ struct NodeFootprint {
         "slipway-pod-tunnel.timer", "slipway-pod-tunnel.service", "slipway-api-proxy.socket", "slipway-api-proxy.service",
     ]
 
+    /// The name sorts after the host's own files, so its values win.
+    static let kernelSettings = "/etc/sysctl.d/zz-slipway.conf"
+
     /// Folders that others use, too. They go if they were not there before, and are empty.
     static let parents = [
         "/etc/systemd/logind.conf.d", "\(NodePaths.units)/sockets.target.wants", "\(NodePaths.units)/timers.target.wants", "/usr/libexec",
@@ -36,7 +39,7 @@ struct NodeFootprint {
             "/opt/slipway", "/opt/cni", "/opt/containerd", "/usr/libexec/kubernetes", "/usr/local/bin/ctr", "/usr/local/bin/crictl",
             "/var/lib/kubelet", "/var/lib/containerd", "/var/lib/cni", "/var/lib/dockershim", "/var/log/pods", "/var/log/containers",
             "/run/containerd", "/run/nri", "/run/kubernetes", "/run/slipway/containerd.toml", "/run/slipway/resolv.conf",
-            "/run/slipway/egress", "/run/slipway/incoming.*", "/etc/systemd/logind.conf.d/zz-slipway.conf",
+            "/run/slipway/egress", "/run/slipway/incoming.*", "/etc/systemd/logind.conf.d/zz-slipway.conf", "\(Self.kernelSettings)*",
         ]
         let controlPlane = [
             "/usr/local/bin/etcdctl", "/usr/local/bin/etcdutl", NodePaths.etcdData, "/var/lib/slipway/etcd-*",

@@ -20,11 +20,15 @@ struct PeerTable: Sendable {
         text = members.sorted { $0.design.podCIDR.base < $1.design.podCIDR.base }.compactMap { member in
             member.address.map { "\(member.design.podCIDR) \($0) \(member.design.role.rawValue)" }
         }.joined(separator: "\n")
-        shared = Self.digest([text] + (Self.tunnelFiles + Self.proxyFiles).map(\.text))
+        shared = Self.digest([text] + ([Self.kernelSettings] + Self.tunnelFiles + Self.proxyFiles).map(\.text))
     }
 
     private typealias File = (path: String, mode: String, text: String)
 
+    /// Keeps a restart of systemd-sysctl from cutting off the pods. The dash ignores a setting whose module isn't loaded.
+    private static let kernelSettings: File = (
+        NodeFootprint.kernelSettings, "644", "net.ipv4.ip_forward = 1\n-net.bridge.bridge-nf-call-iptables = 1"
+    )
     private static let tunnelFiles: [File] = [
         ("\(NodePaths.scripts)/slipway-pod-tunnel", "755", HostTemplates.tunnelScript),
         ("\(NodePaths.units)/slipway-pod-tunnel.service", "644", HostTemplates.tunnelUnit),
@@ -59,7 +63,7 @@ struct PeerTable: Sendable {
         let hasTunnel = inventory.network.connectsPods
         let hasProxy = member.design.role == .worker
         let files: [File] =
-            [("\(Self.folder)/peers", "644", text), ("\(Self.folder)/settings", "644", settings(of: member))]
+            [("\(Self.folder)/peers", "644", text), ("\(Self.folder)/settings", "644", settings(of: member)), Self.kernelSettings]
             + (hasTunnel ? Self.tunnelFiles : []) + (hasProxy ? Self.proxyFiles : [])
         let lasting = (hasTunnel ? ["slipway-pod-tunnel.timer"] : []) + (hasProxy ? ["slipway-api-proxy.socket"] : [])
         // Without a digest an earlier run has ended early, and systemd may not have read the units.
