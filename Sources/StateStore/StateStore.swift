@@ -62,6 +62,12 @@ public protocol StateStore: Sendable {
 
     /// The events of one run, as far as they were written. Throws `.notFound` when there is no such run.
     func runEvents(_ cluster: String, run: String) async throws -> [RunEvent]
+
+    /// The first and last event of a run, at a cost that doesn't grow with its log. Throws as `runEvents` does.
+    func runExcerpt(_ cluster: String, run: String) async throws -> RunExcerpt
+
+    /// Who holds the cluster's lock. Nil if it is free, or if its holder has died. Never waits for the lock.
+    func lockHolder(_ cluster: String) async throws -> LockInfo?
 }
 
 /// A lock that was removed.
@@ -90,6 +96,13 @@ public struct KeptState: Sendable, Equatable {
 
 extension StateStore {
     public func id() async throws -> String? { nil }
+
+    public func runExcerpt(_ cluster: String, run: String) async throws -> RunExcerpt {
+        let events = try await runEvents(cluster, run: run)
+        return RunExcerpt(first: events.first, last: events.last)
+    }
+
+    public func lockHolder(_ cluster: String) async throws -> LockInfo? { nil }
 
     public func resealSecrets(_ sealed: [UInt8], cluster: String) async throws -> (sealed: [UInt8], key: KeyUse) {
         throw SlipwayError(.failed, at: Address(.secrets, cluster), doing: "re-encrypting the secrets", cause: "this store has no key")

@@ -46,6 +46,18 @@ final class FileLock: Sendable {
         return try? StateCoding.decode(LockInfo.self, bytes)
     }
 
+    /// Nil if the lock is free, even if a killed process has left its owner's note behind.
+    static func holder(_ folder: ClusterFolder, _ files: FileSystem) throws -> LockInfo? {
+        guard let owner = readOwner(folder, files), !owner.isOfDeadProcess, let file = try files.open(folder.lock, O_RDONLY) else {
+            return nil
+        }
+        // Only the kernel knows about another host's process, or one whose id was reused. The probe fails while the lock is held, so
+        // it never gets in the way of a holder.
+        guard flock(file.number, LOCK_SH | LOCK_NB) == 0 else { return owner }
+        file.unlock()
+        return nil
+    }
+
     /// Other references to the open file do not keep it locked.
     func unlock() {
         // As much as there is, root's own part of the disk included: the next run may be the delete.

@@ -11,19 +11,22 @@ public final class FileRunLog: RunLog {
     private let files: FileSystem
     private let queue = DispatchQueue(label: "slipway.state.runlog")
     private let failure = Mutex<SlipwayError?>(nil)
+    /// Nil once the first line has it.
+    private let owner: Mutex<RunOwner?>
 
-    init(path: String, _ files: FileSystem) throws {
+    init(path: String, owner: RunOwner, _ files: FileSystem) throws {
         guard let file = try files.open(path, O_WRONLY | O_CREAT | O_APPEND) else {
             throw SlipwayError(.failed, doing: "creating the run's log \(path)", cause: "its folder was removed")
         }
         self.path = path
         self.file = file
         self.files = files
+        self.owner = Mutex(owner)
     }
 
     public func append(_ event: RunEvent) {
         queue.async { [self] in
-            attempt { try files.write(StateCoding.line(of: event), to: file, path) }
+            attempt { try files.write(StateCoding.line(of: event, owner: owner.withLock { $0.take() }), to: file, path) }
         }
     }
 

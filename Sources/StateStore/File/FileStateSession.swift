@@ -149,7 +149,7 @@ public actor FileStateSession: StateSession {
         let isKeepers = id.hasSuffix("-serve")
         let logs = try files.list(folder.runs).filter { $0.hasSuffix(".jsonl") && $0.hasSuffix("-serve.jsonl") == isKeepers }
         for name in logs.dropLast(Self.keptLogs - 1) { try files.remove("\(folder.runs)/\(name)") }
-        return try FileRunLog(path: folder.run(id), files)
+        return try FileRunLog(path: folder.run(id), owner: RunOwner(owner), files)
     }
 
     /// How many runs of a cluster can be looked at.

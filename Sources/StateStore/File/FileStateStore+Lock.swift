@@ -28,6 +28,11 @@ extension FileStateStore {
         return session
     }
 
+    public func lockHolder(_ cluster: String) async throws -> LockInfo? {
+        let folder = try folder(cluster)
+        return try await BlockingWork.run { try FileLock.holder(folder, files) }
+    }
+
     private func waitForLock(
         _ folder: ClusterFolder, as owner: LockInfo, timeout: Duration, waiting: @Sendable (LockInfo?) -> Void
     ) async throws -> FileLock? {

@@ -93,12 +93,24 @@ public struct FileStateStore: StateStore {
         let folder = try folder(cluster)
         try FileName.check(run, "run")
         return try await BlockingWork.run {
-            guard let log = try files.read(folder.run(run)) else {
-                throw SlipwayError(
-                    .notFound, at: Address(.cluster, cluster), doing: "reading the log of run \(run)", cause: "there is no such run",
-                    hint: "slipway get runs \(cluster)")
-            }
+            guard let log = try files.read(folder.run(run)) else { throw SlipwayError.noSuchRun(run, of: cluster) }
             return StateCoding.events(in: log)
         }
+    }
+
+    public func runExcerpt(_ cluster: String, run: String) async throws -> RunExcerpt {
+        let folder = try folder(cluster)
+        try FileName.check(run, "run")
+        let (file, size) = try await BlockingWork.run {
+            guard let file = try files.open(folder.run(run), O_RDONLY) else { throw SlipwayError.noSuchRun(run, of: cluster) }
+            return (file, try files.status(of: file).size)
+        }
+        let log = RunExcerpt.Part(size: size) { offset, count in
+            try await BlockingWork.run {
+                _ = try SystemError.check(file.path) { lseek(file.number, offset, SEEK_SET) }
+                return try file.readAll(limit: count)
+            }
+        }
+        return try await RunExcerpt(head: log, tail: log)
     }
 }

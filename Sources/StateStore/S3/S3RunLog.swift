@@ -7,7 +7,7 @@ final class S3RunLog: RunLog {
     private let objects: any ObjectStore
     private let keys: ClusterKeys
     private let id: String
-    private let status = Mutex(Status())
+    private let status: Mutex<Status>
     private let queue = SerialQueue()
 
     /// After so many bytes, or so long after the first of them, a part is put.
@@ -19,18 +19,21 @@ final class S3RunLog: RunLog {
         var parts = 0
         var isWaiting = false
         var failure: SlipwayError?
+        /// Nil once the first line has it.
+        var owner: RunOwner?
     }
 
-    init(objects: any ObjectStore, keys: ClusterKeys, id: String) {
+    init(objects: any ObjectStore, keys: ClusterKeys, id: String, owner: RunOwner) {
         self.objects = objects
         self.keys = keys
         self.id = id
+        status = Mutex(Status(owner: owner))
     }
 
     func append(_ event: RunEvent) {
         let line: [UInt8]
         do {
-            line = try StateCoding.line(of: event)
+            line = try StateCoding.line(of: event, owner: status.withLock { $0.owner.take() })
         } catch {
             return status.withLock { $0.failure = $0.failure ?? SlipwayError(wrapping: error, doing: "writing the run's log") }
         }

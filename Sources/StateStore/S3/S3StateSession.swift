@@ -159,7 +159,7 @@ public actor S3StateSession: StateSession {
     public func runLog(_ id: String) async throws -> any RunLog {
         if case .released = phase { throw misuse("opening the log of run \(id)") }
         try FileName.check(id, "run")
-        let log = S3RunLog(objects: objects, keys: keys, id: id)
+        let log = S3RunLog(objects: objects, keys: keys, id: id, owner: RunOwner(owner))
         logs.append(log)
         return log
     }

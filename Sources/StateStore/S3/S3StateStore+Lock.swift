@@ -21,6 +21,21 @@ extension S3StateStore {
         return session
     }
 
+    public func lockHolder(_ cluster: String) async throws -> LockInfo? {
+        let keys = try keys(cluster)
+        guard let found = try await objects.get(keys.lock) else { return nil }
+        let document = try LockDocument(found.bytes, cluster: cluster, key: url(keys.lock))
+        return timeStillHeld(found, document, cluster: cluster) == nil ? nil : document.holder
+    }
+
+    /// Nil if the lock is free, has expired, or belongs to a dead process.
+    private func timeStillHeld(_ found: S3Object, _ document: LockDocument, cluster: String) -> Duration? {
+        guard document.status == .held, document.process?.isDead != true else { return nil }
+        let age: Duration = sightings.age(of: found.etag, cluster: cluster, now: clock())
+        let left: Duration = timeLeft(found, document) ?? Self.patience(.seconds(document.lease)) - age
+        return left > .zero ? left : nil
+    }
+
     private enum Attempt {
         case taken(Lease)
         case held(LockDocument, etag: String, endsIn: Duration?)
@@ -62,11 +77,7 @@ extension S3StateStore {
                 continue
             }
             let document = try LockDocument(found.bytes, cluster: cluster, key: url(keys.lock))
-            if document.status == .held, document.process?.isDead != true {
-                let age: Duration = sightings.age(of: found.etag, cluster: cluster, now: clock())
-                let left: Duration = timeLeft(found, document) ?? Self.patience(.seconds(document.lease)) - age
-                guard left <= .zero else { return .held(document, etag: found.etag, endsIn: left) }
-            }
+            if let left = timeStillHeld(found, document, cluster: cluster) { return .held(document, etag: found.etag, endsIn: left) }
             let mine = LockDocument(holder: owner, lease: lease).renewed(context)
             let sentAt = clock()
             guard let etag = try await objects.putOwn(keys.lock, mine.bytes(), if: .matches(etag: found.etag)) else {

@@ -121,14 +121,22 @@ public struct S3StateStore: StateStore {
     }
 
     public func runEvents(_ cluster: String, run: String) async throws -> [RunEvent] {
+        let parts = try await parts(ofRun: run, of: cluster).map(\.key)
+        guard !parts.isEmpty else { throw SlipwayError.noSuchRun(run, of: cluster) }
+        return StateCoding.events(in: try await objects.get(parts).flatMap { $0?.bytes ?? [] })
+    }
+
+    public func runExcerpt(_ cluster: String, run: String) async throws -> RunExcerpt {
+        let parts = try await parts(ofRun: run, of: cluster).map { entry in
+            RunExcerpt.Part(size: entry.size) { try await objects.get(entry.key, from: $0, count: $1) ?? [] }
+        }
+        guard let head = parts.first, let tail = parts.last else { throw SlipwayError.noSuchRun(run, of: cluster) }
+        return try await RunExcerpt(head: head, tail: tail)
+    }
+
+    private func parts(ofRun run: String, of cluster: String) async throws -> [S3Entry] {
         let keys = try keys(cluster)
         try FileName.check(run, "run")
-        let parts = try await objects.list(keys.run(run), delimiter: nil).entries.map(\.key).sorted()
-        guard !parts.isEmpty else {
-            throw SlipwayError(
-                .notFound, at: Address(.cluster, cluster), doing: "reading the log of run \(run)", cause: "there is no such run",
-                hint: "slipway get runs \(cluster)")
-        }
-        return StateCoding.events(in: try await objects.get(parts).flatMap { $0?.bytes ?? [] })
+        return try await objects.list(keys.run(run), delimiter: nil).entries.sorted { $0.key < $1.key }
     }
 }

@@ -21,3 +21,11 @@ extension SlipwayError {
                 + (backup.map { "; or copy \($0.place) (serial \($0.serial)) to \(place)" } ?? ""))
     }
 }
+
+extension SlipwayError {
+    static func noSuchRun(_ run: String, of cluster: String) -> SlipwayError {
+        SlipwayError(
+            .notFound, at: Address(.cluster, cluster), doing: "reading the log of run \(run)", cause: "there is no such run",
+            hint: "slipway get runs \(cluster)")
+    }
+}
