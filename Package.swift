@@ -49,8 +49,8 @@ let nodeTemplates = [
     "node-etcd.service", "node-fetch.sh", "node-hardening.conf", "node-host-key-activate.sh",
     "node-host-key-proof.sh", "node-host-key-stage.sh", "node-install.sh", "node-keeper.service", "node-keeper.sh",
     "node-kube-apiserver.service", "node-kube-proxy.service", "node-kubelet-prepare.sh", "node-kubelet-settings.sh", "node-kubelet.service",
-    "node-network-gate.sh", "node-observe.sh", "node-pod-bridge.service", "node-pod-bridge.sh", "node-required-programs.sh",
-    "node-spot-notice.service", "node-spot-notice.sh",
+    "node-network-gate.sh", "node-observe.sh", "node-pod-bridge.service", "node-pod-bridge.sh", "node-pod-probe.sh", "node-probe.sh",
+    "node-required-programs.sh", "node-spot-notice.service", "node-spot-notice.sh",
 ]
 
 /// Scripts and configuration of local machines, under `templates/`.

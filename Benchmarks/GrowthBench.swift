@@ -23,7 +23,10 @@ enum GrowthBench {
         }
     }
 
-    private static func life(workers: Int) async throws -> [(command: String, seconds: Double)] {
+    /// Runs `body` with an empty simulated cloud, a store, and the spec of a cluster with three control plane nodes.
+    static func withWorld<Result>(
+        workers: Int, _ body: (SimulatedWorld, OperationContext, Cluster) async throws -> Result
+    ) async throws -> Result {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-bench-\(UUID().uuidString)").path
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(atPath: folder) }
@@ -38,7 +41,18 @@ enum GrowthBench {
         cluster.spec.controlPlane.count = 3
         cluster.spec.network.podCIDR = Fixtures.cidr("10.128.0.0/12")
         cluster.spec.cloud.local = LocalCloudSpec(cidr: Fixtures.cidr("100.96.0.0/20"))
+        return try await body(world, context, cluster)
+    }
 
+    private static func life(workers: Int) async throws -> [(command: String, seconds: Double)] {
+        try await withWorld(workers: workers, measure)
+    }
+
+    private static func measure(
+        _ world: SimulatedWorld, _ context: OperationContext, _ cluster: Cluster
+    ) async throws -> [(command: String, seconds: Double)] {
+        var cluster = cluster
+        let workers = cluster.spec.pools[0].count
         let create = try await processorTime { _ = try await CreateCluster(context)(cluster, yes: true) { _ in } }
         world.with { contents in
             for uid in contents.networks.keys { contents.networks[uid]?.deploy("web", replicas: 10) }
@@ -54,7 +68,7 @@ enum GrowthBench {
         return [("create", create), ("roll", roll), ("delete", delete)]
     }
 
-    private static func processorTime(of work: () async throws -> Void) async rethrows -> Double {
+    static func processorTime(of work: () async throws -> Void) async rethrows -> Double {
         func used() -> Double {
             var time = timespec()
             clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &time)

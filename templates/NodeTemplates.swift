@@ -34,6 +34,8 @@ public enum NodeTemplates {
     public static var networkGateScript: String { text(PackageResources.node_network_gate_sh) }
     public static var observeScript: String { text(PackageResources.node_observe_sh) }
     public static var podBridgeUnit: String { text(PackageResources.node_pod_bridge_service) }
+    public static var probeScript: String { text(PackageResources.node_probe_sh) }
+    public static var podProbeScript: String { text(PackageResources.node_pod_probe_sh) }
     public static var podBridgeScript: String { text(PackageResources.node_pod_bridge_sh) }
     public static var requiredToolsScript: String { text(PackageResources.node_required_programs_sh) }
     public static var spotNoticeUnit: String { text(PackageResources.node_spot_notice_service) }

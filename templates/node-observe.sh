@@ -26,6 +26,11 @@ latest_start() {
         sed -n '$s/^\(..\)\(..\)\(..\)\(..\)\(..\)\(..\).*/20\1-\2-\3 \4:\5:\6/p'
 }
 now=$(date +%s)
+# The end of kubelet's certificate is its last date.
+end=$(sed -n '/^-----BEGIN CERTIFICATE-----$/,/^-----END CERTIFICATE-----$/{/^-/!p}' /var/lib/kubelet/pki/kubelet-client-current.pem \
+    2>/dev/null | base64 -d 2>/dev/null | grep -aoE "Z$(printf '\027\015')[0-9]{12}Z" |
+    sed -n '1s/^...\(..\)\(..\)\(..\)\(..\)\(..\)\(..\).*/20\1-\2-\3 \4:\5:\6/p')
+if [ -n "$end" ] && end=$(date -u -d "$end" +%s 2>/dev/null) && [ "$end" -le "$now" ]; then until=$end; fi
 # shellcheck disable=SC2046 # a list
 start=$(latest_start /var/lib/kubelet/pki/kubelet-client-current.pem \
     $(sed -n '/ca[.]crt$/d; s|^[0-9a-f]*  \(/etc/kubernetes/pki/.*[.]crt\)$|\1|p' /etc/slipway/content.sha256 2>/dev/null))

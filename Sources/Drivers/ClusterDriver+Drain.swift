@@ -74,6 +74,7 @@ extension ClusterDriver {
     ) async throws -> StepOutcome {
         do {
             if options.deletesVolumes != true { try await refuseVolumes(on: name, state: state, cluster: cluster) }
+            if options.isForced != true { try await waitUntilPodsCanMove(from: name, state: state, context: context) }
             // A control plane node is still to leave the API's endpoint, and waits then.
             let isUnbalanced = state.machines[name]?.role == .worker ? try await find(name, cluster)?.isUnbalanced == true : false
             let targets = TargetWait(isUnbalanced ? cloud?.loadBalancerService : nil)
@@ -92,6 +93,20 @@ extension ClusterDriver {
             // It stays, so it goes on serving. That goes for an interrupt, too.
             _ = try? await uncordon(name, cluster: cluster, context: context)
             throw error
+        }
+    }
+
+    private func waitUntilPodsCanMove(from name: String, state: ClusterState, context: StepContext) async throws {
+        let lines = ProgressOnChange(context.progress)
+        let deadline = context.run.now().addingTimeInterval(Self.patience / .seconds(1))
+        while let obstacle = try await obstacles(name, state).first {
+            guard context.run.now() < deadline else {
+                throw SlipwayError(
+                    .refused, doing: "checking that the node's pods can move", cause: "\(obstacle.address): \(obstacle.cause)",
+                    hint: "\(obstacle.remedy); then run the same command again; --force-drain skips this check")
+            }
+            lines.say("waiting: \(obstacle.address): \(obstacle.cause)")
+            try await context.run.pause(.seconds(2))
         }
     }
 

@@ -1,6 +1,7 @@
 import Bootstrap
 public import ClusterModel
 import Foundation
+public import Planning
 
 /// Applies what goes through the Kubernetes API.
 public struct ClusterDriver: Driver {
@@ -19,6 +20,10 @@ public struct ClusterDriver: Driver {
     private let podNetwork = PodNetworkCheck()
     /// What is wrong with the control plane and one machine.
     let problems: @Sendable (_ machine: String) async throws -> [String]
+    let obstacles: DrainCheck
+
+    /// Finds out why the pods of a machine wouldn't come back after a drain.
+    public typealias DrainCheck = @Sendable (_ machine: String, ClusterState) async throws -> [ValidationReport.Problem]
 
     /// How long an API server may take to answer, and a node to register and become ready.
     static let patience: Duration = .seconds(300)
@@ -28,7 +33,8 @@ public struct ClusterDriver: Driver {
 
     public init(
         api: APIConnection, machines: MachineLogin, images: ImageImport? = nil, cloud: (any Cloud)? = nil, runID: String = "run",
-        problems: @escaping @Sendable (_ machine: String) async throws -> [String] = { _ in [] }
+        problems: @escaping @Sendable (_ machine: String) async throws -> [String] = { _ in [] },
+        obstacles: @escaping DrainCheck = { _, _ in [] }
     ) {
         self.api = api
         self.machines = machines
@@ -36,6 +42,7 @@ public struct ClusterDriver: Driver {
         self.cloud = cloud
         self.runID = runID
         self.problems = problems
+        self.obstacles = obstacles
     }
 
     public func perform(_ step: Step, in context: StepContext) async throws -> StepOutcome {

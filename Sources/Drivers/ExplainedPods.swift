@@ -1,8 +1,8 @@
 public import ClusterModel
 
 extension ClusterAccess {
-    /// The pods of a namespace. Of a missing image kubelet's word says that it will try again; what the registry answered is in an event.
-    public func explainedPods(namespace: String) async throws -> [PodObservation] {
+    /// The pods of a namespace, or of all. For a missing image, it adds the registry's answer, which only an event has.
+    public func explainedPods(namespace: String?) async throws -> [PodObservation] {
         var pods = try await pods(namespace: namespace)
         // That many explain the others.
         for index in pods.indices.filter({ pods[$0].waiting?.hasPrefix("ImagePullBackOff") == true }).prefix(5) {

@@ -179,7 +179,7 @@ struct ClusterSession: Sendable {
 
     /// What is wrong with the control plane and with one machine. Other machines may be on their way in or out.
     /// - Parameter ignored: machines that were already broken when the plan was made, and that it removes.
-    private func problems(_ machine: String, ignoring ignored: Set<String>) async throws -> [String] {
+    private func problems(_ machine: String, ignoring ignored: Set<String>, checks: RollChecks) async throws -> [String] {
         var state = try await session.known()
         // Without the other workers, the cost of this check doesn't grow with the cluster.
         state.machines = state.machines.droppingWorkers(except: machine)
@@ -195,10 +195,11 @@ struct ClusterSession: Sendable {
         // A worker needs the API alone: one sick control plane node of three must not keep it from being replaced.
         let entry = state.machines[machine]
         let counted: Set<String> = entry?.role == .worker ? [machine] : concerned.subtracting(ignored).filter { $0 != entry?.replaces }
-        return report.conditions.filter { !Self.conditionsForLater.contains($0.name) }.flatMap(\.problems).filter { problem in
+        let problems = report.conditions.filter { !Self.conditionsForLater.contains($0.name) }.flatMap(\.problems).filter { problem in
             let parts = problem.address.split(separator: "/").map(String.init)
             return parts.count > 1 && (parts[1] == state.name || counted.contains(parts[1]))
-        }.map { "\($0.address): \($0.cause)" }
+        }
+        return (problems.isEmpty ? try await checks.problems(of: machine, state: state) : problems).map { "\($0.address): \($0.cause)" }
     }
 
     /// The number of machines and the network's zones differ from the spec until a roll ends. Certificates, add-ons and their pods can wait.
@@ -242,13 +243,15 @@ struct ClusterSession: Sendable {
             // The kits are rewritten whenever the spec differs from the one that was applied last.
             if !plan.targets(of: .keepRecoveryKit).isEmpty { try await Admission(context).noteAppliedSpec(state, seen: seen, in: cloud) }
         }
-        let broken =
-            await memory.observation?.brokenMachines(of: await journal.state()).intersection(plan.targets(of: .deleteMachine)) ?? []
+        let broken = await memory.observation?.brokenMachines(of: await journal.state()) ?? []
+        let ignored = broken.intersection(plan.targets(of: .deleteMachine))
+        let checks = RollChecks(Prober(clients: clients, run: context.run), plan: plan, state: await journal.state(), broken: broken)
         let runID = RunID.text(operation, at: context.run.now())
         let log = try await session.runLog(runID)
         let drivers = clients.drivers(
             for: plan, store: context.store.location, storeID: try await context.store.id(), runID: runID, backup: context.backup,
-            digests: digests, problems: { try await problems($0, ignoring: broken) }, forget: { try await forget() })
+            digests: digests, problems: { try await problems($0, ignoring: ignored, checks: checks) },
+            obstacles: { try await checks.obstacles(toDraining: $0, state: $1) }, forget: { try await forget() })
         let questions = context.approve.map { approve in
             { @Sendable [questions = plan.questions] (step: Step) async -> Bool in
                 guard let question = questions[step.id] else { return true }

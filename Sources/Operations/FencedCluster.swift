@@ -26,6 +26,7 @@ struct FencedCluster: ClusterAccess {
         try await base.log(of: pod, container: container, lines: lines)
     }
     func metrics() async throws -> String { try await base.metrics() }
+    func probe(_ request: APIProbeRequest) async throws -> String? { try await base.probe(request) }
     func close() async { await base.close() }
 
     func evict(_ pod: PodObservation) async throws -> EvictionAnswer {

@@ -4,37 +4,58 @@ import Drivers
 import Planning
 
 extension Observer {
+    typealias IdleObject = ClusterObservation.IdleObject
+
     /// The digests of those that are there, which of their objects are not, which others they need, and, where a validation wants to know,
     /// what does not serve.
     func addons(
-        _ access: any ClusterAccess, of cluster: ClusterIdentity
-    ) async throws -> (digests: [String: String]?, lost: [String: [String]]?, needs: [String: [String]]?, idle: [String: [String]]?) {
-        let notes = AddonNote.all(in: try await access.get(path: AddonNote.listPath), cluster: cluster)
+        _ access: any ClusterAccess, of state: ClusterState
+    ) async throws -> (digests: [String: String]?, lost: [String: [String]]?, needs: [String: [String]]?, idle: [String: [IdleObject]]?) {
+        let notes = AddonNote.all(in: try await access.get(path: AddonNote.listPath), cluster: state.identity)
         async let lost = AddonNote.lostObjects(of: notes, in: access).mapValues { $0.map(\.title).sorted() }
-        let idle = workload == .systemPods ? try await idleObjects(of: notes, access) : [:]
+        let idle = workload == .health ? try await idleObjects(of: notes, spec: state.desired.spec, access) : [:]
         let needs = AddonOrder.needs(of: notes).filter { !$0.value.isEmpty }.mapValues { $0.sorted() }
         return (notes.isEmpty ? nil : notes.digests, try await lost.nilIfEmpty, needs.nilIfEmpty, idle.nilIfEmpty)
     }
 
-    /// Those of `kube-system` are told of pod by pod.
-    private func idleObjects(of notes: [AddonNote], _ access: any ClusterAccess) async throws -> [String: [String]] {
+    private func idleObjects(of notes: [AddonNote], spec: ClusterSpec, _ access: any ClusterAccess) async throws -> [String: [IdleObject]] {
+        let manifests = Set((spec.manifests ?? []).map(\.name))
         let objects = notes.filter { !$0.digest.isEmpty }.flatMap { note in
-            note.objects.filter { Rollout.exists(for: $0.kind, isCustom: $0.isCustom) || $0.kind == "Job" }
-                .filter { $0.namespace != Validation.systemNamespace }.map { (note.name, $0) }
+            note.objects.filter { Rollout.exists(for: $0.kind, isCustom: $0.isCustom) || $0.kind == "Job" }.map { (note.name, $0) }
         }
-        let found = try await objects.concurrentMap { addon, reference -> (String, String)? in
-            guard let object = try await access.get(reference.object) else { return nil }
-            if reference.kind == "Job" {
-                let failure = object["status"]?["conditions"]?.elements.first { $0["type"] == "Failed" && $0["status"] == "True" }
-                return failure.map { (addon, "\(reference.title) has failed: \($0["message"]?.text ?? "no reason given")") }
-            }
-            let rollout = Rollout(object)
-            guard !rollout.isDone else { return nil }
-            let pods = try await access.explainedPods(namespace: reference.namespace.isEmpty ? "default" : reference.namespace)
-            let why = pods.first { $0.name.hasPrefix("\(reference.name)-") && $0.waiting != nil }?.waiting.map { ": \($0)" } ?? ""
-            return (addon, "\(reference.title) has \(rollout.ready) of \(rollout.wanted) pods ready\(why)")
+        let found = try await objects.concurrentMap { addon, reference in
+            try await Self.idleObject(reference, isBuiltIn: !manifests.contains(addon), access).map { (addon, $0) }
         }
         return Dictionary(grouping: found.compactMap(\.self), by: \.0).mapValues { $0.map(\.1) }
+    }
+
+    /// - Parameter isBuiltIn: false for a user's manifest, which may ask for no replicas.
+    private static func idleObject(_ reference: AddonNote.Reference, isBuiltIn: Bool, _ access: any ClusterAccess) async throws
+        -> IdleObject?
+    {
+        guard let object = try await access.get(reference.object) else { return nil }
+        let namespace = reference.namespace.isEmpty ? "default" : reference.namespace
+        let target = [reference.kind.lowercased(), "--namespace", namespace, reference.name].shellWords
+        func message(of type: JSONValue) -> String? {
+            let condition = object["status"]?["conditions"]?.elements.first { $0["type"] == type && $0["status"] == "True" }
+            return condition.map { $0["message"]?.text ?? "no reason given" }
+        }
+        if reference.kind == "Job" {
+            return message(of: "Failed").map { IdleObject(cause: "\(reference.title) has failed: \($0)", command: "describe \(target)") }
+        }
+        if isBuiltIn, object["spec"]?["replicas"] == 0 {
+            return IdleObject(cause: "\(reference.title) is scaled to 0", command: "scale \(target) --replicas 1")
+        }
+        let rollout = Rollout(object)
+        guard !rollout.isDone else { return nil }
+        let pods = try await access.explainedPods(namespace: namespace).filter { $0.name.hasPrefix("\(reference.name)-") && !$0.isEnding }
+        // The condition `system-pods` reports the pods that exist there. A DaemonSet's count lags behind the removal of a node.
+        let expected = reference.kind == "DaemonSet" ? min(1, rollout.wanted) : rollout.wanted
+        if namespace == Validation.systemNamespace, pods.count >= expected { return nil }
+        let reason = message(of: "ReplicaFailure") ?? pods.lazy.compactMap { $0.waiting ?? $0.details?.unschedulable }.first
+        return IdleObject(
+            cause: "\(reference.title) has \(rollout.ready) of \(rollout.wanted) pods ready\(reason.map { ": \($0)" } ?? "")",
+            command: "describe \(target)")
     }
 }
 

@@ -20,8 +20,8 @@ struct Observer: Sendable {
     /// What is read of pods.
     enum Reading {
         case nothing
-        /// Those of `kube-system`.
-        case systemPods
+        /// All pods, and the other things that only a validation reads.
+        case health
     }
 
     func observe(_ state: ClusterState, hasSecrets: Bool) async throws -> Observation {
@@ -97,7 +97,7 @@ struct Observer: Sendable {
             }
             async let nodes = access.nodes()
             async let marker = access.get(path: ClusterManifests.notePath)
-            async let addons = addons(access, of: state.identity)
+            async let addons = addons(access, of: state)
             async let names = names(cloud, state: state)
             async let workload = workload(access)
             var seen = ClusterObservation(
@@ -113,7 +113,7 @@ struct Observer: Sendable {
 
     /// One machine asks for all: each has the same way to the name service. Only a validation wants to know.
     private func names(_ cloud: CloudObservation, state: ClusterState) async -> APIHealth? {
-        guard workload == .systemPods, let server = state.desired.spec.dnsAddress else { return nil }
+        guard workload == .health, let server = state.desired.spec.dnsAddress else { return nil }
         let running = cloud.machines.filter { $0.status == .running && $0.isSilent != true && state.machines[$0.name]?.address != nil }
         let machine = running.first { $0.role == .worker } ?? running.first { $0.role == .controlPlane }
         guard let machine else { return nil }
@@ -130,8 +130,8 @@ struct Observer: Sendable {
     private func workload(_ access: any ClusterAccess) async throws -> ClusterObservation.Workload? {
         switch workload {
         case .nothing: return nil
-        case .systemPods:
-            let pods = try await access.explainedPods(namespace: Validation.systemNamespace)
+        case .health:
+            let pods = try await access.explainedPods(namespace: nil)
             return ClusterObservation.Workload(pods: pods, budgets: [])
         }
     }
@@ -139,7 +139,7 @@ struct Observer: Sendable {
     /// The API server of each control plane node that runs, asked all at once. Only a validation, of the cluster or of some machines,
     /// wants to know.
     private func controlPlane(_ cloud: CloudObservation, state: ClusterState) async -> [String: APIHealth] {
-        guard workload == .systemPods || machines != nil else { return [:] }
+        guard workload == .health || machines != nil else { return [:] }
         return await withTaskGroup(of: (String, APIHealth).self) { group in
             for machine in cloud.machines where machine.role == .controlPlane && machine.status == .running {
                 guard let entry = state.machines[machine.name], entry.address != nil else { continue }

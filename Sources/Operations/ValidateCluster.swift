@@ -5,11 +5,20 @@ import PKI
 public import Planning
 import StateStore
 
-/// Looks at everything and says, condition by condition, whether the cluster is healthy. Takes no lock, changes nothing.
+/// Reports, condition by condition, whether a cluster is healthy. It takes no lock, and only a deep check changes anything.
 public struct ValidateCluster: Sendable {
     private let context: OperationContext
+    private let isDeep: Bool
+    private let isStrict: Bool
 
-    public init(_ context: OperationContext) { self.context = context }
+    /// - Parameters:
+    ///   - isDeep: whether to send traffic to test pods, once everything else is healthy.
+    ///   - isStrict: whether warnings count as failures.
+    public init(_ context: OperationContext, isDeep: Bool = false, isStrict: Bool = false) {
+        self.context = context
+        self.isDeep = isDeep
+        self.isStrict = isStrict
+    }
 
     /// - Throws: `.notFound` when the store does not know the cluster; what the cloud throws when it cannot be asked.
     public func callAsFunction(_ name: String, spec: Cluster? = nil) async throws -> ValidationReport {
@@ -34,21 +43,46 @@ public struct ValidateCluster: Sendable {
         let place = try await context.place(of: state, following: spec?.spec.place)
         let clients = ClusterClients(try context.infrastructure(place), secrets: secrets, run: context.run)
         return try await clients.closing {
-            let observation = try await clients.observe(state, .systemPods)
+            let observation = try await clients.observe(state, .health)
             let desired = (spec ?? state.desired).resolved(as: state.desired)
             let content = try ContentDesign(
                 desired: desired, state: state, secretsVersion: try await clients.secretsCache.existing()?.versionID)
             let known = try await clients.secretsCache.existing()
-            let report = Validation.report(
+            var report = Validation.report(
                 desired: desired, state: state, observation: observation, content: content, now: context.run.now()
             ).with(
                 endOfCAs: CertificateRenewal.start(ofCAs: known?.latestCAStart, of: state, now: context.run.now())
                     ?? CertificateRenewal.end(ofCAs: known?.caExpiry, of: name, now: context.run.now()))
-            let whole = try await older(than: observation, name, in: clients.infrastructure.cloud).map(report.led) ?? report
-            return Inspection(
-                report: whole.with(keeper, isExpected: state.desired.spec.keeper != nil, now: asked), state: state, observation: observation
-            )
+            let probes = try await Prober(clients: clients, run: context.run).probe(state, observation: observation)
+            let rules = ProbeRules(
+                state: state, probes: probes, nodes: observation.cluster.nodes, pods: observation.cluster.workload?.pods ?? [])
+            report = report.adding(rules.conditions)
+            report.warnings =
+                HealthWarnings(
+                    desired: desired, state: state, observation: observation, probes: probes,
+                    history: try await history(of: state, secrets: known), now: context.run.now()
+                ).all
+            report = try await older(than: observation, name, in: clients.infrastructure.cloud).map(report.led) ?? report
+            if let holder = try await context.store.lockHolder(name) {
+                report = report.during(holder.operation, startedBy: "\(holder.user)@\(holder.host)")
+            }
+            report = report.with(keeper, isExpected: state.desired.spec.keeper != nil, now: asked)
+            if isDeep, report.isHealthy {
+                let state = state.refreshed(by: observation.cloud)
+                let check = DeepCheck(clients: clients, access: try await clients.api.access(state), state: state, run: context.run)
+                report = report.adding(try await check.conditions())
+            }
+            return Inspection(report: isStrict ? report.strict : report, state: state, observation: observation)
         }
+    }
+
+    private func history(of state: ClusterState, secrets: ClusterSecrets?) async throws -> HealthWarnings.History {
+        var history = HealthWarnings.History()
+        history.isRotating = secrets?.rotation != nil
+        history.upgradeTarget = try await ClusterNotes.read(for: state, in: context.store).upgradeTarget
+        let backups = try await BackupShelf(state.name, in: context.store).records(uid: state.uid)
+        history.lastBackup = backups.compactMap { BackupID.date($0.id) }.max()
+        return history
     }
 
     /// Why the store has an older copy of the cluster; nil when it has not. Read again: a run may have gone on since the state was read.
@@ -63,23 +97,29 @@ public struct ValidateCluster: Sendable {
         }
     }
 
-    /// Asks again until the cluster is healthy or `timeout` is over. `changed` hears of each report that differs.
+    /// Checks until the cluster has been healthy `count` times in a row, or is unhealthy after `timeout`.
+    /// - Parameters:
+    ///   - interval: the pause after a healthy round.
+    ///   - changed: receives each unhealthy report that differs from the previous one, except the last.
     public func waiting(
-        _ name: String, spec: Cluster? = nil, timeout: Duration, changed: @Sendable (ValidationReport) -> Void
+        _ name: String, spec: Cluster? = nil, timeout: Duration, count: Int = 1, interval: Duration = .seconds(10),
+        passed: @Sendable (_ rounds: Int) -> Void = { _ in }, changed: @Sendable (ValidationReport) -> Void
     ) async throws -> ValidationReport {
         var last: ValidationReport?
+        var rounds = 0
         let start = context.run.now()
         while true {
             let report = try await self(name, spec: spec)
+            rounds = report.isHealthy ? rounds + 1 : 0
             let elapsed = context.run.now().timeIntervalSince(start)
-            if report.isHealthy || elapsed >= timeout / .seconds(1) { return report }
-            if report != last { changed(report) }
+            if report.isHealthy ? rounds >= count : elapsed >= timeout / .seconds(1) { return report }
+            if report.isHealthy { passed(rounds) } else if report != last { changed(report) }
             last = report
             guard !context.interrupt.isRequested else {
                 throw SlipwayError(
                     .tryAgain, at: Address(.cluster, name), doing: "waiting for the cluster to be healthy", cause: "interrupted")
             }
-            try await context.run.pause(.seconds(1))
+            try await context.run.pause(report.isHealthy ? interval : .seconds(1))
         }
     }
 }

@@ -20,7 +20,10 @@ extension PlanningInput {
         facts.cluster.idleObjects = nil
         let needs = (observation.cluster.addonNeeds ?? [:]).filter { name, _ in !content.addons.contains { $0.name == name } }
         facts.cluster.addonNeeds = needs.isEmpty ? nil : needs
-        for index in (facts.cluster.workload?.pods ?? []).indices { facts.cluster.workload?.pods[index].waiting = nil }
+        for index in (facts.cluster.workload?.pods ?? []).indices {
+            facts.cluster.workload?.pods[index].waiting = nil
+            facts.cluster.workload?.pods[index].details = nil
+        }
         facts.cluster.nodes = observation.cluster.nodes.map { node in
             node.considered(wanted: state.machines[node.name].map { content.node($0.design) })
         }.sorted { $0.name < $1.name }

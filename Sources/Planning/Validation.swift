@@ -39,7 +39,7 @@ public enum Validation {
         var nodeEntries: [MachineEntry] { entries.filter(\.isNode) }
 
         func condition(_ name: String, _ summary: String, _ problems: [ValidationReport.Problem]) -> ValidationReport.Condition {
-            ValidationReport.Condition(name: name, passed: problems.isEmpty, summary: summary, problems: problems)
+            ValidationReport.Condition(name: name, summary: summary, problems: problems)
         }
 
         func problem(_ address: Address, _ cause: String, _ remedy: String? = nil) -> ValidationReport.Problem {
@@ -110,7 +110,8 @@ public enum Validation {
                 problems.append(
                     problem(
                         Address(.cluster, state.name),
-                        "the control plane has \(control) machines and should have \(desired.spec.controlPlane.count)", replacement))
+                        "the control plane has \(TerminalText.counted(control, "machine")) and should have \(desired.spec.controlPlane.count)",
+                        replacement))
             }
             for pool in desired.spec.pools {
                 let members = entries.filter { $0.pool == pool.name }
@@ -120,7 +121,8 @@ public enum Validation {
                     let isRolled = members.count > size && members.contains { !pool.instanceTypes.contains($0.instanceType) }
                     problems.append(
                         problem(
-                            Address(.cluster, state.name), "pool \(pool.name) has \(members.count) machines and should have \(size)",
+                            Address(.cluster, state.name),
+                            "pool \(pool.name) has \(TerminalText.counted(members.count, "machine")) and should have \(size)",
                             isRolled ? "run: slipway rolling-update cluster \(state.name) --yes" : nil))
                 }
             }
@@ -347,7 +349,8 @@ public enum Validation {
         }
 
         private func said(_ health: APIHealth, of what: String) -> String {
-            (["\(what) is \(health.status == .notReady ? "not ready" : "not reachable")"] + health.details).joined(separator: ": ")
+            (["\(what) is \(health.status == .notReady ? "not ready" : "not reachable")"] + health.details.filter { $0 != "not asked" })
+                .joined(separator: ": ")
         }
 
         func nodes() -> ValidationReport.Condition {
@@ -423,15 +426,16 @@ public enum Validation {
                             Address(.cluster, state.name), "the pods cannot be read while the API is not ready", "fix the API server first")
                     ])
             }
-            let pods = workload.pods.filter { $0.namespace == Validation.systemNamespace }
+            let pods = workload.pods.filter { $0.namespace == Validation.systemNamespace || $0.details?.isCritical == true }
             let problems = pods.filter { !$0.isReady && !$0.isFinished && !$0.isEnding }.map { pod in
                 problem(
                     Address(.pod, pod.title),
                     pod.node == nil
-                        ? "the pod has no node yet" : "the pod is \(pod.phase) and not ready\(pod.waiting.map { ": \($0)" } ?? "")",
+                        ? "the pod has no node yet\(pod.details?.unschedulable.map { ": \($0)" } ?? "")"
+                        : "the pod is \(pod.phase) and not ready\(pod.waiting.map { ": \($0)" } ?? "")",
                     "\(state.kubectl) describe pod --namespace \(pod.namespace) \(pod.name)")
             }
-            return condition("system-pods", "all pods of \(Validation.systemNamespace) are ready", problems)
+            return condition("system-pods", "critical pods and those of \(Validation.systemNamespace) are ready", problems)
         }
 
         func addons() -> ValidationReport.Condition {
@@ -449,16 +453,16 @@ public enum Validation {
             for (name, objects) in (observation.cluster.lostObjects ?? [:]).sorted(by: { $0.key < $1.key }) {
                 problems.append(
                     problem(
-                        Address(.addon, name), "somebody has deleted its \(objects.joined(separator: ", "))",
-                        "slipway update cluster \(state.name) --yes re-creates them"))
+                        Address(.addon, name), "objects were deleted: \(objects.joined(separator: ", "))"))
             }
             for (name, objects) in (observation.cluster.idleObjects ?? [:]).sorted(by: { $0.key < $1.key }) {
-                problems += objects.map { problem(Address(.addon, name), $0, "\(state.kubectl) get pods --all-namespaces") }
+                problems += objects.map { problem(Address(.addon, name), $0.cause, "\(state.kubectl) \($0.command)") }
             }
             for name in there.keys.sorted() where desired.spec.refuses(addon: name) {
                 problems.append(problem(Address(.addon, name), "the add-on is installed, and the spec does not want it"))
             }
-            if let names = observation.cluster.names, names.status != .ready {
+            let isExplained = problems.contains { $0.address == "\(Address(.addon, AddonSpec.dns))" }
+            if let names = observation.cluster.names, names.status != .ready, !isExplained {
                 problems.append(
                     problem(
                         Address(.addon, AddonSpec.dns), (["no name can be looked up"] + names.details).joined(separator: ": "),

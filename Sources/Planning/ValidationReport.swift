@@ -1,3 +1,5 @@
+public import ClusterModel
+
 /// A cluster's health as a list of named conditions.
 public struct ValidationReport: Codable, Sendable, Equatable {
     public struct Condition: Codable, Sendable, Equatable {
@@ -8,9 +10,16 @@ public struct ValidationReport: Codable, Sendable, Equatable {
         public var summary: String
         /// What is wrong, each with its address, cause and remedy.
         public var problems: [Problem]
+
+        public init(name: String, summary: String, problems: [Problem]) {
+            self.name = name
+            passed = problems.isEmpty
+            self.summary = summary
+            self.problems = problems
+        }
     }
 
-    public struct Problem: Codable, Sendable, Equatable {
+    public struct Problem: Codable, Sendable, Hashable {
         public var address: String
         public var cause: String
         public var remedy: String
@@ -23,10 +32,61 @@ public struct ValidationReport: Codable, Sendable, Equatable {
         public var address: String
         public var cause: String
         public var remedy: String
+
+        public init(name: String, address: String, cause: String, remedy: String) {
+            self.name = name
+            self.address = address
+            self.cause = cause
+            self.remedy = remedy
+        }
     }
 
     public var cluster: String
     public var isHealthy: Bool
     public var conditions: [Condition]
     public var warnings: [Warning] = []
+}
+
+extension ValidationReport.Problem {
+    /// The cause may quote the cluster, so control characters are removed from it.
+    public init(_ address: Address, _ cause: String, _ remedy: String) {
+        self.init(address: "\(address)", cause: TerminalText.clean(cause), remedy: remedy)
+    }
+}
+
+extension ValidationReport {
+    public func adding(_ more: [Condition]) -> ValidationReport {
+        var report = self
+        report.conditions += more
+        report.isHealthy = isHealthy && more.allSatisfy(\.passed)
+        return report
+    }
+
+    public func replacingRemedies(with remedy: String) -> ValidationReport {
+        var report = self
+        for condition in conditions.indices {
+            for problem in conditions[condition].problems.indices { report.conditions[condition].problems[problem].remedy = remedy }
+        }
+        return report
+    }
+
+    /// The report of a cluster that a command is changing. The usual remedies, such as uncordoning a node, would work against it.
+    public func during(_ command: String, startedBy user: String) -> ValidationReport {
+        let remedy = "wait for the running command: slipway validate cluster \(cluster) --wait 10m"
+        var report = replacingRemedies(with: remedy)
+        let running = Warning(
+            name: "running", address: "\(Address(.cluster, cluster))",
+            cause: TerminalText.clean("'\(command)' is running, started by \(user)"), remedy: remedy)
+        report.warnings = [running] + warnings.filter { !["unfinished", "pending-roll"].contains($0.name) }
+        return report
+    }
+
+    /// The report with a condition `warnings`, which fails if there are any.
+    public var strict: ValidationReport {
+        adding([Condition(name: "warnings", summary: "there are none", problems: warnings.map(\.problem))])
+    }
+}
+
+extension ValidationReport.Warning {
+    public var problem: ValidationReport.Problem { ValidationReport.Problem(address: address, cause: cause, remedy: remedy) }
 }

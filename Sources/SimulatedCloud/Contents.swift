@@ -35,6 +35,8 @@ extension SimulatedWorld {
         public var etcd = SimulatedEtcd()
         /// What its API servers count.
         public var metrics: String?
+        /// Why the API refuses to create pods.
+        public var podRefusal: String?
     }
 
     /// A budget and how many of its pods must stay ready.
@@ -78,6 +80,8 @@ extension SimulatedWorld {
         public var boots = 1
         /// Set to make logins fail: a machine that hangs.
         public var hangs = false
+        /// Faults that only a probe can find.
+        public var faults: Set<HiddenFault>?
         /// Fingerprint of the host key that it serves; nil for the one in its tag.
         public var servedHostKey: String?
         /// A host key of its own that is not in use yet, as its public half.

@@ -118,7 +118,7 @@ private struct SimulatedAPI: ClusterAccess {
         try await reading("pods") { network in network.pods.filter { namespace == nil || $0.namespace == namespace } }
     }
     func pods(onNode node: String) async throws -> [PodObservation] {
-        try await reading("pods of \(node)") { network in network.pods.filter { $0.node == node } }
+        try await reading("pods of \(node)") { network in network.pods.filter { $0.node ?? "" == node } }
     }
     func disruptionBudgets() async throws -> [DisruptionBudget] { try await reading("budgets") { $0.currentBudgets } }
 
@@ -142,6 +142,14 @@ private struct SimulatedAPI: ClusterAccess {
     }
     func metrics() async throws -> String { try await reading("metrics") { $0.metrics ?? "" } }
     func close() async {}
+
+    func probe(_ request: APIProbeRequest) async throws -> String? {
+        guard case .kubelet(let node) = request else { return try await reading("dry run of a pod") { $0.podRefusal } }
+        return try await world.read(.apiRead, "api kubelet of \(node)") { contents in
+            guard uid(contents) != nil else { throw unreachable() }
+            return contents.machines[node]?.has(.closedKubeletPort) == true ? "connect: connection refused" : nil
+        }
+    }
 
     func patchNode(_ name: String, _ patch: JSONValue) async throws -> NodeObservation? {
         try await changing("patch node \(name)", node: name) { network in
@@ -233,7 +241,9 @@ private struct SimulatedAPI: ClusterAccess {
     /// The pods of a Deployment are ready as soon as it is there, and those of a Job have ended.
     func get(_ object: JSONValue) async throws -> JSONValue? {
         let title = Self.title(object)
-        let found = try await reading(title) { $0.objects[$0.key(of: object)] }
+        let found = try await reading(title) { network in
+            network.objects[network.key(of: object)].map { $0["metadata"]?["namespace"] == "kube-public" ? network.started($0) : $0 }
+        }
         guard var members = found?.members, members["status"] == nil else { return found }
         if members["kind"] == "Job" {
             members["status"] = ["conditions": [["type": "Complete", "status": "True"]]]
@@ -251,6 +261,19 @@ private struct SimulatedAPI: ClusterAccess {
     func get(path: String) async throws -> JSONValue? {
         // Kubelet makes it right after its node.
         if path.hasPrefix("/apis/storage.k8s.io/v1/csinodes/") { return .object([:]) }
+        if let service = path.text(after: "/leases/").flatMap(NodeService.init) {
+            return try await world.read(.apiRead, "api lease of \(service.rawValue)") { contents in
+                guard let cluster = uid(contents).flatMap({ contents.networks[$0]?.cluster }) else { throw unreachable() }
+                return contents.lease(of: service, in: cluster, world.moment)
+            }
+        }
+        if let kind = SimulatedWorld.Network.listedKind(at: path) {
+            return try await reading("list of \(kind)") { $0.list(kind, at: path) }
+        }
+        for (resource, kind) in [("/services/", "Service"), ("/persistentvolumeclaims/", "PersistentVolumeClaim")] where path.has(resource)
+        {
+            return try await reading(kind) { $0.object(kind, at: path) }
+        }
         if path.contains("/daemonsets/") {
             return try await reading("daemon sets") { $0.object("DaemonSet", at: path) }
         }

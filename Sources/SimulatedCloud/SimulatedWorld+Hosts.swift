@@ -92,6 +92,7 @@ enum MachineScript {
 
     /// Whether it changes the machine.
     static func changes(_ script: String) -> Bool {
+        if ProbeScripts.isProbe(script) { return false }
         if script.hasPrefix(NodeDelivery.script()) { return true }
         if reads.contains(script) || RequiredTools.isCheck(script) || BinaryCheck.isCheck(script) { return false }
         if let changes = BackupScripts.changes(script) { return changes }
@@ -100,6 +101,7 @@ enum MachineScript {
 
     /// Short, for a log.
     static func label(_ script: String) -> String {
+        if ProbeScripts.isProbe(script) { return "probe" }
         if script.hasPrefix(NodeDelivery.script()) {
             return script == NodeDelivery.script() ? "deliver" : "deliver and" + words(script, after: "systemctl start --no-block").joined()
         }
@@ -117,6 +119,7 @@ enum MachineScript {
         _ script: String, input: [UInt8], on name: String, _ contents: inout SimulatedWorld.Contents, _ moment: Moment
     ) throws -> HostResult {
         guard var machine = contents.machines[name] else { throw SimulatedWorld.missing("machine \(name)") }
+        if ProbeScripts.isProbe(script) { return ProbeScripts.answer(script, on: machine, contents, moment) }
         if machine.hasFoundQuorum != true, machine.isHealthy(.etcd, moment) {
             machine.hasFoundQuorum = contents.hasQuorum(machine.cluster, moment)
         }

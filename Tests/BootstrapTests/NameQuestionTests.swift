@@ -16,7 +16,7 @@ import Testing
 
     @Test func anythingElseIsNamed() {
         #expect(health(NameQuestion.answer(Fixtures.address("10.96.0.9"))).details.first?.contains("10.96.0.9, not at 10.96.0.1") == true)
-        #expect(health("", errors: "socat[7] E connect: Connection refused\n").details == ["socat[7] E connect: Connection refused"])
+        #expect(health("", errors: "socat[7] E connect: Connection refused\n").details == ["Connection refused"])
         #expect(health("").status == .unreachable)
         // No such name (3), no answer.
         #expect(health("0 54 81 29 133 131 0 1 0 0 0 0 0 0 10 107").details.first?.contains("response code 3") == true)

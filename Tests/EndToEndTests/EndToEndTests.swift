@@ -327,7 +327,7 @@ struct EndToEndTests {
             _ = try await standing.kubectl("delete", "--namespace", "shop", "cart/first")
             _ = try await standing.kubectl("patch", "--namespace", "shop", "deployment/shop", "--patch", #"{"spec":{"replicas":2}}"#)
             let health = try await standing.store.slipway("validate", "cluster", Standing.name).expect(2).output
-            try check(health.contains("somebody has deleted its Cart shop/first"), "validate says: \(health)")
+            try check(health.contains("objects were deleted: Cart shop/first"), "validate says: \(health)")
             try release(2)
             let file = "\(bench.folder)/wanted.yaml"
             try Data(wanted.utf8).write(to: URL(filePath: file))

@@ -29,6 +29,7 @@ struct HostsClusterTests {
                 try await traffic.deploy()
                 try await traffic.expectPodsReachEachOther(on: .w1, .w2)
                 try await expectTunnelClosedToStrangers(world)
+                try await expectPodNetworkWatched(cluster)
 
                 try cluster.writeSpec(workers: [.w2, .w3])
                 try await traffic.expectNoFailure(through: .w2) { _ = try await cluster.update().expect(0) }
@@ -69,7 +70,36 @@ struct HostsClusterTests {
         try await cluster.expectFinding("reach")
         try await world.run(at: .router, "iptables", ["-D"] + rule).expect(0)
 
+        // As a stopped k3s leaves it.
+        _ = try await world.on(.w3, "ip link add cni0 type bridge")
+        try await cluster.expectFinding("owner", at: .w3)
+        _ = try await world.on(.w3, "ip link delete cni0")
+
         try await cluster.slipway("validate", "hosts", "-f", cluster.specFile).expect(0)
+    }
+
+    private func expectPodNetworkWatched(_ cluster: HostsCluster) async throws {
+        let world = cluster.world
+        let forwarding = try await world.on(
+            .w1,
+            """
+            echo net.ipv4.ip_forward=0 >/etc/sysctl.d/99-hardening.conf
+            /lib/systemd/systemd-sysctl --prefix=/net/ipv4/ip_forward
+            rm /etc/sysctl.d/99-hardening.conf
+            cat /proc/sys/net/ipv4/ip_forward
+            sysctl -qw net.ipv4.ip_forward=0
+            systemctl start slipway-pod-tunnel.service
+            cat /proc/sys/net/ipv4/ip_forward
+            """)
+        try check(forwarding.split(separator: "\n") == ["1", "1"], "IP forwarding is: \(forwarding)")
+
+        let rule = "INPUT -p udp --dport 8472 -j DROP"
+        _ = try await world.on(.w1, "iptables -w -I \(rule)")
+        let output = try await cluster.slipway("validate", "cluster", cluster.name).expect(2).output
+        _ = try await world.on(.w1, "iptables -w -D \(rule)")
+        let machine = try await cluster.machine(on: .w1)
+        try check(output.contains("node/\(machine): no other node reaches its pods"), "validate says: \(output)")
+        try await cluster.slipway("validate", "cluster", cluster.name, "--wait", "2m").expect(0)
     }
 
     private func createWithAKill(_ cluster: HostsCluster) async throws {

@@ -350,16 +350,29 @@ import Testing
         }
     }
 
+    @Test(arguments: [
+        (2, "Deployment kube-system/coredns has 0 of 2 pods ready: exceeded quota"), (0, "Deployment kube-system/coredns is scaled to 0"),
+    ])
+    func anAddonWithoutPodsIsAFault(replicas: Int, cause: String) async throws {
+        try await Bench.with { bench in
+            try await bench.create(Self.named)
+            bench.world.network(try await bench.uid) { network in
+                var deployment = network.objects["Deployment/kube-system/coredns"]?.members ?? [:]
+                deployment["spec"] = ["replicas": .int(replicas)]
+                deployment["status"] = ["conditions": [["type": "ReplicaFailure", "status": "True", "message": "exceeded quota"]]]
+                network.objects["Deployment/kube-system/coredns"] = .object(deployment)
+            }
+            #expect(try await bench.validate() == ["addons": ["addon/dns: \(cause)"]])
+        }
+    }
+
     @Test func aSilentNameServiceIsAFault() async throws {
         try await Bench.with { bench in
             try await bench.create(Self.named)
             let uid = try await bench.uid
             bench.world.network(uid) { $0.objects["Deployment/kube-system/coredns"] = nil }
             #expect(
-                try await bench.validate()["addons"] == [
-                    "addon/dns: somebody has deleted its Deployment kube-system/coredns",
-                    "addon/dns: no name can be looked up: the DNS server does not answer",
-                ])
+                try await bench.validate()["addons"] == ["addon/dns: objects were deleted: Deployment kube-system/coredns"])
             #expect(try await status(bench)["dns"] == "objects are missing")
             let update = try await bench.update()
             #expect(update.plan.steps.map(\.reason.old) == ["without Deployment kube-system/coredns"])

@@ -196,7 +196,7 @@ import Testing
         try await Bench.withCluster { bench in
             let report = try await ValidateCluster(bench.context)("demo", spec: Fixtures.cluster(workers: 2))
             #expect(!report.isHealthy)
-            #expect(report.conditions.flatMap(\.problems).map(\.cause) == ["pool nodes has 1 machines and should have 2"])
+            #expect(report.conditions.flatMap(\.problems).map(\.cause) == ["pool nodes has 1 machine and should have 2"])
         }
     }
 
@@ -214,7 +214,7 @@ import Testing
             #expect(
                 report.conditions.map(\.name) == [
                     "network", "machines", "logins", "services", "etcd", "content", "certificates", "api", "nodes",
-                    "system-pods", "routes",
+                    "system-pods", "routes", "controllers", "extensions", "traffic", "capacity", "clocks",
                 ])
             let again = try JSONDecoder().decode(ValidationReport.self, from: try JSONEncoder().encode(report))
             #expect(again == report)

@@ -2,17 +2,30 @@ public import ClusterModel
 
 /// Asks a cluster's name service for the address of the `kubernetes` Service, from one of its machines.
 public enum NameQuestion {
-    /// Prints the answer's bytes as decimal numbers. Over TCP, which tells when the answer is whole.
-    public static func script(_ server: IPv4Address) -> String {
-        let labels = ["kubernetes", "default", "svc"] + NodePaths.clusterDomain.split(separator: ".").map(String.init)
-        // One question, recursion wanted, for an address (1) of the internet's class (1).
-        let message: [UInt8] =
-            [0x51, 0x1D, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0] + labels.flatMap { [UInt8($0.utf8.count)] + Array($0.utf8) } + [0, 0, 1, 0, 1]
-        let octal = ([0, UInt8(message.count)] + message).map { byte in
+    static let apiService = "kubernetes.default"
+
+    /// Prints the answer's bytes as decimal numbers. It uses TCP, which signals the end of the answer.
+    /// - Parameter service: as `NAME.NAMESPACE`.
+    public static func script(_ server: IPv4Address, service: String? = nil) -> String {
+        let message = query(service: service ?? apiService)
+        return "printf '\(escaped([0, UInt8(message.count)] + message))' "
+            + "| socat -t 5 -T 5 - TCP4:\(server):53,connect-timeout=5 | od -An -v -tu1"
+    }
+
+    /// A recursive query for the address of a Service, or for the root's name servers if `service` is nil.
+    static func query(service: String?) -> [UInt8] {
+        let labels = service.map { "\($0).svc.\(NodePaths.clusterDomain)".split(separator: ".") } ?? []
+        let header: [UInt8] = [0x51, 0x1D, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0]
+        let recordType: UInt8 = service == nil ? 2 : 1
+        return header + labels.flatMap { [UInt8($0.utf8.count)] + Array($0.utf8) } + [0, 0, recordType, 0, 1]
+    }
+
+    /// As a format for the shell's `printf`.
+    static func escaped(_ bytes: [UInt8]) -> String {
+        bytes.map { byte in
             let digits = String(byte, radix: 8)
             return "\\" + String(repeating: "0", count: 3 - digits.count) + digits
-        }
-        return "printf '\(octal.joined())' | socat -t 5 -T 5 - TCP4:\(server):53,connect-timeout=5 | od -An -v -tu1"
+        }.joined()
     }
 
     /// What the script prints when the name service says so: for whoever plays one.
@@ -28,17 +41,20 @@ public enum NameQuestion {
         let bytes = output.split(whereSeparator: \.isWhitespace).compactMap { UInt8($0) }
         // Two bytes of length, then the header: its fourth byte ends with the verdict, the seventh and eighth count the answers.
         guard bytes.count > 14 else {
-            let said = errors.split(whereSeparator: \.isNewline).last.map(String.init)
+            let said = errors.split(whereSeparator: \.isNewline).last.map { line in
+                // Socat starts its messages with a timestamp and its process id, and ends them with the cause.
+                line.contains("socat[") ? line.split(separator: ": ").last.map(String.init) ?? "" : String(line)
+            }
             return APIHealth(status: .unreachable, details: [said ?? "the DNS server does not answer"])
         }
         let verdict = bytes[5] & 15
         guard verdict == 0, bytes[8] > 0 || bytes[9] > 0 else {
-            return APIHealth(status: .notReady, details: ["the DNS server does not know the kubernetes Service (response code \(verdict))"])
+            return APIHealth(status: .notReady, details: ["the DNS server does not know the Service (response code \(verdict))"])
         }
         let address = IPv4Address(rawValue: bytes.suffix(4).reduce(0) { $0 << 8 | UInt32($1) })
         guard address == expected else {
             return APIHealth(
-                status: .notReady, details: ["the DNS server says that the kubernetes Service is at \(address), not at \(expected)"])
+                status: .notReady, details: ["the DNS server says that the Service is at \(address), not at \(expected)"])
         }
         return APIHealth(status: .ready)
     }

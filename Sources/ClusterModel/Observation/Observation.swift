@@ -130,8 +130,8 @@ public struct ClusterObservation: Codable, Sendable, Equatable {
     public var lostObjects: [String: [String]]?
     /// By add-on, those whose controllers it may need to go in peace. Nil when there is none.
     public var addonNeeds: [String: [String]]?
-    /// Deployments and the like of add-ons whose pods are not ready, in words, by add-on. Nil when there is none, or nobody asked.
-    public var idleObjects: [String: [String]]?
+    /// The workloads of each add-on that lack ready pods. Only a validation reads them.
+    public var idleObjects: [String: [IdleObject]]?
     /// What the cluster's name service said. Nil when nobody asked.
     public var names: APIHealth?
     /// Nil when nobody asked.
@@ -156,6 +156,17 @@ public struct ClusterObservation: Codable, Sendable, Equatable {
         self.lostObjects = lostObjects
         self.names = names
         self.workload = workload
+    }
+
+    public struct IdleObject: Codable, Sendable, Equatable {
+        public var cause: String
+        /// The arguments of the kubectl command that helps.
+        public var command: String
+
+        public init(cause: String, command: String) {
+            self.cause = cause
+            self.command = command
+        }
     }
 
     /// What runs on the cluster, as far as a drain has to know.

@@ -11,7 +11,7 @@ public protocol ClusterAccess: Sendable {
     /// One node, without asking for all others. Nil when there is none of the name.
     func node(_ name: String) async throws -> NodeObservation?
     func pods(namespace: String?) async throws -> [PodObservation]
-    /// The pods that are bound to a node, in all namespaces.
+    /// The pods that are bound to a node, in all namespaces. An empty name lists the pods that have no node yet.
     func pods(onNode node: String) async throws -> [PodObservation]
     func disruptionBudgets() async throws -> [DisruptionBudget]
     /// Asks once for the eviction of exactly this pod, within the budgets. Throws only when there is no answer or a refusal of another kind.
@@ -47,12 +47,22 @@ public protocol ClusterAccess: Sendable {
     func log(of pod: PodObservation, container: String, lines: Int) async throws -> [String]
     /// What this API server counts, as Prometheus reads it.
     func metrics() async throws -> String
+    /// Sends a request that changes nothing, once.
+    /// - Returns: why it failed, or nil if it succeeded.
+    func probe(_ request: APIProbeRequest) async throws -> String?
     func close() async
 }
 
 extension ClusterAccess {
     /// For those to whom a list costs nothing.
     public func node(_ name: String) async throws -> NodeObservation? { try await nodes().first { $0.name == name } }
+}
+
+public enum APIProbeRequest: Sendable, Equatable {
+    /// Creates this pod as a dry run, which passes through all admission webhooks.
+    case createPod(JSONValue)
+    /// Asks a kubelet for its health through the API server, over the connection that `kubectl logs` and `exec` use.
+    case kubelet(node: String)
 }
 
 public struct NodeChanges: Sendable, Equatable {
@@ -230,6 +240,26 @@ public struct PodObservation: Codable, Sendable, Equatable {
     public var crash: Crash?
     /// True if kubelet reports that none of its containers runs.
     public var isStopped: Bool?
+    /// Nil for an ordinary pod, and in the observation that a plan is made from.
+    public var details: Details?
+
+    /// The fields that only a health check reads.
+    public struct Details: Codable, Sendable, Equatable {
+        /// Whether it is a long-running pod with one of Kubernetes' two critical priority classes.
+        public var isCritical: Bool
+        public var usesHostNetwork: Bool
+        /// The node that a DaemonSet created it for. It is known before the pod is scheduled.
+        public var targetNode: String?
+        /// The scheduler's reason for not placing it.
+        public var unschedulable: String?
+
+        public init(isCritical: Bool = false, usesHostNetwork: Bool = false, targetNode: String? = nil, unschedulable: String? = nil) {
+            self.isCritical = isCritical
+            self.usesHostNetwork = usesHostNetwork
+            self.targetNode = targetNode
+            self.unschedulable = unschedulable
+        }
+    }
 
     public struct Crash: Codable, Sendable, Equatable {
         public var container: String

@@ -13,6 +13,24 @@ struct PodObject: Decodable, Sendable {
         var nodeName: String?
         var volumes: [Volume]?
         var terminationGracePeriodSeconds: Int?
+        var priorityClassName: String?
+        var restartPolicy: String?
+        var hostNetwork: Bool?
+        var affinity: Affinity?
+    }
+
+    struct Affinity: Decodable, Sendable {
+        struct Node: Decodable, Sendable { var requiredDuringSchedulingIgnoredDuringExecution: Selector? }
+        struct Selector: Decodable, Sendable { var nodeSelectorTerms: [Term]? }
+        struct Term: Decodable, Sendable { var matchFields: [Field]? }
+        struct Field: Decodable, Sendable { var values: [String]? }
+
+        var nodeAffinity: Node?
+
+        /// Only `metadata.name` can be matched as a field, and that is how a DaemonSet pins each pod to its node.
+        var nodeName: String? {
+            nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms?.first?.matchFields?.first?.values?.first
+        }
     }
 
     struct Status: Decodable, Sendable {
@@ -62,6 +80,17 @@ extension PodObject {
         }
     }
 
+    /// Nil for an ordinary pod that has a node.
+    private var details: PodObservation.Details? {
+        let hasPriority = ["system-cluster-critical", "system-node-critical"].contains(spec?.priorityClassName)
+        // One-off tasks, such as the helper pods of a volume provisioner, are never ready.
+        let isService = (spec?.restartPolicy ?? "Always") == "Always"
+        let details = PodObservation.Details(
+            isCritical: hasPriority && isService, usesHostNetwork: spec?.hostNetwork == true, targetNode: spec?.affinity?.nodeName,
+            unschedulable: status?.conditions?.first { $0.type == "PodScheduled" && $0.status == "False" }?.message)
+        return details == PodObservation.Details() ? nil : details
+    }
+
     var observation: PodObservation {
         let claims = spec?.volumes?.compactMap(\.persistentVolumeClaim?.claimName) ?? []
         var pod = PodObservation(
@@ -77,6 +106,7 @@ extension PodObject {
             isEnding: metadata.deletionTimestamp != nil,
             gracePeriod: Seconds(metadata.deletionGracePeriodSeconds ?? spec?.terminationGracePeriodSeconds ?? 30),
             finalizers: metadata.finalizers)
+        pod.details = details
         pod.crash = containers.lazy.compactMap(\.crash).first
         if pod.isEnding, containers.allSatisfy({ $0.state?.running == nil }) { pod.isStopped = true }
         return pod

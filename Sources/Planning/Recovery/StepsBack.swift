@@ -138,12 +138,9 @@ extension ValidationReport {
     public func led(by error: SlipwayError) -> ValidationReport {
         let remedy = error.hint ?? ""
         let first = Problem(address: error.address.map { "\($0)" } ?? cluster, cause: error.cause, remedy: remedy)
-        var report = self
+        var report = replacingRemedies(with: remedy)
         report.isHealthy = false
-        for condition in report.conditions.indices {
-            for problem in report.conditions[condition].problems.indices { report.conditions[condition].problems[problem].remedy = remedy }
-        }
-        report.conditions.insert(Condition(name: "store", passed: false, summary: "", problems: [first]), at: 0)
+        report.conditions.insert(Condition(name: "store", summary: "", problems: [first]), at: 0)
         return report
     }
 }

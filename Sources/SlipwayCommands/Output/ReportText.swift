@@ -10,15 +10,16 @@ enum ReportText {
                 condition.passed ? condition.summary : counted(condition.problems.count, "problem"))
         }
         var text = table.text
-        // What several conditions fail of is said once.
-        var said: [ValidationReport.Problem] = []
-        for problem in report.conditions.flatMap(\.problems) where !said.contains(problem) {
-            said.append(problem)
-            text += "\n" + page.styled(problem.address, .bold)
-            text += wrap(": \(problem.cause)", width: page.textWidth, indent: 2, start: problem.address.count) + "\n"
-            let remedy = problem.remedy.keepingCommandsWhole
-            text += "  " + wrap(remedy, width: page.textWidth, indent: 2, start: 2).withSpaces + "\n"
+        func add(_ problem: ValidationReport.Problem, label: String = "") {
+            text += "\n" + (label.isEmpty ? "" : page.styled(label, .yellow)) + page.styled(problem.address, .bold)
+            text += wrap(": \(problem.cause)", width: page.textWidth, indent: 2, start: label.count + problem.address.count) + "\n"
+            text += "  " + wrap(problem.remedy.keepingCommandsWhole, width: page.textWidth, indent: 2, start: 2).withSpaces + "\n"
         }
+        // A problem may fail several conditions, and with --strict each warning is a problem too.
+        var printed: Set<ValidationReport.Problem> = []
+        for problem in report.conditions.flatMap(\.problems) where printed.insert(problem).inserted { add(problem) }
+        let warnings = report.warnings.map(\.problem).filter { !printed.contains($0) }
+        for warning in warnings { add(warning, label: "warning: ") }
         let verdict = report.isHealthy ? page.styled("healthy", .green) : page.styled("not healthy", .red)
         return text + "\ncluster \(report.cluster) is \(verdict)\n"
     }

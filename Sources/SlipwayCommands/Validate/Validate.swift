@@ -14,23 +14,32 @@ struct ValidateClusterCommand: AsyncParsableCommand {
         commandName: "cluster",
         abstract: "Say, condition by condition, whether a cluster is healthy.",
         usage: "slipway validate cluster <name> [--wait <duration>] [options]",
-        discussion: "Exits with 0 when it is and with 2 when it is not, also when its API or machines do not answer.")
+        discussion:
+            "Exits with 0 when it is and with 2 when it is not, also when its API or machines do not answer. Warnings don't change the exit code."
+    )
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @Option(help: ArgumentHelp("Wait this long for it to become healthy, for example 10m.", valueName: "duration")) var wait: Seconds?
+    @Option(help: ArgumentHelp("Require this many healthy rounds in a row.", valueName: "number")) var count = 1
+    @Option(help: ArgumentHelp("The pause between the rounds of --count.", valueName: "duration")) var interval = Seconds(10)
+    @Flag(help: "Treat warnings as failures.") var strict = false
+    @Flag(help: "Also send traffic to temporary pods, and mount a volume.") var deep = false
     @Option(name: .shortAndLong, help: ArgumentHelp("Compare with this spec.", valueName: "file"), completion: .file()) var file: String?
     @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
+
+    func validate() throws {
+        guard count >= 1 else { throw ValidationError("--count must be at least 1") }
+    }
 
     func run() async throws {
         let console = Console.current
         let spec = try await SpecFile.readIfGiven(file, name: name, console: console)
         let report = try await CommandContext.with(store) { context in
-            let validate = ValidateCluster(context)
-            guard let wait else { return try await validate(name, spec: spec) }
-            return try await validate.waiting(name, spec: spec, timeout: wait.duration) { report in
-                console.say("not healthy yet: \(ReportText.firstProblem(report))")
-            }
+            try await ValidateCluster(context, isDeep: deep, isStrict: strict).waiting(
+                name, spec: spec, timeout: wait?.duration ?? .zero, count: count, interval: interval.duration,
+                passed: { console.say("healthy in round \($0) of \(count)") },
+                changed: { console.say("not healthy yet: \(ReportText.firstProblem($0))") })
         }
         console.print(try Render.text("ValidationReport", report, as: output) { ReportText.text(report, page: console.output) })
         if !report.isHealthy { throw Answer.no }

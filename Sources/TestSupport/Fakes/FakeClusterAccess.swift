@@ -107,5 +107,7 @@ public final class FakeClusterAccess: ClusterAccess {
 
     public func metrics() async throws -> String { try await noted("metrics", answers.metrics)() }
 
+    public func probe(_ request: APIProbeRequest) async throws -> String? { throw UnexpectedCall("api.probe") }
+
     public func close() async { log.add("api.close") }
 }

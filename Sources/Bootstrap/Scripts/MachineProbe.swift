@@ -1,0 +1,127 @@
+public import ClusterModel
+import Templates
+
+/// The tests that a health check runs on one machine, in one round trip.
+public struct MachineProbe: Sendable {
+    public struct Peer: Sendable {
+        public var name: String
+        public var bridge: IPv4Address
+        /// Addresses of pods on it. One answer is enough.
+        public var pods: [IPv4Address]
+
+        public init(name: String, bridge: IPv4Address, pods: [IPv4Address]) {
+            self.name = name
+            self.bridge = bridge
+            self.pods = pods
+        }
+    }
+
+    public var role: MachineRole
+    /// The address of its pod bridge. Nil if the user installs the pod network.
+    public var source: IPv4Address?
+    public var mtu: Int?
+    public var peers: [Peer] = []
+    public var apiService: IPv4Address?
+    /// The address that kube-proxy listens on.
+    public var proxy: IPv4Address?
+    public var dnsServers: [IPv4Address] = []
+    /// The DNS server to ask for a name outside the cluster.
+    public var outsideDNS: IPv4Address?
+    public var components: [NodeService] = []
+
+    public init(role: MachineRole) { self.role = role }
+
+    public static func isProbe(_ script: String) -> Bool { script.utf8.starts(with: marker.utf8) }
+    private static let marker = "# machine probe\n"
+
+    public var script: String {
+        let ports: [NodeService: Int] = [.scheduler: NodePorts.scheduler, .controllerManager: NodePorts.controllerManager]
+        let disks = ["/var/lib/kubelet", "/var/lib/containerd", "/var/log"] + (role == .controlPlane ? [NodePaths.etcdData] : [])
+        let variables: [(String, String?)] = [
+            ("SOURCE", source?.description), ("MTU", mtu?.description),
+            ("PEERS", peers.map { ([$0.name] + ([$0.bridge] + $0.pods).map(\.description)).joined(separator: ",") }.joined(separator: " ")),
+            ("API_SERVICE", apiService?.description), ("PROXY", proxy.map { "\($0):\(NodePorts.proxyHealth)" }),
+            ("DNS_SERVERS", dnsServers.map(\.description).joined(separator: " ")), ("OUTSIDE_DNS", outsideDNS?.description),
+            ("DNS_QUERY", Self.serviceQuery), ("ROOT_QUERY", Self.rootQuery), ("RESOLV_CONF", NodePaths.podResolvConf),
+            ("UNITS", components.compactMap { unit in ports[unit].map { "\(unit.rawValue),\($0)" } }.joined(separator: " ")),
+            ("DISKS", disks.joined(separator: " ")),
+        ]
+        return Self.marker + variables.map { "\($0)=\(($1 ?? "").shellQuoted)\n" }.joined() + Self.template
+    }
+
+    private static let template = NodeTemplates.probeScript
+    private static let serviceQuery = NameQuestion.escaped(NameQuestion.query(service: NameQuestion.apiService))
+    private static let rootQuery = NameQuestion.escaped(NameQuestion.query(service: nil))
+}
+
+extension MachineProbe {
+    /// What the script printed. A test that didn't run counts as passed.
+    public struct Result: Sendable, Equatable {
+        public enum Reach: String, Sendable {
+            case ok, unreachable
+            /// Small packets arrive, but full-size ones don't.
+            case largePackets = "large-packets"
+            /// Its bridge answers, but its pods don't.
+            case pods
+        }
+
+        public struct Component: Sendable, Equatable {
+            public enum Health: String, Sendable { case ok, refused, failed }
+
+            public var health: Health
+            public var restarts: Int
+            /// In seconds.
+            public var uptime: Int
+        }
+
+        public struct Disk: Sendable, Equatable {
+            public var folder: String
+            public var isReadOnly: Bool
+            public var freeBytes: Double
+            /// As a fraction. Nil for a file system that has no fixed number of inodes.
+            public var freeInodes: Double?
+        }
+
+        /// In seconds since 1970.
+        public var time: Int?
+        public var peers: [String: Reach] = [:]
+        public var reachesService = true
+        public var isProxyHealthy = true
+        public var forwards = true
+        public var resolvesOutside = true
+        /// Whether each DNS server resolved the `kubernetes` Service, by address.
+        public var dns: [String: Bool] = [:]
+        public var components: [NodeService: Component] = [:]
+        public var disks: [Disk] = []
+        public var usedAddresses = 0
+
+        /// Ignores lines that it doesn't know, such as a login banner.
+        public init(_ output: String) {
+            for line in output.split(separator: "\n") {
+                let words = line.split(separator: " ").map(String.init)
+                guard words.count > 1 else { continue }
+                switch (words[0], words.count) {
+                case ("time", 2): time = Int(words[1])
+                case ("peer", 3): peers[words[1]] = Reach(rawValue: words[2])
+                case ("service", 2): reachesService = false
+                case ("proxy", 2): isProxyHealthy = false
+                case ("forwarding", 2): forwards = false
+                case ("outside", 2): resolvesOutside = false
+                case ("dns", _): dns[words[1]] = words.last == "0"
+                case ("addresses", 2): usedAddresses = Int(words[1]) ?? 0
+                case ("unit", 5):
+                    guard let unit = NodeService(rawValue: words[1]), let health = Component.Health(rawValue: words[2]) else { continue }
+                    components[unit] = Component(health: health, restarts: Int(words[3]) ?? 0, uptime: Int(words[4]) ?? 0)
+                case ("disk", 7):
+                    let numbers = words[3...].compactMap { Double($0) }
+                    guard numbers.count == 4 else { continue }
+                    disks.append(
+                        Disk(
+                            folder: words[1], isReadOnly: words[2] == "ro", freeBytes: numbers[0] * numbers[1],
+                            freeInodes: numbers[3] > 0 ? numbers[2] / numbers[3] : nil))
+                default: continue
+                }
+            }
+        }
+    }
+}

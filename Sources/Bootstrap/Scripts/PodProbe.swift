@@ -1,0 +1,29 @@
+public import ClusterModel
+import Templates
+
+/// The scripts with which `validate --deep` sends traffic to and from a test pod.
+public enum PodProbe {
+    public static let port = 8080
+    /// The first lines of the two kinds of script.
+    public static let listenerMarker = "# pod listener\n"
+    public static let clientMarker = "# pod client\n"
+
+    /// Makes the pod answer connections with `reply`, and runs `script` in its network namespace. Run it on the pod's machine.
+    public static func listen(in pod: IPv4Address, reply: String, then script: String) -> String {
+        listenerMarker + "POD=\(pod)\nPORT=\(port)\nREPLY=\(reply.shellQuoted)\nSCRIPT=\(script.shellQuoted)\n"
+            + NodeTemplates.podProbeScript
+    }
+
+    /// Exits with 0 if the address answers with `reply`. It retries, because kube-proxy needs a moment for a new endpoint.
+    /// - Parameter source: the address of the client machine's pod bridge, if it has one.
+    public static func connect(to address: IPv4Address, from source: IPv4Address?, expecting reply: String) -> String {
+        let target = "TCP4:\(address):\(port)\(source.map { ",bind=\($0)" } ?? ""),connect-timeout=1"
+        return clientMarker + """
+            deadline=$(($(date +%s) + 10))
+            until [ "$(socat -u -T 2 \(target) - 2>/dev/null)" = \(reply.shellQuoted) ]; do
+                [ "$(date +%s)" -lt $deadline ] || exit 1
+                sleep 0.2
+            done
+            """
+    }
+}

@@ -1,0 +1,128 @@
+import ClusterModel
+import Foundation
+import Planning
+import Synchronization
+
+/// The health tests that go through the Kubernetes API.
+struct APIProber: Sendable {
+    let access: any ClusterAccess
+    let run: RunContext
+
+    /// Each test returns the change that records its result, so that tests of different types can run concurrently.
+    private typealias Test = @Sendable () async throws -> @Sendable (inout Probes.API) -> Void
+
+    func basics(kubelets: [String], includesScheduling: Bool) async throws -> Probes.API {
+        try await results(of: [kubeletTest(kubelets)] + (includesScheduling ? schedulingTests : []))
+    }
+
+    func everything(kubelets: [String], pods: [PodObservation], version: KubernetesVersion?) async throws -> Probes.API {
+        // Older releases can't select Services by type.
+        let selector = version?.isAtLeast(1, 33) == true ? "?fieldSelector=spec.type%3DLoadBalancer" : ""
+        let more: [Test] = [
+            test(\.deadWebhooks) { try await deadWebhooks(of: "validatingwebhookconfiguration") },
+            test(\.deadWebhooks) { try await deadWebhooks(of: "mutatingwebhookconfiguration") },
+            test(\.apiServices) {
+                try await items("/apis/apiregistration.k8s.io/v1/apiservices?labelSelector=!kube-aggregator.kubernetes.io/automanaged")
+            },
+            test(\.loadBalancers) { try await items("/api/v1/services\(selector)").filter { $0["spec"]?["type"] == "LoadBalancer" } },
+            test(\.budgets) { try await access.disruptionBudgets() },
+            test(\.pendingClaims) { try await pendingClaims(of: pods) },
+        ]
+        return try await results(of: [kubeletTest(kubelets)] + schedulingTests + more)
+    }
+
+    func namespacesWithNetworkPolicies() async throws -> Set<String> {
+        Set(try await items("/apis/networking.k8s.io/v1/networkpolicies").compactMap { $0["metadata"]?["namespace"]?.text })
+    }
+
+    private func results(of tests: [Test]) async throws -> Probes.API {
+        try await tests.concurrentMap { try await $0() }.reduce(into: Probes.API()) { api, record in record(&api) }
+    }
+
+    private func test<Item: Sendable>(
+        _ list: any WritableKeyPath<Probes.API, [Item]> & Sendable, _ read: @escaping @Sendable () async throws -> [Item]
+    ) -> Test {
+        {
+            let items = try await read()
+            return { $0[keyPath: list] += items }
+        }
+    }
+
+    private func items(_ path: String) async throws -> [JSONValue] { try await access.get(path: path)?["items"]?.elements ?? [] }
+
+    private var schedulingTests: [Test] {
+        let leases = ProbeRules.components.map { service -> Test in
+            {
+                let lease = try await access.get(path: "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/\(service.rawValue)")
+                // The fraction has six digits, and doesn't matter here.
+                let renewed = lease?["spec"]?["renewTime"]?.text.flatMap { try? Date("\($0.prefix(19))Z", strategy: .iso8601) }
+                let age = renewed.map(run.now().timeIntervalSince)
+                return { $0.leaseAges[service] = age }
+            }
+        }
+        let admission: Test = {
+            let refusal = try await access.probe(.createPod(TestObjects.dryRunPod))
+            return { $0.podRefusal = refusal }
+        }
+        return leases + [admission]
+    }
+
+    /// Leaves some of the client's eight connections to the other tests.
+    private static let kubeletsAtOnce = 6
+    /// Each failure may take a timeout, so a firewall that blocks every kubelet mustn't cost one for each node.
+    private static let kubeletFailureLimit = 6
+
+    private func kubeletTest(_ nodes: [String]) -> Test {
+        {
+            let failures = Failures()
+            _ = try await nodes.concurrentMap(atOnce: Self.kubeletsAtOnce) { node in
+                guard failures.byNode.withLock({ $0.count < Self.kubeletFailureLimit }) else { return }
+                let failure = try await access.probe(.kubelet(node: node))
+                failures.byNode.withLock { $0[node] = failure }
+            }
+            return { $0.kubeletFailures = failures.byNode.withLock(\.self) }
+        }
+    }
+
+    private final class Failures: Sendable {
+        let byNode = Mutex<[String: String]>([:])
+    }
+
+    private func deadWebhooks(of kind: String) async throws -> [Probes.Webhook] {
+        let webhooks = try await items("/apis/admissionregistration.k8s.io/v1/\(kind)s").flatMap { configuration in
+            (configuration["webhooks"]?.elements ?? []).compactMap { webhook -> Probes.Webhook? in
+                guard webhook["failurePolicy"] != "Ignore", webhook["rules"]?.elements.isEmpty == false,
+                    let service = webhook["clientConfig"]?["service"]
+                else { return nil }
+                return Probes.Webhook(
+                    configuration: "\(kind)/\(configuration["metadata"]?["name"]?.text ?? "")", name: webhook["name"]?.text ?? "",
+                    namespace: service["namespace"]?.text ?? "", service: service["name"]?.text ?? "")
+            }
+        }
+        let services = Dictionary(grouping: webhooks) { "\($0.namespace)/\($0.service)" }.sorted { $0.key < $1.key }.compactMap(
+            \.value.first)
+        return try await services.concurrentMap { try await hasReadyEndpoint($0.service, in: $0.namespace) ? nil : $0 }.compactMap(\.self)
+    }
+
+    private func hasReadyEndpoint(_ service: String, in namespace: String) async throws -> Bool {
+        // The API accepts any text as a webhook's Service, but a Service can't have such a name.
+        guard [service, namespace].allSatisfy({ $0.wholeMatch(of: /[a-z0-9-]+/) != nil }) else { return false }
+        let slices = "endpointslices?labelSelector=kubernetes.io/service-name%3D\(service)"
+        var list = try await access.get(path: "/apis/discovery.k8s.io/v1/namespaces/\(namespace)/\(slices)")
+        // Kubernetes 1.20 has only the beta version.
+        if list == nil { list = try await access.get(path: "/apis/discovery.k8s.io/v1beta1/namespaces/\(namespace)/\(slices)") }
+        let endpoints = (list?["items"]?.elements ?? []).flatMap { $0["endpoints"]?.elements ?? [] }
+        if endpoints.contains(where: { $0["conditions"]?["ready"] != false }) { return true }
+        return try await access.get(path: "/api/v1/namespaces/\(namespace)/services/\(service)")?["spec"]?["type"] == "ExternalName"
+    }
+
+    /// A claim without a pod may be pending on purpose, until its first use.
+    private func pendingClaims(of pods: [PodObservation]) async throws -> [String] {
+        let wanted = Set(pods.filter { $0.node == nil }.flatMap { pod in (pod.claims ?? []).map { "\(pod.namespace)/\($0)" } })
+        return try await wanted.sorted().prefix(10).concurrentMap { claim -> String? in
+            guard claim.wholeMatch(of: /[a-z0-9-]+\/[a-z0-9.-]+/) != nil else { return nil }
+            let path = "/api/v1/namespaces/\(claim.replacing("/", with: "/persistentvolumeclaims/"))"
+            return try await access.get(path: path)?["status"]?["phase"] == "Pending" ? claim : nil
+        }.compactMap(\.self)
+    }
+}

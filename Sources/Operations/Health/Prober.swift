@@ -1,0 +1,97 @@
+import Bootstrap
+import ClusterModel
+import Drivers
+import Planning
+
+/// Tests whether a cluster works, on its machines and through its API. It changes nothing.
+struct Prober: Sendable {
+    let clients: ClusterClients
+    let run: RunContext
+
+    /// The script gives up on its tests after about ten seconds.
+    private static let machineTimeout = Duration.seconds(30)
+
+    /// Runs every test that can tell more than the observation does.
+    func probe(_ state: ClusterState, observation: Observation) async throws -> Probes {
+        let state = state.refreshed(by: observation.cloud)
+        let serving = observation.servingMachines(of: state)
+        let reached = state.machines.values.filter { observation.hosts[$0.name]?.facts != nil }
+        guard let pods = observation.cluster.workload?.pods, observation.cluster.api.status == .ready else {
+            return try await probe(state, machines: { ProbePlan.probes(for: reached, serving: [], spec: state.desired.spec) }, api: nil)
+        }
+        let api = APIProber(access: try await clients.api.access(state), run: run)
+        return try await probe(
+            state,
+            machines: {
+                // If the policies can't be read, no pod is pinged.
+                let protected = (try? await api.namespacesWithNetworkPolicies()) ?? Set(pods.map(\.namespace))
+                return ProbePlan.probes(
+                    for: reached, serving: serving, spec: state.desired.spec, pods: pods, protectedNamespaces: protected)
+            }, api: { try await api.everything(kubelets: serving.sorted(), pods: pods, version: state.oldestControlPlaneVersion) })
+    }
+
+    /// Runs the tests of one machine, with the control plane as its peers. Their number doesn't depend on the size of the cluster.
+    /// - Parameters:
+    ///   - excluded: control plane machines that are known to be broken.
+    ///   - includesScheduling: whether to also test that pods can be created and scheduled.
+    func probe(_ state: ClusterState, machine: String?, excluding excluded: Set<String>, includesScheduling: Bool) async throws -> Probes {
+        let witnesses = state.machines.controlPlane.filter { $0.address != nil && $0.name != machine && !excluded.contains($0.name) }
+        let machines = witnesses + [machine.flatMap { state.machines[$0] }].compactMap(\.self)
+        let api = APIProber(access: try await clients.api.access(state), run: run)
+        let serving = machine == nil ? [] : Set(machines.map(\.name))
+        return try await probe(
+            state, machines: { ProbePlan.probes(for: machines, serving: serving, spec: state.desired.spec) },
+            api: { try await api.basics(kubelets: [machine].compactMap(\.self), includesScheduling: includesScheduling) })
+    }
+
+    private enum Outcome: Sendable {
+        case machine(String, Probes.Machine)
+        case api(Probes.API)
+        case failure(Address, String)
+    }
+
+    private func probe(
+        _ state: ClusterState, machines: @Sendable () async -> [String: MachineProbe], api: (@Sendable () async throws -> Probes.API)?
+    ) async throws -> Probes {
+        @Sendable func attempt(at address: Address, _ test: () async throws -> Outcome) async -> Outcome {
+            do {
+                return try await test()
+            } catch {
+                return .failure(address, SlipwayError(wrapping: error, doing: "checking").cause)
+            }
+        }
+        return try await RunContext.waiting {
+            await withTaskGroup(of: Outcome.self) { group in
+                if let api { group.addTask { await attempt(at: Address(.cluster, state.name)) { .api(try await api()) } } }
+                for (name, probe) in await machines() {
+                    group.addTask {
+                        await attempt(at: Address(.host, name)) { .machine(name, try await result(of: probe, on: name, state: state)) }
+                    }
+                }
+                var probes = Probes()
+                for await outcome in group {
+                    switch outcome {
+                    case .machine(let name, let machine): probes.machines[name] = machine
+                    case .api(let api): probes.api = api
+                    case .failure(let address, let cause): probes.failures[address] = cause
+                    }
+                }
+                return probes
+            }
+        }
+    }
+
+    private func result(of probe: MachineProbe, on machine: String, state: ClusterState) async throws -> Probes.Machine {
+        let endpoint = try await clients.login.endpoint(machine, state: state)
+        let sent = run.now()
+        let answer = try await clients.infrastructure.hosts.run(probe.script, on: endpoint, timeout: Self.machineTimeout)
+        guard answer.exitStatus == 0 else {
+            throw SlipwayError(.failed, doing: "checking", cause: "the script ended with status \(answer.exitStatus): \(answer.errorText)")
+        }
+        return Probes.Machine(MachineProbe.Result(answer.text), sent: sent, received: run.now())
+    }
+}
+
+extension ClusterState {
+    fileprivate var oldestControlPlaneVersion: KubernetesVersion? { heldVersion ?? desired.spec.kubernetesVersion }
+}

@@ -1,0 +1,88 @@
+import Bootstrap
+import ClusterModel
+
+/// The Kubernetes objects of one `validate --deep`.
+///
+/// A Job without pods owns all the others. If Slipway is killed, the Job's deadline passes, and Kubernetes deletes it with all that it owns.
+struct TestObjects: Sendable {
+    /// It exists in every cluster, and rarely has quotas or policies. A namespace of our own couldn't be owned by the Job.
+    static let namespace = "kube-public"
+    static let label = "slipway.dev/validate"
+    private static let lifetimeSeconds = 180
+
+    let id: String
+    /// The uid of `owner`, once it exists.
+    var ownerUID: String?
+
+    static var dryRunPod: JSONValue {
+        [
+            "apiVersion": "v1", "kind": "Pod", "metadata": ["generateName": "slipway-validate-", "namespace": "default"],
+            "spec": .object(podSpec()),
+        ]
+    }
+
+    private var name: String { "slipway-validate-\(id)" }
+
+    var owner: JSONValue {
+        object(
+            "batch/v1", "Job", name: name,
+            spec: [
+                "parallelism": 0, "activeDeadlineSeconds": .int(Self.lifetimeSeconds), "ttlSecondsAfterFinished": 0,
+                "template": ["spec": .object(Self.podSpec())],
+            ])
+    }
+
+    /// Pool names may be too long for a Service's name, so objects are named by the pool's index.
+    func name(ofPool index: Int) -> String { "\(name)-\(index)" }
+
+    func pod(in pool: PoolSpec, index: Int) -> JSONValue {
+        var spec = Self.podSpec(tolerating: pool.taints)
+        spec["nodeSelector"] = .object([NodeDesigns.poolLabel: .string(pool.name)])
+        return object("v1", "Pod", name: name(ofPool: index), spec: spec)
+    }
+
+    func service(ofPool index: Int) -> JSONValue {
+        let name = name(ofPool: index)
+        return object(
+            "v1", "Service", name: name,
+            spec: ["selector": .object([Self.label: .string(name)]), "ports": [["port": .int(PodProbe.port), "protocol": "TCP"]]])
+    }
+
+    var claim: JSONValue {
+        object(
+            "v1", "PersistentVolumeClaim", name: "\(name)-volume",
+            spec: ["accessModes": ["ReadWriteOnce"], "resources": ["requests": ["storage": "1Gi"]]])
+    }
+
+    func podWithVolume(in pool: PoolSpec) -> JSONValue {
+        var spec = Self.podSpec(tolerating: pool.taints, mounts: [["name": "data", "mountPath": "/data"]])
+        spec["nodeSelector"] = .object([NodeDesigns.poolLabel: .string(pool.name)])
+        spec["volumes"] = [["name": "data", "persistentVolumeClaim": ["claimName": .string("\(name)-volume")]]]
+        return object("v1", "Pod", name: "\(name)-volume", spec: spec)
+    }
+
+    private func object(_ apiVersion: JSONValue, _ kind: JSONValue, name: String, spec: [String: JSONValue]) -> JSONValue {
+        var metadata: [String: JSONValue] = [
+            "name": .string(name), "namespace": .string(Self.namespace), "labels": .object([Self.label: .string(name)]),
+        ]
+        if let ownerUID, kind != "Job" {
+            metadata["ownerReferences"] = [
+                ["apiVersion": "batch/v1", "kind": "Job", "name": .string(self.name), "uid": .string(ownerUID)]
+            ]
+        }
+        return ["apiVersion": apiVersion, "kind": kind, "metadata": .object(metadata), "spec": .object(spec)]
+    }
+
+    /// It meets the restricted Pod Security Standard, and uses the image that every node has.
+    private static func podSpec(tolerating taints: [Taint] = [], mounts: [JSONValue] = []) -> [String: JSONValue] {
+        let container: JSONValue = [
+            "name": "pause", "image": .string(NodeImages.pause), "imagePullPolicy": "Never", "volumeMounts": .array(mounts),
+            "securityContext": ["allowPrivilegeEscalation": false, "capabilities": ["drop": ["ALL"]]],
+        ]
+        return [
+            "containers": [container], "restartPolicy": "Never", "terminationGracePeriodSeconds": 1, "automountServiceAccountToken": false,
+            "securityContext": ["runAsNonRoot": true, "runAsUser": 65535, "seccompProfile": ["type": "RuntimeDefault"]],
+            "tolerations": .array(taints.map { ["key": .string($0.key), "operator": "Exists"] }),
+        ]
+    }
+}

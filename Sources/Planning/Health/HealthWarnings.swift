@@ -1,0 +1,168 @@
+import Bootstrap
+public import ClusterModel
+
+public import struct Foundation.Date
+
+/// Finds what needs attention in a cluster that may work fine today.
+public struct HealthWarnings: Sendable {
+    private typealias Warning = ValidationReport.Warning
+
+    /// What the store knows besides the state.
+    public struct History: Sendable {
+        public var isRotating = false
+        public var upgradeTarget: KubernetesVersion?
+        /// When the newest backup in the store was taken.
+        public var lastBackup: Date?
+
+        public init() {}
+    }
+
+    private let desired: Cluster
+    private let state: ClusterState
+    private let observation: Observation
+    private let probes: Probes
+    private let history: History
+    private let now: Date
+
+    public init(desired: Cluster, state: ClusterState, observation: Observation, probes: Probes, history: History, now: Date) {
+        self.desired = desired
+        self.state = state
+        self.observation = observation
+        self.probes = probes
+        self.history = history
+        self.now = now
+    }
+
+    public var all: [ValidationReport.Warning] {
+        [unfinished, pendingRolls, budgets, pendingObjects, podPolicy, backups, zones, release, ownClock].flatMap(\.self)
+    }
+
+    private func warning(_ name: String, _ cause: String, _ remedy: String) -> Warning {
+        Warning(name: name, address: "\(Address(.cluster, state.name))", cause: TerminalText.clean(cause), remedy: remedy)
+    }
+
+    private var unfinished: [Warning] {
+        let name = state.name
+        var work: [(cause: String, command: String)] = []
+        if state.deleting { work.append(("a delete didn't finish", "delete cluster \(name) --yes")) }
+        if let store = state.movingTo {
+            work.append(("a move of the state didn't finish", "state move \(name) --to \(store.shellWord)"))
+        }
+        if state.restoring != nil { work.append(("a restore didn't finish", "restore cluster \(name) --yes")) }
+        if history.isRotating {
+            work.append(("a rotation didn't finish, so the old keys are still valid", "rotate cluster \(name) --yes"))
+        } else if state.rolling != nil {
+            work.append(("a rolling update of all machines didn't finish", "rolling-update cluster \(name) --all --yes"))
+        }
+        if let target = history.upgradeTarget {
+            work.append(("the upgrade to Kubernetes \(target) didn't finish", "upgrade cluster \(name) --yes"))
+        }
+        return work.map { warning("unfinished", $0.cause, "finish it: slipway \($0.command)") }
+    }
+
+    private var pendingRolls: [Warning] {
+        let spec = desired.spec
+        var state = state.refreshed(by: observation.cloud)
+        state.keepVersions(before: desired)
+        let machines = state.machines.values.filter { $0.isNode && $0.providerID != nil }.sorted { $0.name < $1.name }
+        return Dictionary(grouping: machines, by: \.pool).sorted { $0.key < $1.key }.compactMap { name, members in
+            let pool = spec.pools.first { $0.name == name }
+            guard pool != nil || name == MachineRole.controlPlanePool else {
+                return warning(
+                    "pending-roll", "pool \(name) isn't in the spec, but still has \(TerminalText.counted(members.count, "machine"))",
+                    "preview the change: slipway reconcile cluster \(state.name)")
+            }
+            let reasons = members.compactMap { machine in
+                if let pool { Outdated.reason(machine, pool, spec) } else { Outdated.reason(machine, spec.controlPlane, spec) }
+            }
+            guard let reason = reasons.first else { return nil }
+            return warning(
+                "pending-roll",
+                "\(pool == nil ? "the control plane" : "pool \(name)") has \(TerminalText.counted(reasons.count, "outdated machine")) (\(reason))",
+                "preview the change: slipway rolling-update cluster \(state.name)")
+        }
+    }
+
+    private var pods: [PodObservation] { observation.cluster.workload?.pods ?? [] }
+
+    private var budgets: [Warning] {
+        let exhausted = (probes.api?.budgets ?? []).filter { $0.disruptionsAllowed < 1 }
+        guard !exhausted.isEmpty else { return [] }
+        let evictable = Dictionary(
+            grouping: pods.filter { $0.isReady && !$0.isEnding && $0.controller?.kind != "DaemonSet" }, by: \.namespace)
+        return exhausted.compactMap { budget in
+            guard let node = evictable[budget.namespace]?.first(where: budget.covers)?.node else { return nil }
+            return warning(
+                "budget",
+                "the PodDisruptionBudget \(budget.namespace)/\(budget.name) allows no eviction, so the next rolling update will stop at \(node)",
+                "add a replica or relax the budget: \(state.kubectl) describe pdb --namespace \(budget.namespace) \(budget.name.shellWord)")
+        }
+    }
+
+    private var pendingObjects: [Warning] {
+        func pending(_ title: String, _ kind: String, _ path: String) -> Warning {
+            let parts = path.split(separator: "/").map(String.init)
+            return warning(
+                "pending", "the \(title) \(path) is pending", "see why: \(state.kubectl) describe \(kind) --namespace \(parts.shellWords)")
+        }
+        let services = (probes.api?.loadBalancers ?? []).filter { $0["status"]?["loadBalancer"]?["ingress"]?.elements.isEmpty != false }
+        return (probes.api?.pendingClaims ?? []).map { pending("volume claim", "pvc", $0) }
+            + services.compactMap { $0["metadata"] }.map {
+                pending("load balancer of Service", "service", "\($0["namespace"]?.text ?? "")/\($0["name"]?.text ?? "")")
+            }
+    }
+
+    private var podPolicy: [Warning] {
+        guard let refusal = probes.api?.podRefusal, !ProbeRules.isOutage(refusal), refusal.contains("denied") else { return [] }
+        return [
+            warning(
+                "admission", "a policy refused a test pod in the namespace default: \(refusal)",
+                "if your own pods are refused too, check: \(state.kubectl) get validatingwebhookconfigurations")
+        ]
+    }
+
+    private static let backupMaximumDays = 7
+
+    private var backups: [Warning] {
+        // Snapshots that go to a bucket are checked by the condition `etcd`.
+        guard desired.spec.backups?.store == nil, let last = history.lastBackup else { return [] }
+        let days = Int(now.timeIntervalSince(last) / 86_400)
+        guard days >= Self.backupMaximumDays else { return [] }
+        return [warning("backup", "the newest backup in the store is \(days) days old", "take one: slipway backup cluster \(state.name)")]
+    }
+
+    private var zones: [Warning] {
+        let zones = Set(state.machines.controlPlane.map(\.zone))
+        guard zones.count == 1, let zone = zones.first else { return [] }
+        return [
+            warning(
+                "single-zone", "the whole control plane is in zone \(zone), so the API won't survive its loss",
+                "for production, give the control plane three machines in three zones: slipway edit cluster \(state.name)")
+        ]
+    }
+
+    private var release: [Warning] {
+        guard let version = state.heldVersion ?? desired.spec.kubernetesVersion, let release = SupportedVersions.release(of: version),
+            !release.getsFixes(on: now)
+        else { return [] }
+        let canUpgrade = SupportedVersions.known.contains { $0.minor == release.minor + 1 }
+        return [
+            warning(
+                "release", "Kubernetes \(release.title) has had no fixes since \(release.supportedUntil)",
+                canUpgrade
+                    ? "preview the upgrade: slipway upgrade cluster \(state.name)"
+                    : "create a cluster with a newer one: slipway get versions")
+        ]
+    }
+
+    private var ownClock: [Warning] {
+        guard let offset = probes.referenceOffset(in: state) else { return [] }
+        let difference = max(offset.lowerBound, -offset.upperBound)
+        guard difference > ProbeRules.clockTolerance else { return [] }
+        return [
+            warning(
+                "clock", "this machine's clock and the control plane's differ by \(ProbeRules.rounded(difference))",
+                "on the one that is wrong, run: timedatectl set-ntp true")
+        ]
+    }
+}

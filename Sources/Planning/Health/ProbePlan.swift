@@ -1,0 +1,73 @@
+public import Bootstrap
+public import ClusterModel
+
+/// Decides which tests each machine runs. Each has a fixed number of peers, so the work is linear in the number of machines.
+public enum ProbePlan {
+    /// With two peers, a failure can be attributed to one end of the connection.
+    private static let peerCount = 2
+
+    /// - Parameters:
+    ///   - machines: the machines that accept logins.
+    ///   - serving: the names of those whose network should work. The others only report their clocks and disks.
+    ///   - pods: the pods that may be pinged or asked for names. Nil if they weren't read.
+    ///   - protectedNamespaces: those with network policies, which may drop pings.
+    public static func probes(
+        for machines: [MachineEntry], serving: Set<String>, spec: ClusterSpec, pods: [PodObservation]? = nil,
+        protectedNamespaces: Set<String> = []
+    ) -> [String: MachineProbe] {
+        let sorted = machines.filter(\.isNode).sorted { $0.name < $1.name }
+        // Only workers are pinged: on AWS, the control plane accepts no pings from pods.
+        let workers = sorted.filter { $0.role == .worker && serving.contains($0.name) }
+        let positions = Dictionary(uniqueKeysWithValues: workers.enumerated().map { ($1.name, $0) })
+        let ready = (pods ?? []).filter {
+            $0.isReady && !$0.isEnding && $0.details?.usesHostNetwork != true && serving.contains($0.node ?? "")
+        }
+        let targets = Dictionary(grouping: ready.filter { !protectedNamespaces.contains($0.namespace) }) { $0.node ?? "" }
+        let hasDNS = pods == nil || ready.contains(where: \.isDNS)
+
+        var probes: [String: MachineProbe] = [:]
+        for machine in sorted {
+            var probe = MachineProbe(role: machine.role)
+            if machine.role == .controlPlane { probe.components = ProbeRules.components }
+            defer { probes[machine.name] = probe }
+            guard serving.contains(machine.name) else { continue }
+            probe.apiService = spec.network.apiServiceAddress
+            probe.proxy = machine.address
+            probe.dnsServers = hasDNS ? [spec.dnsAddress].compactMap(\.self) : []
+            guard spec.network.connectsPods else { continue }
+            probe.source = machine.podCIDR.address(at: 1)
+            probe.mtu = spec.cloud.settings.podMTU
+            let first = positions[machine.name].map { $0 + 1 } ?? 0
+            probe.peers = (0..<min(peerCount, workers.count)).map { workers[(first + $0) % workers.count] }.compactMap { peer in
+                guard peer.name != machine.name, let bridge = peer.podCIDR.address(at: 1) else { return nil }
+                let addresses = (targets[peer.name] ?? []).lazy.compactMap(\.address).filter(peer.podCIDR.contains).prefix(2)
+                return MachineProbe.Peer(name: peer.name, bridge: bridge, pods: Array(addresses))
+            }
+        }
+        guard let server = spec.dnsAddress else { return probes }
+        // Each DNS pod is asked from its own machine, so that a network fault isn't blamed on it.
+        let dnsPods = ready.filter(\.isDNS)
+        for pod in dnsPods { probes[pod.node ?? ""]?.dnsServers += [pod.address].compactMap(\.self) }
+        if spec.cloud.provider.traits.alwaysHasEgress || spec.network.egress == true, let node = dnsPods.first?.node {
+            probes[node]?.outsideDNS = server
+        }
+        return probes
+    }
+}
+
+extension PodObservation {
+    var address: IPv4Address? { podIP.flatMap { IPv4Address($0) } }
+    var isDNS: Bool { namespace == Validation.systemNamespace && labels["k8s-app"] == "kube-dns" }
+}
+
+extension Observation {
+    /// The machines that the observation finds nothing wrong with. Testing the network of others would only repeat their problems.
+    public func servingMachines(of state: ClusterState) -> Set<String> {
+        guard cluster.api.status == .ready else { return [] }
+        let serving = cluster.nodes.filter { node in
+            guard node.isServing, let machine = state.machines[node.name], let facts = hosts[node.name]?.facts else { return false }
+            return cloud.routes["\(machine.podCIDR)"] == node.name && NodeService.node.allSatisfy { facts.services[$0] == "active" }
+        }
+        return Set(serving.map(\.name))
+    }
+}

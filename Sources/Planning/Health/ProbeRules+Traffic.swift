@@ -1,0 +1,92 @@
+import Bootstrap
+import ClusterModel
+
+extension ProbeRules {
+    /// One fault makes several tests fail. Each is reported where it is, and the failures that follow from it are left out.
+    func traffic() -> [Problem] {
+        var problems: [Problem] = []
+        var faulty: Set<String> = []
+        func report(_ machine: String, _ cause: String, _ remedy: String) {
+            if faulty.insert(machine).inserted { problems.append(Problem(Address(.node, machine), cause, remedy)) }
+        }
+        func checkFirewall(_ machine: String) -> String {
+            "check its firewall and routes: \(ssh(machine, "iptables-save")); to restore Slipway's own: "
+                + "slipway rolling-update cluster \(state.name) --machine \(machine) --yes"
+        }
+
+        for (machine, result) in results where !result.forwards {
+            report(
+                machine, "IP forwarding is off, so its pods are cut off",
+                "turn it on: \(ssh(machine, "sysctl -w net.ipv4.ip_forward=1"))")
+        }
+        let pings = results.flatMap { source, result in
+            result.peers.sorted { $0.key < $1.key }.map { (source: source, target: $0.key, reach: $0.value) }
+        }
+        for (target, incoming) in Dictionary(grouping: pings, by: \.target).sorted(by: { $0.key < $1.key }) {
+            guard let first = incoming.first, !incoming.contains(where: { $0.reach == .ok }) else { continue }
+            if first.reach == .largePackets {
+                report(
+                    target, "full-size packets from \(first.source) don't reach its pods",
+                    "compare the MTUs of its links with the network's: \(ssh(target, "ip link"))")
+            } else {
+                report(target, "no other node reaches its pods (tried from \(first.source))", checkFirewall(target))
+            }
+        }
+        for ping in pings where ping.reach != .ok && !faulty.contains(ping.target) {
+            let subject = ping.reach == .largePackets ? "full-size packets from its pods" : "its pods"
+            report(ping.source, "\(subject) can't reach the pods of \(ping.target)", checkFirewall(ping.source))
+        }
+        let hasPodNetwork = problems.isEmpty
+
+        for (machine, result) in results {
+            let remedy = "restart kube-proxy: \(ssh(machine, "systemctl restart kube-proxy"))"
+            if !result.reachesService {
+                report(machine, "its pods can't reach Services: the kubernetes Service doesn't answer there", remedy)
+            } else if !result.isProxyHealthy {
+                report(machine, "kube-proxy fails its health check, so its Service rules are going stale", remedy)
+            }
+        }
+        // Queries are spread over all DNS pods, so one unreachable node makes them fail everywhere.
+        if hasPodNetwork { problems += dnsProblems(ignoring: faulty) }
+        for (node, cause) in (probes.api?.kubeletFailures ?? [:]).sorted(by: { $0.key < $1.key }) {
+            problems.append(
+                Problem(
+                    Address(.node, node), "the API server can't reach its kubelet, so kubectl logs and exec fail: \(cause)",
+                    "open port \(NodePorts.kubelet) to the control plane; to see its firewall: \(ssh(node, "iptables-save"))"))
+        }
+        return problems
+    }
+
+    private func dnsProblems(ignoring faulty: Set<String>) -> [Problem] {
+        guard let service = state.desired.spec.dnsAddress?.description else { return [] }
+        let broken = pods.filter { $0.isDNS && probes.machines[$0.node ?? ""]?.result.dns[$0.podIP ?? ""] == false }
+        guard broken.isEmpty else {
+            return broken.map { pod in
+                Problem(
+                    Address(.pod, pod.title), "this DNS pod doesn't resolve the cluster's names",
+                    "read its log: \(state.kubectl) logs --namespace \(pod.namespace) \(pod.name)")
+            }
+        }
+        let asked = results.filter { $0.result.dns[service] != nil && !faulty.contains($0.machine) }
+        let failed = asked.filter { $0.result.dns[service] == false }
+        if !failed.isEmpty, failed.count == asked.count {
+            return [
+                Problem(
+                    Address(.addon, AddonSpec.dns), "no node gets an answer from the DNS Service over UDP",
+                    "check its endpoints: \(state.kubectl) describe service --namespace \(Validation.systemNamespace) kube-dns")
+            ]
+        }
+        var problems = failed.map { machine, _ in
+            Problem(
+                Address(.node, machine), "its pods get no answer from the DNS Service over UDP",
+                "open UDP port 53; to see its firewall: \(ssh(machine, "iptables-save"))")
+        }
+        if failed.isEmpty, asked.contains(where: { !$0.result.resolvesOutside }) {
+            problems.append(
+                Problem(
+                    Address(.addon, AddonSpec.dns), "names outside the cluster resolve on the machines, but not in pods",
+                    "read its log: \(state.kubectl) logs --namespace \(Validation.systemNamespace) --selector k8s-app=kube-dns"))
+        }
+        return problems
+    }
+}

@@ -1,0 +1,222 @@
+import Bootstrap
+public import ClusterModel
+
+/// Turns the results of probes into conditions. `validate` and the rolling update share these rules.
+public struct ProbeRules: Sendable {
+    typealias Problem = ValidationReport.Problem
+
+    let state: ClusterState
+    let probes: Probes
+    let nodes: [NodeObservation]
+    let pods: [PodObservation]
+
+    public init(state: ClusterState, probes: Probes, nodes: [NodeObservation] = [], pods: [PodObservation] = []) {
+        self.state = state
+        self.probes = probes
+        self.nodes = nodes
+        self.pods = pods
+    }
+
+    /// A condition that couldn't be tested at all is left out, because another one already says why.
+    public var conditions: [ValidationReport.Condition] {
+        var all: [(name: String, summary: String, problems: [Problem])] = []
+        if probes.api != nil {
+            all += [
+                ("controllers", "the scheduler and the controllers have a leader", Self.components.flatMap(problems(of:))),
+                ("extensions", "webhooks and aggregated APIs answer", extensions()),
+                ("traffic", "pods, Services and kubelets are reachable", traffic()),
+            ]
+        }
+        if !probes.machines.isEmpty {
+            all += [("capacity", "disks and pools have room for pods", capacity()), ("clocks", "the machines' clocks agree", clocks())]
+        }
+        if !probes.failures.isEmpty {
+            let problems = probes.failures.sorted { $0.key < $1.key }.map { address, cause in
+                Problem(address, "its checks didn't finish: \(cause)", "run again: slipway validate cluster \(state.name)")
+            }
+            all.append(("checks", "", problems))
+        }
+        return all.map { ValidationReport.Condition(name: $0.name, summary: $0.summary, problems: $0.problems) }
+    }
+
+    /// Why pods wouldn't work on one machine.
+    public func problems(of machine: String) -> [ValidationReport.Problem] {
+        let addresses = [Address(.node, machine), Address(.host, machine)].map(\.description)
+        return (traffic() + capacity() + clocks()).filter { addresses.contains($0.address) }
+    }
+
+    /// Why evicted pods wouldn't be replaced. One failing scheduler among several is no reason.
+    public var schedulingProblems: [ValidationReport.Problem] {
+        let leaderless = Self.components.map(problems(of:)).filter { problems in
+            problems.count >= state.machines.controlPlane.count || problems.first?.address == "\(Address(.cluster, state.name))"
+        }
+        return leaderless.flatMap(\.self) + [admissionOutage].compactMap(\.self)
+    }
+
+    var results: [(machine: String, result: MachineProbe.Result)] {
+        probes.machines.sorted { $0.key < $1.key }.map { ($0.key, $0.value.result) }
+    }
+
+    func ssh(_ machine: String, _ command: String) -> String { "slipway ssh \(state.name) \(machine) -- \(command)" }
+
+    func restart(_ service: NodeService, on machine: String) -> String {
+        "restart it: \(ssh(machine, "systemctl restart \(service.rawValue)"))"
+    }
+
+    // MARK: Controllers
+
+    /// Leases last 15 seconds, and a successor needs a few more to take over.
+    private static let leaseTimeout = 30.0
+    /// A component that has just started waits for the old lease to expire.
+    private static let startupTime = 45
+
+    public static let components: [NodeService] = [.scheduler, .controllerManager]
+
+    private func problems(of service: NodeService) -> [Problem] {
+        let units = results.compactMap { machine, result in result.components[service].map { (machine: machine, unit: $0) } }
+        let problems = units.compactMap { machine, unit -> Problem? in
+            let address = Address(.service, "\(machine)/\(service.rawValue)")
+            if unit.restarts >= 5, unit.uptime < 10 {
+                return Problem(
+                    address, "it keeps restarting (\(unit.restarts) times)",
+                    "read its log: \(ssh(machine, "journalctl -u \(service.rawValue) -n 50"))")
+            }
+            // A unit that refuses connections is still starting, or isn't active, which the condition `services` reports.
+            guard unit.health == .failed else { return nil }
+            return Problem(address, "it runs, but fails its health check", restart(service, on: machine))
+        }
+        guard problems.isEmpty, !units.contains(where: { $0.unit.uptime < Self.startupTime }) else { return problems }
+        return leaderProblem(of: service, on: units.first?.machine).map { [$0] } ?? []
+    }
+
+    private func leaderProblem(of service: NodeService, on machine: String?) -> Problem? {
+        // Without a control plane machine's clock, the age of a lease can't be judged.
+        guard let machine, let api = probes.api else { return nil }
+        let age = api.leaseAges[service].map { $0 + (probes.referenceOffset(in: state)?.lowerBound ?? 0) }
+        if let age, age <= Self.leaseTimeout { return nil }
+        let effect = service == .scheduler ? "no pod gets a node" : "no pod is replaced"
+        return Problem(
+            Address(.cluster, state.name),
+            "\(service.rawValue) has no leader, so \(effect): its lease \(age == nil ? "is missing" : "has expired")",
+            restart(service, on: machine))
+    }
+
+    // MARK: Extensions
+
+    private func extensions() -> [Problem] {
+        guard let api = probes.api else { return [] }
+        var problems = api.deadWebhooks.map { webhook in
+            Problem(
+                Address(.cluster, state.name),
+                "the webhook \(webhook.name) refuses all requests: its Service \(webhook.namespace)/\(webhook.service) has no ready pod",
+                "check its pods: \(state.kubectl) get pods --namespace \(webhook.namespace.shellWord); "
+                    + "if it was uninstalled: \(state.kubectl) delete \(webhook.configuration.shellWord)")
+        }
+        if let outage = admissionOutage, !api.deadWebhooks.contains(where: { outage.cause.contains("\"\($0.name)\"") }) {
+            problems.append(outage)
+        }
+        for service in api.apiServices {
+            let available = service["status"]?["conditions"]?.elements.first { $0["type"] == "Available" }
+            guard let available, available["status"] != "True", let name = service["metadata"]?["name"]?.text else { continue }
+            let namespace = service["spec"]?["service"]?["namespace"]?.text ?? Validation.systemNamespace
+            problems.append(
+                Problem(
+                    Address(.cluster, state.name),
+                    "the aggregated API \(name) is unavailable, so no namespace can be deleted: \(available["message"]?.text ?? "")",
+                    "check its pods: \(state.kubectl) get pods --namespace \(namespace.shellWord); "
+                        + "if it was uninstalled: \(state.kubectl) delete apiservice \(name.shellWord)"))
+        }
+        return problems
+    }
+
+    private var admissionOutage: Problem? {
+        guard let refusal = probes.api?.podRefusal, Self.isOutage(refusal) else { return nil }
+        return Problem(
+            Address(.cluster, state.name), "no pod can be created: \(refusal)",
+            "find the webhook, then repair or uninstall it: "
+                + "\(state.kubectl) get validatingwebhookconfigurations,mutatingwebhookconfigurations")
+    }
+
+    /// A quota or a policy may refuse the test pod on purpose. A webhook that can't be called refuses every pod.
+    static func isOutage(_ refusal: String) -> Bool {
+        ["failed calling webhook", "timed out", "Timeout: request did not complete"].contains { refusal.contains($0) }
+    }
+
+    // MARK: Capacity
+
+    /// Etcd preallocates its log in files of 64 MB, and stops if it can't.
+    private static let etcdMinimumBytes = 256e6
+
+    private func capacity() -> [Problem] {
+        var problems: [Problem] = []
+        for (machine, result) in results {
+            let address = Address(.host, machine)
+            if let disk = result.disks.first(where: \.isReadOnly) {
+                problems.append(
+                    Problem(address, "\(disk.folder) is read-only", "check for disk errors: \(ssh(machine, "journalctl -k -n 50"))"))
+            }
+            // Kubelet starts to evict pods at 5 %.
+            if let disk = result.disks.first(where: { $0.freeInodes ?? 1 < 0.05 }) {
+                problems.append(
+                    Problem(
+                        address, "the disk of \(disk.folder) is running out of inodes",
+                        "see what uses them: \(ssh(machine, "du --inodes -xd 2 \(disk.folder)"))"))
+            }
+            if let disk = result.disks.first(where: { $0.folder == NodePaths.etcdData && $0.freeBytes < Self.etcdMinimumBytes }) {
+                problems.append(
+                    Problem(
+                        address, "etcd's disk is almost full", "see what fills it: \(ssh(machine, "du -xhd 2 \(disk.folder)"))"))
+            }
+            // The network, bridge and broadcast addresses aren't given to pods.
+            if let range = state.machines[machine]?.podCIDR, result.usedAddresses >= range.count - 3 {
+                problems.append(
+                    Problem(
+                        address, "all pod addresses of \(range) are taken, so no pod can start on it",
+                        "compare its pods with the leases: \(ssh(machine, "ls /var/lib/cni/networks/slipway"))"))
+            }
+        }
+        return problems + closedPools()
+    }
+
+    /// Pools in which every node has a taint that isn't in the spec.
+    private func closedPools() -> [Problem] {
+        let members = Dictionary(grouping: nodes.filter(\.takesPods)) { state.machines[$0.name]?.pool ?? "" }
+        return state.desired.spec.pools.compactMap { pool in
+            let blocking = (members[pool.name] ?? []).map { node -> Taint? in
+                guard let range = state.machines[node.name]?.podCIDR else { return nil }
+                let design = NodeDesign(podCIDR: range, labels: [:], taints: pool.taints)
+                return node.marksByHand(besides: design).taints.first { $0.effect != .preferNoSchedule }
+            }
+            guard !blocking.contains(nil), let taint = blocking.first ?? nil else { return nil }
+            let removal = "\(taint.key):\(taint.effect.rawValue)-".shellWord
+            return Problem(
+                Address(.cluster, state.name),
+                "no node of pool \(pool.name) takes pods: all have taints that aren't in the spec (\(taint))",
+                "add the taint to the pool's spec, or run: "
+                    + "\(state.kubectl) taint nodes --selector \(NodeDesigns.poolLabel)=\(pool.name) \(removal)")
+        }
+    }
+
+    // MARK: Clocks
+
+    /// In seconds. Tokens are valid from one minute before they are issued.
+    static let clockTolerance = 30.0
+
+    private func clocks() -> [Problem] {
+        guard let reference = probes.referenceOffset(in: state) else { return [] }
+        return probes.machines.sorted { $0.key < $1.key }.compactMap { machine, probe in
+            guard let offset = probe.clockOffset else { return nil }
+            let (ahead, behind) = (offset.lowerBound - reference.upperBound, reference.lowerBound - offset.upperBound)
+            guard max(ahead, behind) > Self.clockTolerance else { return nil }
+            return Problem(
+                Address(.host, machine),
+                "its clock is \(Self.rounded(max(ahead, behind))) \(ahead > behind ? "ahead of" : "behind") the control plane's",
+                "turn on time synchronization where it is off: \(ssh(machine, "timedatectl set-ntp true"))")
+        }
+    }
+
+    /// In whole minutes, so that the text doesn't change from one check to the next.
+    static func rounded(_ seconds: Double) -> String {
+        "about \(TerminalText.counted(Int(min(1e9, max(1, (seconds / 60).rounded()))), "minute"))"
+    }
+}

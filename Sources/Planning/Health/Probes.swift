@@ -1,0 +1,69 @@
+public import Bootstrap
+public import ClusterModel
+
+public import struct Foundation.Date
+
+/// The results of testing whether a cluster works. An `Observation` only says what exists and runs.
+public struct Probes: Sendable {
+    public struct Machine: Sendable {
+        public var result: MachineProbe.Result
+        /// How many seconds its clock is ahead of this machine's. The range covers the round trip.
+        public var clockOffset: ClosedRange<Double>?
+
+        public init(_ result: MachineProbe.Result, sent: Date, received: Date) {
+            self.result = result
+            guard let time = result.time.map(Double.init) else { return }
+            // The machine rounds its time down to a second.
+            clockOffset = (time - max(sent, received).timeIntervalSince1970)...(time + 1 - sent.timeIntervalSince1970)
+        }
+    }
+
+    public struct Webhook: Sendable {
+        /// As kubectl names it, for example `validatingwebhookconfiguration/policy`.
+        public var configuration: String
+        public var name: String
+        public var namespace: String
+        public var service: String
+
+        public init(configuration: String, name: String, namespace: String, service: String) {
+            self.configuration = configuration
+            self.name = name
+            self.namespace = namespace
+            self.service = service
+        }
+    }
+
+    /// The tests that go through the Kubernetes API.
+    public struct API: Sendable {
+        /// How long ago each leader lease was renewed, by this machine's clock. A component without a lease is absent.
+        public var leaseAges: [NodeService: Double] = [:]
+        /// Why the API refused to create a pod in a dry run.
+        public var podRefusal: String?
+        /// The webhooks with `failurePolicy: Fail` whose Service has no ready endpoint.
+        public var deadWebhooks: [Webhook] = []
+        /// The APIService objects of aggregated APIs.
+        public var apiServices: [JSONValue] = []
+        /// Why the API server can't reach a kubelet, by node.
+        public var kubeletFailures: [String: String] = [:]
+        public var loadBalancers: [JSONValue] = []
+        public var budgets: [DisruptionBudget] = []
+        /// The claims that unscheduled pods wait for, as `NAMESPACE/NAME`.
+        public var pendingClaims: [String] = []
+
+        public init() {}
+    }
+
+    public var machines: [String: Machine] = [:]
+    /// Nil if the API isn't ready.
+    public var api: API?
+    /// Why a test couldn't run, by the address of its machine or cluster.
+    public var failures: [Address: String] = [:]
+
+    public init() {}
+
+    /// The clock offset of the control plane. Its median keeps one wrong clock from becoming the reference.
+    func referenceOffset(in state: ClusterState) -> ClosedRange<Double>? {
+        let offsets = state.machines.controlPlane.compactMap { machines[$0.name]?.clockOffset }.sorted { $0.lowerBound < $1.lowerBound }
+        return offsets.isEmpty ? nil : offsets[offsets.count / 2]
+    }
+}

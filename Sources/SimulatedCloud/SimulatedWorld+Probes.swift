@@ -1,0 +1,107 @@
+import Bootstrap
+import ClusterModel
+import Foundation
+
+extension SimulatedWorld {
+    /// A fault of a machine whose units all stay active.
+    public enum HiddenFault: String, Codable, Sendable {
+        case frozenScheduler, unreachablePods, noServiceRules, closedKubeletPort
+    }
+}
+
+extension SimulatedWorld.Machine {
+    func has(_ fault: SimulatedWorld.HiddenFault) -> Bool { faults?.contains(fault) == true }
+}
+
+/// Answers the scripts of `MachineProbe` and `PodProbe`.
+enum ProbeScripts {
+    static func isProbe(_ script: String) -> Bool {
+        MachineProbe.isProbe(script) || script.hasPrefix(PodProbe.listenerMarker) || script.hasPrefix(PodProbe.clientMarker)
+    }
+
+    static func answer(_ script: String, on machine: SimulatedWorld.Machine, _ contents: SimulatedWorld.Contents, _ moment: Moment)
+        -> HostResult
+    {
+        var lines: [String] = []
+        if MachineProbe.isProbe(script) {
+            lines = results(script, on: machine, contents, moment)
+        } else if script.hasPrefix(PodProbe.listenerMarker) {
+            lines = [NameQuestion.answer(SimulatedWorld.Network.testServiceAddress)]
+        } else if machine.has(.noServiceRules), script.has("TCP4:\(SimulatedWorld.Network.testServiceAddress):") {
+            return HostResult(exitStatus: 1, output: [], errorOutput: [])
+        }
+        return HostResult(exitStatus: 0, output: Array(lines.map { $0 + "\n" }.joined().utf8), errorOutput: [])
+    }
+
+    private static func results(
+        _ script: String, on machine: SimulatedWorld.Machine, _ contents: SimulatedWorld.Contents, _ moment: Moment
+    ) -> [String] {
+        func list(_ variable: String) -> [String] {
+            (script.text(after: "\n\(variable)=")?.text(beforeAnyOf: "\n") ?? "").filter { $0 != "'" }.words(between: " ")
+                .map { $0.text(beforeAnyOf: ",") }
+        }
+        var lines = ["time \(Int(moment.now.timeIntervalSince1970))"]
+        for peer in list("PEERS") {
+            let isCut = machine.has(.unreachablePods) || contents.machines[peer]?.has(.unreachablePods) == true
+            lines.append("peer \(peer) \(isCut ? "unreachable" : "ok")")
+        }
+        for unit in list("UNITS").compactMap(NodeService.init) {
+            let health =
+                !machine.isHealthy(unit, moment) ? "refused" : unit == .scheduler && machine.has(.frozenScheduler) ? "failed" : "ok"
+            lines.append("unit \(unit.rawValue) \(health) 0 \(health == "refused" ? 0 : 3600)")
+        }
+        if machine.has(.noServiceRules), !list("API_SERVICE").isEmpty { lines.append("service failed") }
+        return lines
+    }
+}
+
+extension SimulatedWorld.Contents {
+    /// The leader lease of a component. It is fresh while any control plane machine runs that component.
+    func lease(of service: NodeService, in cluster: ClusterIdentity, _ moment: Moment) -> JSONValue {
+        let hasLeader = controlPlane(cluster).contains {
+            $0.isHealthy(service, moment) && !(service == .scheduler && $0.has(.frozenScheduler))
+        }
+        return ["spec": ["renewTime": .string(moment.now.addingTimeInterval(hasLeader ? 0 : -60).formatted(.iso8601))]]
+    }
+}
+
+extension SimulatedWorld.Network {
+    /// The address of every Service that doesn't ask for one.
+    static let testServiceAddress = IPv4Address(rawValue: 0x0A60_0063)
+
+    private static let listedKinds = [
+        "apiservices": "APIService", "endpointslices": "EndpointSlice", "jobs": "Job", "networkpolicies": "NetworkPolicy",
+        "mutatingwebhookconfigurations": "MutatingWebhookConfiguration", "services": "Service", "storageclasses": "StorageClass",
+        "validatingwebhookconfigurations": "ValidatingWebhookConfiguration",
+    ]
+
+    /// The kind of the list at an API path, if health checks read that list.
+    static func listedKind(at path: String) -> String? {
+        path.text(beforeAnyOf: "?").words(between: "/").last.flatMap { listedKinds[$0] }
+    }
+
+    /// The objects of a kind. No pods run behind Services here, so each Service counts as one ready endpoint.
+    func list(_ kind: String, at path: String) -> JSONValue {
+        guard kind != "EndpointSlice" else {
+            let service = "Service/\(path.text(after: "/namespaces/")?.text(beforeAnyOf: "/") ?? "")/\(path.text(after: "%3D") ?? "")"
+            return ["items": objects[service] == nil ? [] : [["endpoints": [["conditions": ["ready": true]]]]]]
+        }
+        return ["items": .array(objects.filter { $0.key.hasPrefix("\(kind)/") }.sorted { $0.key < $1.key }.map(\.value))]
+    }
+
+    /// A test pod or Service of a deep check, with what Kubernetes adds to it.
+    func started(_ object: JSONValue) -> JSONValue {
+        var (members, spec) = (object.members, object["spec"]?.members ?? [:])
+        if members["kind"] == "Service" { spec["clusterIP"] = spec["clusterIP"] ?? .string("\(Self.testServiceAddress)") }
+        let selector = spec["nodeSelector"]?.members ?? [:]
+        if members["kind"] == "Pod",
+            let node = nodes.first(where: { node in node.takesPods && selector.allSatisfy { node.labels[$0] == $1.text } }),
+            let address = node.podCIDR.flatMap({ IPv4CIDR($0)?.address(at: 2) })
+        {
+            spec["nodeName"] = .string(node.name)
+            members["status"] = ["phase": "Running", "podIP": .string("\(address)")]
+        }
+        members["spec"] = .object(spec)
+        return .object(members)
+    }
+}

@@ -1,0 +1,206 @@
+import Foundation
+import Glibc
+import TestSupport
+import Testing
+
+/// Breaks one real cluster in many ways. `validate` has to name each fault, and pass again after the repair.
+@Suite("HealthCheckTests", .serialized, .bench("health"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
+struct HealthCheckTests {
+    struct Fault: Sendable, CustomTestStringConvertible {
+        enum Place { case api, controlPlane, worker }
+
+        var testDescription: String
+        /// Where the two scripts run. In them, `$RANGE` is the worker's pod range and `$NODE` its name.
+        var place: Place
+        var cause: String
+        var repair: String
+        /// Part of the line that `validate` prints.
+        var line: String
+
+        init(_ title: String, on place: Place, cause: String, repair: String, line: String) {
+            (testDescription, self.place, self.cause, self.repair, self.line) = (title, place, cause, repair, line)
+        }
+
+        static func firewall(_ title: String, rules: [String], line: String) -> Fault {
+            Fault(
+                title, on: .worker, cause: rules.map { "iptables -w -I \($0)" }.joined(separator: "; "),
+                repair: rules.map { "iptables -w -D \($0)" }.joined(separator: "; "), line: line)
+        }
+
+        static func frozen(_ unit: String, on place: Place, line: String) -> Fault {
+            Fault(
+                "a frozen \(unit)", on: place, cause: "systemctl kill --signal STOP \(unit)",
+                repair: "systemctl kill --signal CONT \(unit)", line: line)
+        }
+
+        static func object(_ title: String, _ yaml: String, line: String) -> Fault {
+            Fault(title, on: .api, cause: "k apply -f - <<END\n\(yaml)\nEND", repair: "k delete -f - <<END\n\(yaml)\nEND", line: line)
+        }
+    }
+
+    private static func webhook(_ client: String) -> String {
+        """
+        apiVersion: admissionregistration.k8s.io/v1
+        kind: ValidatingWebhookConfiguration
+        metadata: {name: policy}
+        webhooks:
+          - {name: policy.example.com, clientConfig: \(client), sideEffects: None, admissionReviewVersions: [v1],
+             rules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}]}
+        """
+    }
+
+    private static let daily: [Fault] = [
+        .object(
+            "a webhook without pods", webhook("{service: {namespace: default, name: policy}}"),
+            line: "the webhook policy.example.com refuses all requests"),
+        .object(
+            "a dead aggregated API",
+            """
+            apiVersion: apiregistration.k8s.io/v1
+            kind: APIService
+            metadata: {name: v1.stats.example.com}
+            spec: {group: stats.example.com, version: v1, groupPriorityMinimum: 100, versionPriority: 100, insecureSkipTLSVerify: true,
+                   service: {namespace: default, name: stats}}
+            """, line: "the aggregated API v1.stats.example.com is unavailable"),
+        .frozen("kube-scheduler", on: .controlPlane, line: "/kube-scheduler: it runs, but fails its health check"),
+        .frozen("kube-controller-manager", on: .controlPlane, line: "/kube-controller-manager: it runs, but fails its health check"),
+        Fault(
+            "a worker without Service rules", on: .worker, cause: "iptables -w -t nat -F KUBE-SERVICES",
+            repair: "systemctl restart kube-proxy", line: "node/$NODE: its pods can't reach Services"),
+        .firewall(
+            "a worker whose pods can't be reached", rules: ["INPUT -i host0 -d $RANGE -j DROP", "FORWARD -i host0 -d $RANGE -j DROP"],
+            line: "node/$NODE: no other node reaches its pods"),
+        .firewall(
+            "a closed kubelet port", rules: ["INPUT -p tcp --dport 10250 -j REJECT --reject-with tcp-reset"],
+            line: "node/$NODE: the API server can't reach its kubelet"),
+    ]
+
+    private static let long: [Fault] = [
+        .object(
+            "a webhook whose URL is down", webhook("{url: 'https://127.0.0.1:9/'}"), line: "no pod can be created: Internal error occurred"),
+        .object(
+            "a critical pod outside kube-system",
+            """
+            apiVersion: v1
+            kind: Pod
+            metadata: {name: ingress, namespace: default}
+            spec: {priorityClassName: system-cluster-critical, nodeSelector: {disk: none}, containers: [{name: a, image: "slipway.dev/pause:1"}]}
+            """, line: "pod/default/ingress: the pod has no node yet"),
+        .frozen("kube-proxy", on: .worker, line: "node/$NODE: kube-proxy fails its health check"),
+        .firewall(
+            "a small MTU", rules: ["INPUT -d $RANGE -p icmp -m length --length 1300:65535 -j DROP"],
+            line: "node/$NODE: full-size packets from"),
+        .firewall("a worker that doesn't forward", rules: ["FORWARD -i host0 -j DROP"], line: "node/$NODE: no other node reaches its pods"),
+        .firewall(
+            "blocked DNS queries", rules: ["OUTPUT -p udp -m conntrack --ctorigdst 10.96.0.10 -j DROP"],
+            line: "node/$NODE: its pods get no answer from the DNS Service"),
+        Fault(
+            "IP forwarding off", on: .worker, cause: "sysctl -w net.ipv4.ip_forward=0", repair: "sysctl -w net.ipv4.ip_forward=1",
+            line: "node/$NODE: IP forwarding is off"),
+        Fault(
+            "a read-only disk", on: .worker, cause: "mount -o bind,ro /var/lib/containerd /var/lib/containerd",
+            repair: "umount --lazy /var/lib/containerd", line: "host/$NODE: /var/lib/containerd is read-only"),
+        Fault(
+            "no inodes", on: .worker, cause: "mount -t tmpfs -o nr_inodes=2 none /var/log && touch /var/log/last",
+            repair: "umount --lazy /var/log", line: "host/$NODE: the disk of /var/log is running out of inodes"),
+        Fault(
+            "no pod address left", on: .worker,
+            cause: "cd /var/lib/cni/networks/slipway; for n in $(seq 2 254); do touch ${RANGE%.*}.$n; done",
+            repair: "find /var/lib/cni/networks/slipway -name '[0-9]*' -empty -delete", line: "host/$NODE: all pod addresses"),
+        Fault(
+            "all workers tainted", on: .api, cause: "k taint nodes -l slipway.dev/pool=nodes hold=yes:NoSchedule",
+            repair: "k taint nodes -l slipway.dev/pool=nodes hold:NoSchedule-", line: "no node of pool nodes takes pods"),
+        Fault(
+            "DNS scaled to 0", on: .api, cause: "k -n kube-system scale deployment coredns --replicas 0",
+            repair: "k -n kube-system scale deployment coredns --replicas 2",
+            line: "addon/dns: Deployment kube-system/coredns is scaled to 0"),
+        Fault(
+            "an add-on that may have no pods", on: .api,
+            cause: "k -n kube-system create quota none --hard pods=0 && k -n kube-system delete pods -l k8s-app=kube-dns",
+            repair: "k -n kube-system delete quota none && k -n kube-system rollout restart deployment coredns",
+            line: "addon/dns: Deployment kube-system/coredns has 0 of 2 pods ready"),
+    ]
+
+    private static let name = "health"
+
+    /// One control plane node and two workers, with DNS and storage.
+    private func cluster(_ bench: Bench) async throws -> Store {
+        let store = bench.store("state")
+        guard !FileManager.default.fileExists(atPath: "\(store.folder(of: Self.name))/state.json") else { return store }
+        let mirror = try await PodImage.mirrorWithAddons(bench)
+        try await store.slipway(
+            "create", "cluster", Self.name, "--cloud", "local", "--zones", "local-a", "--control-plane-count", "1", "--node-count", "2",
+            "--assets", mirror
+        ).expect(0)
+        try await store.slipway("set", "cluster", Self.name, "spec.addons=[{name: dns}, {name: storage}]").expect(0)
+        try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
+        try await store.slipway("export", "kubeconfig", Self.name).expect(0)
+        try await store.expectHealthy(Self.name)
+        return store
+    }
+
+    @Test(arguments: daily + (Length.isLong ? long : []))
+    func validateNamesTheFault(_ fault: Fault) async throws {
+        try await onBench { bench in
+            let store = try await cluster(bench)
+            let machines = try await store.machines(Self.name)
+            // Some faults only show on a worker that runs a pod.
+            let node = try await store.kubectl(
+                Self.name, "get", "pods", "-n", "kube-system", "-l", "k8s-app=kube-dns", "-o", "jsonpath={.items[*].spec.nodeName}")
+            let worker = try unwrap(machines.last { $0.role == "worker" && node.contains($0.name) }, "no worker runs DNS: \(node)")
+            func run(_ script: String) async throws {
+                let script = "set -e; RANGE=\(worker.podCIDR); k() { kubectl --context \(Self.name) \"$@\"; }\n\(script)"
+                switch fault.place {
+                case .api: try await store.run("sh", ["-c", script]).expect(0)
+                case .controlPlane: try await store.on(try machines.control.name, of: Self.name, script)
+                case .worker: try await store.on(worker.name, of: Self.name, script)
+                }
+            }
+            try await run(fault.cause)
+            let line = fault.line.replacing("$NODE", with: worker.name)
+            var report: Store.Report?
+            // The repair runs also if the fault isn't named, so that it doesn't fail the other cases.
+            let isNamed = try? await until(within: .seconds(90), line) { () -> Bool? in
+                report = try await store.validate(Self.name)
+                return report?.text.contains(line) == true ? true : nil
+            }
+            try await run(fault.repair)
+            bench.say("\(fault.testDescription):\(report?.text ?? "")")
+            try await store.expectHealthy(Self.name, wait: "3m")
+            try check(isNamed == true, "validate doesn't say '\(line)':\(report?.text ?? "")")
+        }
+    }
+
+    @Test func aDeepCheckLeavesNothingBehind() async throws {
+        try await onBench { bench in
+            let store = try await cluster(bench)
+            func objects() async throws -> String {
+                try await store.kubectl(Self.name, "get", "jobs,pods,services,pvc,pv", "-n", "kube-public", "-o", "name")
+            }
+            func deepCheck(endedBy signal: Int32) async throws -> ProgramResult {
+                try await store.slipway("validate", "cluster", Self.name, "--deep") { program in
+                    _ = try await until("the test has objects") { try await objects().contains("job") ? true : nil }
+                    program.send(signal)
+                }
+            }
+            let output = try await store.slipway("validate", "cluster", Self.name, "--deep").expect(0).output
+            try check(output.contains("Services and DNS; a volume mounts"), "validate says: \(output)")
+            _ = try await until("the test's objects are gone") { try await objects().isEmpty ? true : nil }
+            guard Length.isLong else { return }
+
+            try await deepCheck(endedBy: SIGINT).expect(75)
+            _ = try await until("the objects are gone after Ctrl-C") { try await objects().isEmpty ? true : nil }
+            guard Setup.budgetVersion == "policy/v1" else { return }
+            try check(try await deepCheck(endedBy: SIGKILL).wasKilled, "the check ended before it was killed")
+            _ = try await until(within: .seconds(400), every: .seconds(5), "the objects are gone after a kill") {
+                try await objects().isEmpty ? true : nil
+            }
+        }
+    }
+
+    @Test func theClusterIsDeleted() async throws {
+        try await onBench { bench in
+            _ = try await cluster(bench).slipway("delete", "cluster", Self.name, "--delete-volumes", "--yes").expect(0)
+        }
+    }
+}

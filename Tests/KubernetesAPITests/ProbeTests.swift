@@ -1,0 +1,36 @@
+import ClusterModel
+import KubernetesAPI
+import Testing
+
+@Suite struct ProbeTests {
+    @Test func aPodIsCreatedOnlyAsADryRunAndOnlyOnce() async throws {
+        let refusal = Answer.status(500, "InternalError", "failed calling webhook")
+        try await scenario([("POST /api/v1/namespaces/shop/pods?dryRun=All", [refusal, .json("{}", status: 201)])]) { client, _ in
+            let request = APIProbeRequest.createPod(["metadata": ["namespace": "shop"]])
+            let answers = [try await client.probe(request), try await client.probe(request)]
+            #expect(answers == ["failed calling webhook", nil])
+        }
+    }
+
+    @Test func aKubeletIsAskedThroughTheAPI() async throws {
+        let answers = [Answer.json("ok"), .status(503, "ServiceUnavailable", "connection refused")]
+        try await scenario([("GET /api/v1/nodes/a/proxy/healthz", answers)]) { client, _ in
+            let answers = [try await client.probe(.kubelet(node: "a")), try await client.probe(.kubelet(node: "a"))]
+            #expect(answers == [nil, "connection refused"])
+        }
+    }
+
+    @Test func onlyLongRunningPodsAreCritical() async throws {
+        let pods = """
+            {"metadata":{},"items":[
+              {"metadata":{"name":"agent"},"spec":{"priorityClassName":"system-node-critical","affinity":{"nodeAffinity":{
+                "requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchFields":[{"values":["a"]}]}]}}}},
+               "status":{"conditions":[{"type":"PodScheduled","status":"False","message":"Insufficient memory"}]}},
+              {"metadata":{"name":"helper"},"spec":{"priorityClassName":"system-node-critical","restartPolicy":"Never"}}]}
+            """
+        try await scenario([("GET /api/v1/pods?limit=500", [.json(pods)])]) { client, _ in
+            let details = try await client.pods(namespace: nil).map(\.details)
+            #expect(details == [.init(isCritical: true, targetNode: "a", unschedulable: "Insufficient memory"), nil])
+        }
+    }
+}
