@@ -43,7 +43,11 @@ public struct ValidateCluster: Sendable {
         let place = try await context.place(of: state, following: spec?.spec.place)
         let clients = ClusterClients(try context.infrastructure(place), secrets: secrets, run: context.run)
         return try await clients.closing {
-            let observation = try await clients.observe(state, .health)
+            var observation = try await clients.observe(state, .health)
+            let probes = try await Prober(clients: clients, run: context.run).probe(state, observation: observation)
+            let rules = ProbeRules(
+                state: state, probes: probes, nodes: observation.cluster.nodes, pods: observation.cluster.workload?.pods ?? [])
+            if rules.hasNetworkFault { observation.cluster.names = nil }
             let desired = (spec ?? state.desired).resolved(as: state.desired)
             let content = try ContentDesign(
                 desired: desired, state: state, secretsVersion: try await clients.secretsCache.existing()?.versionID)
@@ -53,9 +57,6 @@ public struct ValidateCluster: Sendable {
             ).with(
                 endOfCAs: CertificateRenewal.start(ofCAs: known?.latestCAStart, of: state, now: context.run.now())
                     ?? CertificateRenewal.end(ofCAs: known?.caExpiry, of: name, now: context.run.now()))
-            let probes = try await Prober(clients: clients, run: context.run).probe(state, observation: observation)
-            let rules = ProbeRules(
-                state: state, probes: probes, nodes: observation.cluster.nodes, pods: observation.cluster.workload?.pods ?? [])
             report = report.adding(rules.conditions)
             report.warnings =
                 HealthWarnings(

@@ -167,6 +167,7 @@ struct HealthCheckTests {
             try await run(fault.repair)
             bench.say("\(fault.testDescription):\(report?.text ?? "")")
             try await store.expectHealthy(Self.name, wait: "3m")
+            try check(report?.text.contains("no name can be looked up") != true, "DNS is blamed:\(report?.text ?? "")")
             try check(isNamed == true, "validate doesn't say '\(line)':\(report?.text ?? "")")
         }
     }

@@ -14,7 +14,7 @@ import Testing
     }
 
     /// Replacements validate the first machine, changes in place each one.
-    @Test(arguments: [(UpdateStrategy.replace, 1, 227, 276), (.inPlace, 10, 133, 308)])
+    @Test(arguments: [(UpdateStrategy.replace, 1, 251, 338), (.inPlace, 10, 183, 368)])
     func aRollOfTenMachinesObservesOnce(_ strategy: UpdateStrategy, validated: Int, mostScripts: Int, mostCalls: Int) async throws {
         try await Self.ten.copy { bench in
             var spec = Fixtures.cluster(workers: 10)

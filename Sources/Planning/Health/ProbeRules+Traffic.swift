@@ -2,6 +2,13 @@ import Bootstrap
 import ClusterModel
 
 extension ProbeRules {
+    /// Whether some node's pods or Services are cut off. Then a failed DNS lookup says nothing about DNS.
+    public var hasNetworkFault: Bool {
+        probes.machines.values.contains { machine in
+            !machine.result.forwards || !machine.result.reachesService || machine.result.peers.values.contains { $0 != .ok }
+        }
+    }
+
     /// One fault makes several tests fail. Each is reported where it is, and the failures that follow from it are left out.
     func traffic() -> [Problem] {
         var problems: [Problem] = []
@@ -10,8 +17,7 @@ extension ProbeRules {
             if faulty.insert(machine).inserted { problems.append(Problem(Address(.node, machine), cause, remedy)) }
         }
         func checkFirewall(_ machine: String) -> String {
-            "check its firewall and routes: \(ssh(machine, "iptables-save")); to restore Slipway's own: "
-                + "slipway rolling-update cluster \(state.name) --machine \(machine) --yes"
+            "look for a rule that drops pod traffic: \(ssh(machine, "iptables-save")); then check the firewall between the machines"
         }
 
         for (machine, result) in results where !result.forwards {
