@@ -101,8 +101,9 @@ let package = Package(
             "Operations",
             [
                 "Engine", "Drivers", "Planning", "PlanAudit", "SimulatedCloud", "PKI", "StateStore", "SpecFormat", "Bootstrap", "Addons",
-                "ClusterModel", crypto, cryptoExtras,
+                "Redaction", "ClusterModel", crypto, cryptoExtras,
             ]),
+        target("Redaction", ["Addons", "ClusterModel", yams]),
         target("Engine", ["ClusterModel"]),
         target("PlanAudit", ["ClusterModel"]),
         target("Drivers", ["Planning", "Bootstrap", "Addons", "PKI", "ClusterModel"]),
@@ -163,6 +164,7 @@ let package = Package(
         tests("HostsCloud", ["Bootstrap", "Templates", subprocess, systemPackage]),
         tests("Planning", ["Engine"]),
         tests("PlanAudit", []),
+        tests("Redaction", ["Addons"]),
         tests("Engine", []),
         tests("Drivers", ["Bootstrap", "PKI", "SimulatedCloud"]),
         tests("SimulatedCloud", []),
