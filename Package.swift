@@ -95,7 +95,7 @@ let package = Package(
                 "Operations", "Engine", "Planning", "LocalCloud", "AWSCloud", "HostsCloud", "AWSAPI", "SSH", "KubernetesAPI", "Assets",
                 "StateStore", "PKI", "KopsImport", "SpecFormat", "Bootstrap", "Addons", "HostFiles", "ClusterModel", argumentParser, yams,
                 "UnaryRPC", nioCore, nioPosix, nioHTTP1,
-                subprocess,
+                subprocess, "CZlib",
             ]),
         target(
             "Operations",
@@ -123,6 +123,7 @@ let package = Package(
         target("ProxiedHTTP", ["ClusterModel", http, nioCore, nioHTTP1]),
         target("SSH", ["ClusterModel", "CLibSSH2", crypto]),
         .systemLibrary(name: "CLibSSH2", pkgConfig: "libssh2", providers: [.apt(["libssh2-1-dev"])]),
+        .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
         target("AWSCloud", ["AWSAPI", "AWSRequests", "ClusterModel"]),
         target("LocalCloud", ["HostFiles", "ClusterModel", "Templates", subprocess, systemPackage, mustache, crypto]),
         target("HostsCloud", ["Bootstrap", "ClusterModel", "Templates", subprocess, systemPackage, crypto]),

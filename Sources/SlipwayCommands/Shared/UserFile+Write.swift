@@ -87,7 +87,7 @@ extension UserFile {
         }
     }
 
-    fileprivate static func send(_ bytes: [UInt8], to file: Int32) throws(Problem) {
+    static func send(_ bytes: [UInt8], to file: Int32) throws(Problem) {
         var rest = bytes[...]
         while !rest.isEmpty {
             let count = rest.withUnsafeBytes { Glibc.write(file, $0.baseAddress, $0.count) }

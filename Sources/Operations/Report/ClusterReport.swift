@@ -1,0 +1,45 @@
+public import ClusterModel
+public import Planning
+
+public import struct Foundation.Date
+
+/// The data for a bug report about a cluster. All of it is redacted. A part that couldn't be collected is listed in `omissions`.
+public struct ClusterReport: Sendable {
+    public struct Run: Sendable {
+        public var id: String
+        public var events: [RunEvent]
+    }
+
+    public struct Journal: Sendable {
+        public var machine: String
+        public var text: String
+    }
+
+    public struct Omission: Codable, Sendable, Equatable {
+        public var item: String
+        public var reason: String
+    }
+
+    public var cluster: String
+    public var time: Date
+    /// YAML.
+    public var spec: String?
+    /// JSON.
+    public var state: [UInt8]?
+    /// JSON.
+    public var observation: [UInt8]?
+    public var validation: ValidationReport?
+    /// Sorted by name.
+    public var machines: [ReportedMachine] = []
+    /// Newest first.
+    public var runs: [Run] = []
+    public var journals: [Journal] = []
+    public var omissions: [Omission] = []
+}
+
+extension ClusterReport.Omission {
+    init(_ item: String, error: any Error) {
+        let error = SlipwayError(wrapping: error, doing: "collecting it")
+        self.init(item: item, reason: "\(error.doing): \(error.cause)")
+    }
+}

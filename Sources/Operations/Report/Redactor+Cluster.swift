@@ -1,0 +1,19 @@
+import ClusterModel
+import Foundation
+import PKI
+import Redaction
+
+extension Redactor {
+    /// Removes the cluster's keys and registry passwords from all text from now on.
+    mutating func add(_ secrets: ClusterSecrets) {
+        for (name, part) in secrets.encoded() where name.contains("key") {
+            add(part)
+            // Symmetric keys are stored in base64, but could be logged in hexadecimal.
+            if let bytes = Data(base64Encoded: part.revealText()) { add(Secret(Array(bytes))) }
+        }
+        for login in secrets.registryLogins.values {
+            add(login)
+            add(Secret(Array(login.reveal().drop { $0 != UInt8(ascii: ":") }.dropFirst())))
+        }
+    }
+}

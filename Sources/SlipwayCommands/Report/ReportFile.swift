@@ -1,0 +1,38 @@
+import ClusterModel
+import CoreFoundation
+import Foundation
+
+/// The destination of a report: a new file that only its owner can read.
+struct ReportFile {
+    let path: String
+
+    /// Fails early if the file can't be created, because collecting a report may take minutes.
+    func checkAvailable() throws {
+        var status = stat()
+        guard lstat(path, &status) != 0 else { throw failure(EEXIST) }
+        guard errno == ENOENT else { throw failure(errno) }
+        let folder = (UserFile.absolute(path) as NSString).deletingLastPathComponent
+        guard access(folder, W_OK | X_OK) == 0 else { throw failure(errno) }
+    }
+
+    func write(_ bytes: [UInt8]) throws {
+        // O_EXCL also refuses a symbolic link, and a file that appeared after the check.
+        let descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
+        guard descriptor >= 0 else { throw failure(errno) }
+        defer { close(descriptor) }
+        do throws(UserFile.Problem) {
+            try UserFile.send(bytes, to: descriptor)
+            guard fsync(descriptor) == 0 else { throw UserFile.Problem(number: errno) }
+        } catch {
+            unlink(path)
+            throw failure(error.number)
+        }
+    }
+
+    private func failure(_ number: Int32) -> SlipwayError {
+        SlipwayError(
+            number == EEXIST ? .exists : .failed, doing: "writing the report to \(path)",
+            cause: number == EEXIST ? "it already exists" : UserFile.Problem(number: number).whenWriting,
+            hint: "choose another file with --out")
+    }
+}
