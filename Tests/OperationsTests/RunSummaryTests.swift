@@ -69,7 +69,9 @@ import Testing
                 "20260103T000000000-stop": "", RunID.text("start", at: bench.clock.now + 1): "",
             ]
             try FileManager.default.createDirectory(atPath: "\(bench.store.root)/demo/runs", withIntermediateDirectories: true)
-            for (id, text) in logs { try text.write(toFile: "\(bench.store.root)/demo/runs/\(id).jsonl", atomically: false, encoding: .utf8) }
+            for (id, text) in logs {
+                try text.write(toFile: "\(bench.store.root)/demo/runs/\(id).jsonl", atomically: false, encoding: .utf8)
+            }
             let runs = try await bench.context.recentRuns("demo", limit: 10)
             #expect(runs.map(\.command) == ["rolling-update", "recover", "stop", "start"])
             #expect(runs.map(\.outcome) == [.succeeded, .succeeded, .killed, .running])
