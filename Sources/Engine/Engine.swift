@@ -36,7 +36,7 @@ public struct Engine: Sendable {
         var schedule = try Schedule(plan, limits: limits)
         let clock = RunClock(run: run, plan: plan, emit: emit)
         var report = RunReport()
-        clock.emit(.runStarted, message: "\(plan.steps.count) steps")
+        clock.emit(.runStarted, message: TerminalText.counted(plan.steps.count, "step"))
 
         await withTaskGroup(of: Ending.self) { group in
             group.addTask { [interrupt] in
@@ -49,8 +49,8 @@ public struct Engine: Sendable {
                     guard !isInterrupted else { return }
                     isInterrupted = true
                     let left = schedule.interrupt()
-                    clock.emit(
-                        .interrupted, message: "finishing \(schedule.runningCount) running steps, leaving out \(left.count)")
+                    let running = TerminalText.counted(schedule.runningCount, "running step")
+                    clock.emit(.interrupted, message: "finishing \(running), leaving out \(left.count)")
                 }
                 for step in schedule.next() {
                     group.addTask {
@@ -90,7 +90,7 @@ public struct Engine: Sendable {
         if !report.errors.isEmpty { throw RunFailure(report: report) }
         if interrupt.isRequested && !report.skipped.isEmpty {
             throw SlipwayError(
-                .tryAgain, doing: "running the plan", cause: "interrupted with \(report.skipped.count) steps left",
+                .tryAgain, doing: "running the plan", cause: "interrupted with \(TerminalText.counted(report.skipped.count, "step")) left",
                 hint: "run the same command again to resume")
         }
         return report

@@ -15,9 +15,9 @@ public struct RunReport: Sendable, Equatable {
 
     public var changed: Int { outcomes.values.count { $0 == .changed } }
 
-    /// One line: how many steps were done, failed and left out.
+    /// One line: how many steps were done, failed and left out. `RunSummary` searches it for "failed".
     public var summary: String {
-        var parts = ["\(outcomes.count) steps done", "\(changed) changed something"]
+        var parts = ["\(TerminalText.counted(outcomes.count, "step")) done", "\(changed) changed something"]
         if !errors.isEmpty { parts.append("\(errors.count) failed") }
         if !skipped.isEmpty { parts.append("\(skipped.count) left out") }
         return parts.joined(separator: ", ")

@@ -41,8 +41,9 @@ struct EventLines: Sendable {
             let count = event.total.map { page.styled("  \(event.done ?? 0)/\($0)", .dim) } ?? ""
             // After each machine of a roll.
             let ends = event.action == .deleteMachine || event.action == .uncordonNode
-            let left = ends ? event.remaining.map { page.styled(", about \(duration($0.rounded())) left", .dim) } : nil
-            return line("ok", .green, "\(what) (\(note))\(count)\(left ?? "")")
+            let remaining = event.remaining ?? 0
+            let left = ends && remaining >= 1 ? page.styled(", about \(duration(remaining.rounded())) left", .dim) : ""
+            return line("ok", .green, "\(what) (\(note))\(count)\(left)")
         case .stepFailed: return line("failed", .red, "\(what): \(message)")
         case .stepSkipped: return line("skip", .yellow, "\(what): \(message)")
         case .interrupted:

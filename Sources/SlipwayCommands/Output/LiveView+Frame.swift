@@ -44,14 +44,14 @@ extension LiveView {
         let stages = groups.flatMap(\.branches).flatMap(\.steps).map(\.stage)
         let failed = stages.count { $0 == .failed }
         let text =
-            "\(plan.intent.rawValue) cluster \(plan.cluster.name)   \(EventLines.elapsed(elapsed).prefix(5))   \(done)/\(plan.steps.count) steps"
+            "\(plan.intent.rawValue) cluster \(plan.cluster.name)   \(EventLines.elapsed(elapsed).prefix(5))   \(done)/\(counted(plan.steps.count, "step"))"
             + (remaining(elapsed).map { "   about \(EventLines.duration($0.rounded())) left" } ?? "")
         return page.styled(cut(text, page.width), .bold) + (failed > 0 && page.width > 60 ? page.styled("   \(failed) failed", .red) : "")
     }
 
     private func title(_ group: Group, hidden: [Int], _ page: Page) -> String {
         let machines = group.branches.count { $0.machine != nil }
-        var text = "  " + group.name + (machines > 0 ? "   \(counted(machines, "machine"))" : "")
+        var text = "  " + group.name + (machines > 0 ? "   \(census(group))" : "")
         // What has no line of its own is counted.
         let stages = hidden.map { group.branches[$0].stage }
         let words: [(Stage, String)] = [
@@ -68,6 +68,16 @@ extension LiveView {
         return cut(text, page.width)
     }
 
+    /// Counts new and old machines apart where both are present, because their sum is not the size of the pool.
+    private func census(_ group: Group) -> String {
+        let machines = group.branches.count { $0.machine != nil }
+        let removed = group.branches.count(where: \.isRemoved)
+        let created = group.branches.count { $0.isCreated && !$0.isRemoved }
+        guard created > 0, removed > 0 else { return counted(machines, "machine") }
+        let others = machines - created - removed
+        return "\(counted(created, "new machine")), \(removed) old" + (others > 0 ? ", \(others) kept" : "")
+    }
+
     private func line(_ branch: Branch, column: Int, _ page: Page, width: Int, elapsed: Double) -> String {
         let name = branch.machine.map { cut($0, column) } ?? ""
         let padded = branch.machine == nil ? "" : name + String(repeating: " ", count: max(0, column - name.count) + 2)
@@ -78,7 +88,7 @@ extension LiveView {
             case .running: (">", .bold)
             case .waiting: (".", .dim)
             case .leftOut: ("-", .yellow)
-            case .done: ("+", .green)
+            case .done: ("+", branch.isRemoved ? .dim : .green)
             }
         let time = time(branch, elapsed: elapsed)
         let used = 6 + padded.count + (time.isEmpty ? 0 : time.count + 2)
@@ -99,7 +109,7 @@ extension LiveView {
             return what + retries + (message.isEmpty ? "" : ": \(message)")
         case .waiting: return branch.finished == 0 ? "waiting" : "\(branch.finished)/\(branch.steps.count), waiting for: \(what)"
         case .leftOut: return "\(what) left out"
-        case .done: return "done"
+        case .done: return branch.isRemoved ? "removed" : branch.isCreated ? "created" : "done"
         }
     }
 

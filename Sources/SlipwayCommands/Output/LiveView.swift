@@ -39,6 +39,9 @@ struct LiveView: Sendable {
             return steps.first { $0.stage == stage && stage != .done } ?? steps.last
         }
 
+        var isCreated: Bool { steps.contains { $0.step.action.name == .createMachine } }
+        var isRemoved: Bool { steps.contains { $0.step.action.name == .deleteMachine } }
+
         var finished: Int { steps.count { $0.stage == .done } }
     }
 
@@ -89,6 +92,7 @@ struct LiveView: Sendable {
 
     mutating func apply(_ event: RunEvent) {
         if let seconds = event.remaining { remaining = (seconds, event.elapsed) }
+        if event.kind == .runFinished { remaining = nil }
         if event.kind == .interrupted { return leaveOutWhatWaits() }
         guard let address = event.address, let action = event.action, let place = places[Step.id(address, action)] else { return }
         var step = groups[place.group].branches[place.branch].steps[place.step]
@@ -119,8 +123,8 @@ struct LiveView: Sendable {
         groups[place.group].branches[place.branch].steps[place.step] = step
     }
 
-    /// Seconds that are still to come, `elapsed` after the run began.
-    func remaining(_ elapsed: Double) -> Double? { remaining.map { max(0, $0.seconds - (elapsed - $0.at)) } }
+    /// Seconds that are still to come, `elapsed` after the run began. Nil once the estimate has run out.
+    func remaining(_ elapsed: Double) -> Double? { remaining.map { $0.seconds - (elapsed - $0.at) }.flatMap { $0 >= 1 ? $0 : nil } }
 
     /// After an interruption nothing new is started.
     private mutating func leaveOutWhatWaits() {

@@ -39,7 +39,7 @@ struct PlanOutline {
         // In a cluster that goes on serving, users have to see exactly which machines are taken out.
         let disrupted = plan.takesClusterDown ? [] : Set(plan.disruptions.map(\.machine))
         lines += groups.map { group in
-            var text = group.change.text.replacing(MachineChange.place, with: names.label(group.machines))
+            var text = group.change.text(for: names.label(group.machines), count: group.machines.count)
             if group.machines.count > 3, group.machines.contains(where: disrupted.contains) {
                 text += ": " + names.list(group.machines)
             }
@@ -78,9 +78,19 @@ struct PlanOutline {
         return (shown.map { cut(names.shortened($0)) } + more).map { wrap($0, width: page.textWidth) }
     }
 
+    /// Shortens a long list after its last item that fits. A summary, whose parts are separated by semicolons, stays whole.
     private func cut(_ note: String) -> String {
-        let room = page.textWidth * 2 - 10
-        return note.count <= room ? note : note.prefix(room) + " [...]"
+        let room = page.textWidth * 2 - 20
+        guard note.count > room, !note.contains("; ") else { return note }
+        let items = note.components(separatedBy: ", ")
+        var kept = items.prefix(1)
+        while kept.count < items.count, items.prefix(kept.count + 1).joined(separator: ", ").count <= room {
+            kept = items.prefix(kept.count + 1)
+        }
+        // The list may end with a count of its own.
+        let counted = note.firstMatch(of: /\sand (\d+) more$/).flatMap { Int($0.1) } ?? 0
+        let hidden = items.count - kept.count
+        return hidden == 0 ? note : kept.joined(separator: ", ") + " and \(hidden + counted) more"
     }
 }
 
@@ -92,6 +102,17 @@ private struct MachineChange: Equatable {
     var verb: PlanVerb
     var isIrreversible: Bool
     var text: String
+
+    private static let plurals = [
+        ("with its disk", "with their disks"), ("with its data; its host is", "with their data; their hosts are"),
+        ("route of its pods", "routes of their pods"), ("its pods", "their pods"),
+    ]
+
+    /// The text about `count` machines, which `label` names.
+    func text(for label: String, count: Int) -> String {
+        let agreed = count == 1 ? text : Self.plurals.reduce(text) { $0.replacing($1.0, with: $1.1) }
+        return agreed.replacing(Self.place, with: label)
+    }
 
     init(_ steps: [Step], machine: String, in plan: Plan) {
         isIrreversible = steps.contains { $0.action.isIrreversible }
@@ -168,12 +189,15 @@ struct MachineNames {
         return (words.dropLast(2).joined(separator: "-"), String(words[words.count - 2]))
     }
 
-    /// Up to three by name, more by pool and zone: `nodes: 200 machines (a 67, b 67, c 66)`.
+    /// Up to three by name, more by pool and zone: `200 machines in pool nodes (67 in zone a, 67 in b, 66 in c)`.
     func label(_ machines: [String]) -> String {
         guard machines.count > 3 else { return machines.joined(separator: ", ") }
         return Dictionary(grouping: machines) { pool(of: $0) ?? "" }.sorted { $0.key < $1.key }.map { pool, members in
             let zones = Dictionary(grouping: members) { parts($0)?.zone ?? "" }.sorted { $0.key < $1.key }
-            return "\(members.count) machines of \(pool) (\(zones.map { "\($0.key) \($0.value.count)" }.joined(separator: ", ")))"
+            let spread = zones.enumerated().map { index, zone in
+                (zones.count == 1 ? "" : "\(zone.value.count) in ") + (index == 0 ? "zone " : "") + zone.key
+            }
+            return "\(counted(members.count, "machine")) in pool \(pool) (\(spread.joined(separator: ", ")))"
         }.joined(separator: ", ")
     }
 

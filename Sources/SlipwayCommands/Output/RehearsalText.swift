@@ -19,9 +19,9 @@ struct RehearsalText {
         let slowest = rehearsal.steps.filter(\.isCritical).sorted { ($0.duration, $1.id) > ($1.duration, $0.id) }.prefix(3)
         let summary = [
             "expected duration: \(RehearsalText.clock(rehearsal.duration)) "
-                + "(\(rehearsal.steps.count) steps, \(RehearsalText.clock(rehearsal.steps.map(\.duration).reduce(0, +))) one by one)",
-            "at once, at most: \(rehearsal.mostAtOnce) steps (of a kind: \(kinds.joined(separator: ", ")))",
-            "critical (*): \(rehearsal.criticalPath.count) steps; the longest: "
+                + "(\(counted(rehearsal.steps.count, "step")), \(RehearsalText.clock(rehearsal.steps.map(\.duration).reduce(0, +))) one by one)",
+            "at once, at most: \(counted(rehearsal.mostAtOnce, "step")) (of a kind: \(kinds.joined(separator: ", ")))",
+            "critical (*): \(counted(rehearsal.criticalPath.count, "step")); the longest: "
                 + slowest.map { "\($0.action.rawValue) \($0.address) (\(RehearsalText.seconds($0.duration)))".firm }.joined(separator: ", "),
         ]
         return table.text + "\n"

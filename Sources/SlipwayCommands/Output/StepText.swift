@@ -42,7 +42,7 @@ enum StepText {
         case .machine(.stageBinaries(let version)): return "copy Kubernetes \(version) to \(name), and check that it runs"
         case .machine(.installBinaries(let version)): return "Kubernetes \(version)"
         case .machine(.installContent): return "units, configuration and certificates"
-        case .machine(.keepRecoveryKit): return "recovery kit (spec and secrets, for root alone)"
+        case .machine(.keepRecoveryKit): return "recovery kit (root-only copy of the spec and secrets)"
         case .machine(.startEtcd): return "start etcd on \(step.machineName), if its data is there"
         case .machine(.startServices(let services)): return "start \(list(services)) on \(step.machineName)"
         case .machine(.stopServices(let services)): return "stop \(list(services)) on \(step.machineName)"

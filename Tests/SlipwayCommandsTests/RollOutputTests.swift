@@ -1,0 +1,33 @@
+import ClusterModel
+import Foundation
+import SimulatedCloud
+import Testing
+
+@testable import SlipwayCommands
+
+@Suite struct RollOutputTests {
+    @Test func previewAndFinalTreeOfARoll() async throws {
+        try await Shell.withCluster { shell in
+            await shell.expectDone("set", "cluster", "demo", "pools.nodes.count=6")
+            await shell.expectDone("update", "cluster", "demo", "--yes")
+            await shell.expectDone("set", "cluster", "demo", "pools.nodes.instanceType=local.medium")
+            let preview = await shell.run("rolling-update", "cluster", "demo").output
+            expectFits(preview, 80)
+            try Golden.expect(preview, equals: "plans/roll-80-outline.txt")
+
+            let json = await shell.run("rolling-update", "cluster", "demo", "-o", "json").output
+            let plan = try JSONDecoder().decode(Plan.self, from: Data(json.utf8))
+            var view = LiveView(plan: plan)
+            let time = Date(timeIntervalSince1970: 0)
+            for step in plan.steps {
+                view.apply(
+                    RunEvent(time: time, elapsed: 60, kind: .stepDone, address: step.address, action: step.action.name, remaining: 9))
+            }
+            let page = Page(width: 80, color: false)
+            #expect(view.frame(page, height: 24, elapsed: 60)[0].hasSuffix("about 9.0 s left"))
+            #expect(view.frame(page, height: 24, elapsed: 70)[0].hasSuffix("steps"))
+            view.apply(RunEvent(time: time, elapsed: 60, kind: .runFinished, remaining: 9))
+            try Golden.expect(view.frame(page, height: 24, elapsed: 60).joined(separator: "\n") + "\n", equals: "live/roll-80.txt")
+        }
+    }
+}
