@@ -11,18 +11,18 @@ struct DeleteClusterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
         abstract: "Delete a cluster and everything that it owns.",
-        usage: "slipway delete cluster <name> [--yes] [options]",
+        usage: "slipway delete cluster [<name>] [--yes] [options]",
         discussion: """
             Machines with their disks, network, state, secrets and the entry in your kubeconfig. What is owned is known by tags and by \
             state; a cluster whose state was lost is found by its tags alone, and has to be named by its uid. A second delete finds nothing. \
             Volumes with data of pods and backups stay unless you say otherwise.
             """)
 
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name. With -f: the file's.", completion: LiveNames.clusters) var name: String?
     @Option(help: ArgumentHelp("Where to look for a cluster whose state was lost: \(CloudProvider.offeredText). Default: local."))
     var cloud: String?
     @Option(
-        name: .shortAndLong, help: ArgumentHelp("The spec of a cluster whose state was lost: it lists the hosts.", valueName: "file"),
+        name: .shortAndLong, help: ArgumentHelp("The cluster's spec. If the state was lost, it lists the hosts.", valueName: "file"),
         completion: .file())
     var file: String?
     @Option(help: ArgumentHelp("Delete only the cluster with this uid, as shown in an error message.", valueName: "uid")) var uid: String?
@@ -41,7 +41,7 @@ struct DeleteClusterCommand: AsyncParsableCommand {
                 .usage, doing: "reading --cloud", cause: "there is no cloud '\(cloud)'",
                 hint: "one of: \(CloudProvider.offered.map(\.rawValue).joined(separator: ", "))")
         }
-        let spec = try await SpecFile.readIfGiven(file, name: name, console: console)
+        let (name, spec) = try await SpecFile.target(name: self.name, file: file, console: console)
         let preview = Preview(console: console, options: run)
         try await CommandContext.with(store, run: run) { context in
             let result = try await DeleteCluster(context)(

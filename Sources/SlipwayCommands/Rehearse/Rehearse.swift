@@ -12,7 +12,7 @@ struct RehearseClusterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
         abstract: "Try a plan out on a simulated cloud: order, concurrency, expected duration.",
-        usage: "slipway rehearse cluster <name> [-f <file>] [--delete] [options]",
+        usage: "slipway rehearse cluster [<name>] [-f <file>] [--delete] [options]",
         discussion: """
             Computes the plan that create, update or delete would apply now, and applies it to a simulated copy of the cloud, on a \
             simulated clock. It uses the same engine and drivers as a real run. The real cluster is only read, and nothing is stored.
@@ -28,7 +28,7 @@ struct RehearseClusterCommand: AsyncParsableCommand {
               slipway rehearse cluster demo --delete
             """)
 
-    @Argument(help: "The cluster's name.") var name: String
+    @Argument(help: "The cluster's name. With -f: the file's.") var name: String?
     @Option(name: .shortAndLong, help: ArgumentHelp("The spec that is wanted. Default: the stored one.", valueName: "file"))
     var file: String?
     @Flag(name: .long, help: "Rehearse the delete.") var delete = false
@@ -47,7 +47,7 @@ struct RehearseClusterCommand: AsyncParsableCommand {
 
     func run() async throws {
         let console = Console.current
-        let spec = try await SpecFile.readIfGiven(file, name: name, console: console)
+        let (name, spec) = try await SpecFile.target(name: self.name, file: file, console: console)
         try await CommandContext.with(store) { context in
             var context = context
             context.parallelism = parallelism

@@ -49,8 +49,19 @@ enum SpecFile {
         }
     }
 
-    static func readIfGiven(_ path: String?, name: String, console: Console) async throws -> Cluster? {
-        if let path { try await read(path, name: name, console: console) } else { nil }
+    /// The cluster that a command with an optional name and an optional spec is about.
+    /// - Throws: `.usage` if it has neither, and what `read` throws.
+    static func target(name: String?, file: String?, console: Console) async throws -> (name: String, spec: Cluster?) {
+        if let file {
+            let spec = try await read(file, name: name, console: console)
+            return (spec.name, spec)
+        }
+        guard let name else {
+            throw SlipwayError(
+                .usage, doing: "reading the command line", cause: "no cluster is named",
+                hint: "give the cluster's name, or its spec with -f; to list the names: slipway get clusters")
+        }
+        return (name, nil)
     }
 
     /// Prints the warnings of a spec that was read.

@@ -16,7 +16,7 @@ enum PlanTarget: String, ExpressibleByArgument, CaseIterable {
 struct PlanClusterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster", abstract: "Show what an update would do, and change nothing.",
-        usage: "slipway plan cluster <name> [-f <file>] [--out <file>] [options]",
+        usage: "slipway plan cluster [<name>] [-f <file>] [--out <file>] [options]",
         discussion: """
             The same as update without --yes. With --detailed-exit-code it exits with 2 when there is something to do. With --out the \
             plan is also saved to a file, which slipway apply accepts as long as the cluster has not changed.
@@ -30,7 +30,7 @@ struct PlanClusterCommand: AsyncParsableCommand {
               slipway plan cluster demo -f demo.yaml --target terraform --out network
             """)
 
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name. With -f: the file's.", completion: LiveNames.clusters) var name: String?
     @Option(name: .shortAndLong, help: ArgumentHelp("Plan towards this spec.", valueName: "file"), completion: .file()) var file: String?
     @Flag(help: "Print the plan as a graph in Graphviz' language.") var graph = false
     @Option(help: ArgumentHelp("Write the plan to this file, for slipway apply.", valueName: "file"), completion: .file()) var out: String?
@@ -50,7 +50,7 @@ struct PlanClusterCommand: AsyncParsableCommand {
 
     func run() async throws {
         let console = Console.current
-        let spec = try await SpecFile.readIfGiven(file, name: name, console: console)
+        let (name, spec) = try await SpecFile.target(name: self.name, file: file, console: console)
         if target == .terraform, let out {
             let text = try await CommandContext.with(store) { try await PlanNetwork($0)(name, spec: spec) }
             return try TerraformFolder(path: out).write(text, cluster: name, console: console)

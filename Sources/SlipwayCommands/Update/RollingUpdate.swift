@@ -16,7 +16,7 @@ struct RollingUpdateCluster: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
         abstract: "Replace the machines that differ from the spec, pod by pod within their budgets.",
-        usage: "slipway rolling-update cluster <name> [--yes] [options]",
+        usage: "slipway rolling-update cluster [<name>] [--yes] [options]",
         discussion: """
             Shows which machines are replaced, why and in which order, which pods move, and what would hold them up. With --yes: a new \
             machine joins, an old one is cordoned, drained through evictions and removed, as many at a time as the pool's \
@@ -35,7 +35,7 @@ struct RollingUpdateCluster: AsyncParsableCommand {
               slipway rolling-update cluster demo --machine demo-nodes-a-1 --yes
             """)
 
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name. With -f: the file's.", completion: LiveNames.clusters) var name: String?
     @Option(name: .shortAndLong, help: ArgumentHelp("Another spec; stored with --yes.", valueName: "file")) var file: String?
     @Flag(help: "Let the file open the API or SSH to everyone.") var openToWorld = false
     @Option(name: .long, help: "Only machines of this pool, or control-plane.", completion: LiveNames.pools) var pool: String?
@@ -63,7 +63,7 @@ struct RollingUpdateCluster: AsyncParsableCommand {
 
     func run() async throws {
         let console = Console.current
-        let spec = try await SpecFile.readIfGiven(file, name: name, console: console)
+        let (name, spec) = try await SpecFile.target(name: self.name, file: file, console: console)
         let preview = Preview(console: console, options: run)
         var options = RollCluster.Options(selection: selection, drain: drain.overrides, removesOnFailure: onFailure == .remove)
         options.breaksClients = breakClients

@@ -11,7 +11,7 @@ struct UpdateClusterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
         abstract: "Bring a cluster in line with its spec; start its stopped machines.",
-        usage: "slipway update cluster <name> [-f <file>] [--yes] [options]",
+        usage: "slipway update cluster [<name>] [-f <file>] [--yes] [options]",
         discussion: """
             Compares the spec with everything that can be seen of the cluster and changes what differs, but replaces no running machine. \
             After a reboot of a laptop it brings a local cluster back.
@@ -19,11 +19,11 @@ struct UpdateClusterCommand: AsyncParsableCommand {
             Examples:
               slipway update cluster demo          # shows what would be done
               slipway update cluster demo --yes
-              slipway update cluster demo -f demo.yaml --yes   # the file is the truth
+              slipway update cluster -f demo.yaml --yes        # the file is the truth
               slipway update cluster demo --recover            # the store lost its state
             """)
 
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name. With -f: the file's.", completion: LiveNames.clusters) var name: String?
     @Option(name: .shortAndLong, help: ArgumentHelp("Another spec; stored with --yes.", valueName: "file"), completion: .file()) var file:
         String?
     @Flag(help: "Let the file open the API or SSH to everyone.") var openToWorld = false
@@ -34,7 +34,7 @@ struct UpdateClusterCommand: AsyncParsableCommand {
 
     func run() async throws {
         let console = Console.current
-        let spec = try await SpecFile.readIfGiven(file, name: name, console: console)
+        let (name, spec) = try await SpecFile.target(name: self.name, file: file, console: console)
         let preview = Preview(console: console, options: run)
         try await CommandContext.building(name, store, run: run, interactive: interactive) { context in
             await StoredSpec.sayChanges(by: spec, context: context, console: console)

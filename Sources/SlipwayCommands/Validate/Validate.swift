@@ -13,10 +13,10 @@ struct ValidateClusterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
         abstract: "Say, condition by condition, whether a cluster is healthy.",
-        usage: "slipway validate cluster <name> [--wait <duration>] [options]",
+        usage: "slipway validate cluster [<name>] [--wait <duration>] [options]",
         discussion: "Exits with 0 when it is and with 2 when it is not, also when its API or machines do not answer.")
 
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name. With -f: the file's.", completion: LiveNames.clusters) var name: String?
     @Option(help: ArgumentHelp("Wait this long for it to become healthy, for example 10m.", valueName: "duration")) var wait: Seconds?
     @Option(name: .shortAndLong, help: ArgumentHelp("Compare with this spec.", valueName: "file"), completion: .file()) var file: String?
     @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table
@@ -24,7 +24,7 @@ struct ValidateClusterCommand: AsyncParsableCommand {
 
     func run() async throws {
         let console = Console.current
-        let spec = try await SpecFile.readIfGiven(file, name: name, console: console)
+        let (name, spec) = try await SpecFile.target(name: self.name, file: file, console: console)
         let report = try await CommandContext.with(store) { context in
             let validate = ValidateCluster(context)
             guard let wait else { return try await validate(name, spec: spec) }
