@@ -26,6 +26,8 @@ public struct Inspect: Sendable {
         public var problem: String?
         /// Nil for a cluster without one.
         public var keeper: KeeperSummary?
+        /// True if its last run was a stop that succeeded, and otherwise nil.
+        public var isStopped: Bool?
     }
 
     public struct KeeperSummary: Codable, Sendable, Equatable {
@@ -37,40 +39,15 @@ public struct Inspect: Sendable {
         public var time: Date
     }
 
-    public struct MachineSummary: Codable, Sendable, Equatable {
-        public var name: String
-        public var pool: String
-        public var role: MachineRole
-        public var zone: String
-        public var instanceType: String
-        /// Nil: at the cloud's usual price.
-        public var market: MachineMarket?
-        public var status: String
-        public var address: String?
-        /// Where to log in from outside of the network; nil when at `address` as well.
-        public var accessAddress: String?
-        public var podCIDR: String
-        public var providerID: String?
-        public var hostKey: String?
-    }
-
-    public struct PoolSummary: Codable, Sendable, Equatable {
-        public var name: String
-        public var count: Int
-        public var machines: Int
-        public var instanceType: String
-        /// Nil: at the cloud's usual price.
-        public var market: MachineMarket?
-        public var zones: [String]
-    }
-
     /// Every cluster of the store. One that cannot be read hides none of the others.
     public func clusters() async throws -> [ClusterSummary] {
         var all: [ClusterSummary] = []
         for name in try await context.store.clusters() {
             do {
                 async let status = KeeperFiles(name, in: context.store).status(uid: nil)
-                if let state = try await context.store.readState(name) { all.append(summary(state, keeper: await status)) }
+                if let state = try await context.store.readState(name) {
+                    all.append(await notingStop(summary(state, keeper: await status)))
+                }
             } catch let error as SlipwayError {
                 all.append(
                     ClusterSummary(
@@ -84,57 +61,21 @@ public struct Inspect: Sendable {
     public func cluster(_ name: String) async throws -> ClusterSummary {
         async let status = KeeperFiles(name, in: context.store).status(uid: nil)
         let state = try await context.recoveredState(of: name)
-        return summary(state, keeper: await status)
+        return await notingStop(summary(state, keeper: await status))
+    }
+
+    /// Goes by the run logs, because listing clusters must work without access to their clouds.
+    private func notingStop(_ cluster: ClusterSummary) async -> ClusterSummary {
+        guard cluster.phase == "created", let id = try? await context.store.runs(cluster.name).last,
+            id.hasSuffix("-\(CommandKind.stop.name)"),
+            let stop = try? await context.summaries(ofRuns: [id], of: cluster.name).last, stop.outcome == .succeeded
+        else { return cluster }
+        var stopped = cluster
+        stopped.isStopped = true
+        return stopped
     }
 
     public func spec(_ name: String) async throws -> Cluster { try await context.recoveredState(of: name).desired }
-
-    /// Every machine of the state and of the cloud.
-    public func machines(_ name: String) async throws -> [MachineSummary] {
-        let state = try await context.recoveredState(of: name)
-        let cloud = try context.infrastructure(state.place).cloud
-        let records = try await cloud.observe(state.identity).machines
-        let known = state.machines.values.map { entry in
-            let record = records.first { $0.name == entry.name }
-            return MachineSummary(
-                name: entry.name, pool: entry.pool, role: entry.role, zone: entry.zone, instanceType: entry.instanceType,
-                market: entry.market,
-                status: record.map { $0.isSilent == true ? "silent" : $0.status.rawValue }
-                    ?? (entry.providerID == nil ? "planned" : "gone"),
-                address: entry.address.map { "\($0)" },
-                accessAddress: (record == nil ? entry.accessAddress : record?.accessAddress).map { "\($0)" }, podCIDR: "\(entry.podCIDR)",
-                providerID: entry.providerID,
-                hostKey: entry.hostKeyFingerprint)
-        }
-        let foreign = records.filter { state.machines[$0.name] == nil }.map { record in
-            MachineSummary(
-                name: record.name, pool: record.tags[Tag.pool] ?? "", role: record.role, zone: record.zone,
-                instanceType: record.instanceType, market: record.market, status: record.status.rawValue, address: "\(record.address)",
-                accessAddress: record.accessAddress.map { "\($0)" }, podCIDR: record.tags[Tag.podCIDR] ?? "", providerID: record.providerID,
-                hostKey: record.tags[Tag.hostKey])
-        }
-        return (known + foreign).sorted { $0.name < $1.name }
-    }
-
-    public func pools(_ name: String) async throws -> [PoolSummary] {
-        let state = try await context.recoveredState(of: name)
-        let control = state.desired.spec.controlPlane
-        func count(_ pool: String) -> Int { state.machines.values.count { $0.pool == pool } }
-        let bastion = state.desired.spec.cloud.settings.bastionType.map { type in
-            PoolSummary(
-                name: MachineRole.bastionPool, count: 1, machines: count(MachineRole.bastionPool), instanceType: type, zones: control.zones)
-        }
-        return [
-            PoolSummary(
-                name: MachineRole.controlPlanePool, count: control.count, machines: count(MachineRole.controlPlanePool),
-                instanceType: control.instanceType, zones: control.zones)
-        ] + [bastion].compactMap { $0 }
-            + state.desired.spec.pools.map {
-                PoolSummary(
-                    name: $0.name, count: state.size(of: $0), machines: count($0.name), instanceType: $0.instanceType, market: $0.market,
-                    zones: $0.zones)
-            }
-    }
 
     /// A state that the store still has, as it differs from the one before.
     public struct StateSummary: Codable, Sendable, Equatable {
@@ -173,8 +114,8 @@ public struct Inspect: Sendable {
     }
 
     /// - Throws: `.notFound` for a cluster that never was, or was deleted.
-    public func runs(_ name: String) async throws -> [String] {
-        let runs = try await context.store.runs(name)
+    public func runs(_ name: String) async throws -> [RunSummary] {
+        let runs = try await context.recentRuns(name, limit: .max)
         guard runs.isEmpty, try await context.store.readState(name) == nil else { return runs }
         throw SlipwayError(
             .notFound, at: Address(.cluster, name), doing: "listing the runs", cause: "\(context.store.location) has no such cluster",
@@ -194,7 +135,7 @@ public struct Inspect: Sendable {
     }
 
     /// - Parameter word: of the keeper of any cluster of this name.
-    private func summary(_ state: ClusterState, keeper word: KeeperStatus?) -> ClusterSummary {
+    func summary(_ state: ClusterState, keeper word: KeeperStatus?) -> ClusterSummary {
         let status: KeeperStatus? = word?.concerning(state, at: context.run.now())
         let keeper = status.map { status in
             KeeperSummary(

@@ -192,7 +192,7 @@ import Testing
                 text += "$ slipway get \(noun) -o json\n\(json.output)\n"
             }
             try Golden.expect(shell.stable(text), equals: "data.json.txt")
-            let run = try #require(await shell.run("get", "runs", "demo").output.split(separator: "\n").first.map(String.init))
+            let run = try #require(await shell.run("get", "runs", "demo").output.firstMatch(of: /\S+-create/).map { String($0.0) })
             let events = await shell.run("get", "runs", "demo", run)
             #expect(events.code == 0 && events.output.contains("ok      ensure-secrets secrets/demo"))
             #expect(await shell.run("get", "runs", "demo", "none").code == 66)

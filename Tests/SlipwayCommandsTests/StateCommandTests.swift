@@ -301,7 +301,7 @@ import Testing
     @Test func withoutTheKeyTheRestWorks() async throws {
         try await Shell.withCluster { shell in
             try FileManager.default.removeItem(atPath: "\(shell.folder)/key")
-            let run = try #require(await shell.run("get", "runs", "demo").output.split(separator: "\n").first.map(String.init))
+            let run = try #require(await shell.run("get", "runs", "demo").output.firstMatch(of: /\S+-create/).map { String($0.0) })
             for words in [
                 ["get", "clusters"], ["get", "cluster", "demo"], ["get", "pools", "demo"], ["get", "machines", "demo"],
                 ["get", "spec", "demo"],

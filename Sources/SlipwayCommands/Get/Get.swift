@@ -21,6 +21,13 @@ struct GetOptions: ParsableArguments {
     func print<Value: Encodable & Sendable>(
         _ kind: String, from store: StoreOptions, _ read: (Inspect) async throws -> Value, table: (Value) -> String
     ) async throws {
+        try await Self.print(kind, as: output, from: store, read, table: table)
+    }
+
+    static func print<Value: Encodable & Sendable>(
+        _ kind: String, as output: OutputFormat, from store: StoreOptions, _ read: (Inspect) async throws -> Value,
+        table: (Value) -> String
+    ) async throws {
         let console = Console.current
         let value = try await CommandContext.with(store) { try await read(Inspect($0)) }
         console.print(try Render.text(kind, value, as: output) { table(value) })
@@ -59,7 +66,7 @@ struct GetCluster: AsyncParsableCommand {
         guard let provider = cluster.provider else { return [cluster.name, "-", "-", "-", "-", cluster.phase, "-"] }
         return [
             cluster.name, provider.rawValue, cluster.kubernetesVersion, "\(cluster.controlPlane)", "\(cluster.workers)",
-            cluster.phase, cluster.api ?? "-",
+            cluster.isStopped == true ? "stopped" : cluster.phase, cluster.api ?? "-",
         ]
     }
 
@@ -74,29 +81,17 @@ struct GetCluster: AsyncParsableCommand {
 
 struct GetMachines: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "machines", abstract: "List a cluster's machines and whether they run.",
+        commandName: "machines", abstract: "List a cluster's machines and their nodes.",
         usage: "slipway get machines <name> [-o <output>] [options]")
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
-    @OptionGroup var options: GetOptions
+    @OptionGroup var options: WideOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
-        try await options.print("MachineList", from: store, { Render.List(items: try await $0.machines(name)) }) { list in
+        let read = { (inspect: Inspect) in Render.List(items: try await inspect.machines(name)) }
+        try await GetOptions.print("MachineList", as: options.format, from: store, read) { list in
             guard !list.items.isEmpty else { return "no machines\n" }
-            // Where machines are reached as their fellows reach them, one address says it all.
-            let isApart = list.items.contains { $0.accessAddress != nil }
-            var table = Table(
-                ["NAME", "ROLE", "ZONE", "TYPE", "STATUS", "ADDRESS"] + (isApart ? ["ACCESS"] : []) + ["PODS"])
-            for machine in list.items {
-                table.rows.append(
-                    [
-                        machine.name, machine.role.rawValue, machine.zone, StepText.size(machine.instanceType, machine.market),
-                        machine.status,
-                        machine.address ?? "-",
-                    ]
-                        + (isApart ? [machine.accessAddress ?? "-"] : []) + [machine.role.isOfNodes ? machine.podCIDR : "-"])
-            }
-            return table.text
+            return Table(machines: list.items, now: Surroundings.current.run.now(), wide: options.isWide).text
         }
     }
 }
@@ -106,18 +101,12 @@ struct GetPools: AsyncParsableCommand {
         commandName: "pools", abstract: "List a cluster's pools.",
         usage: "slipway get pools <name> [-o <output>] [options]")
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
-    @OptionGroup var options: GetOptions
+    @OptionGroup var options: WideOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
-        try await options.print("PoolList", from: store, { Render.List(items: try await $0.pools(name)) }) { list in
-            var table = Table("NAME", "MACHINES", "WANTED", "TYPE", "ZONES")
-            for pool in list.items {
-                table.add(
-                    pool.name, "\(pool.machines)", "\(pool.count)", StepText.size(pool.instanceType, pool.market),
-                    pool.zones.joined(separator: ","))
-            }
-            return table.text
+        try await GetOptions.print("PoolList", as: options.format, from: store, { Render.List(items: try await $0.pools(name)) }) { list in
+            Table(pools: list.items, wide: options.isWide).text
         }
     }
 }
@@ -154,9 +143,20 @@ struct GetRuns: AsyncParsableCommand {
                 list.items.compactMap { EventLines.text($0, page: page) }.joined(separator: "\n") + "\n"
             }
         } else {
-            try await options.print("RunList", from: store, { Render.List(items: try await $0.runs(name)) }) { list in
-                list.items.isEmpty ? "no runs\n" : list.items.joined(separator: "\n") + "\n"
+            try await options.print("RunList", from: store, { RunList(try await $0.runs(name)) }) { list in
+                list.runs.isEmpty ? "no runs\n" : Table(runs: list.runs, now: Surroundings.current.run.now()).text
             }
         }
+    }
+}
+
+private struct RunList: Encodable, Sendable {
+    /// Only the ids, which existing scripts expect here.
+    let items: [String]
+    let runs: [RunSummary]
+
+    init(_ runs: [RunSummary]) {
+        items = runs.map(\.id)
+        self.runs = runs
     }
 }

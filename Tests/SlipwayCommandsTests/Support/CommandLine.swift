@@ -113,11 +113,13 @@ struct Shell: Sendable {
 
     func exists(_ name: String) -> Bool { FileManager.default.fileExists(atPath: "\(folder)/\(name)") }
 
-    /// The text without what differs from run to run: the folder, digests, fingerprints, keys' names.
+    /// The text without what differs from run to run: the folder, digests, fingerprints, keys' names, who ran a command.
     func stable(_ text: String) -> String {
         text.replacing(folder, with: "FOLDER")
             .replacing(/[0-9a-f]{64}/, with: "DIGEST")
             .replacing(/SHA256:[A-Za-z0-9+\/]+/, with: "SHA256:FINGERPRINT")
+            .replacing(/(?m)(^\d{8}T\S+ .*   )\S+$/) { "\($0.1)USER" }
+            .replacing(/"(user|host)" : "[^"]*"/) { "\"\($0.1)\" : \"\($0.1.uppercased())\"" }
     }
 }
 
