@@ -33,7 +33,7 @@ struct Slipway: AsyncParsableCommand {
                     Apply.self,
                     Stop.self, Start.self, Backup.self, Restore.self, Delete.self, Import.self,
                 ]),
-            CommandGroup(name: "Inspect", subcommands: [Get.self, Validate.self, PlanCommand.self, Rehearse.self]),
+            CommandGroup(name: "Inspect", subcommands: [StatusCommand.self, Get.self, Validate.self, PlanCommand.self, Rehearse.self]),
             CommandGroup(
                 name: "Access", subcommands: [Export.self, SSHCommand.self, Load.self, Login.self, StateCommand.self, Unlock.self]),
             CommandGroup(name: "Shells and editors", subcommands: [Completion.self, Schema.self, ManPages.self]),

@@ -75,6 +75,7 @@ import Testing
             verbs == [
                 "create", "replace", "set", "edit", "unlock", "update", "rolling-update", "reconcile", "upgrade", "rotate", "apply", "stop",
                 "start", "backup", "restore", "delete", "import", "serve",
+                "status",
                 "get", "validate", "plan", "rehearse", "export", "ssh", "load", "login", "state", "completion", "schema", "man",
             ])
     }

@@ -38,6 +38,9 @@ final class StandardOutputs: Sendable {
     /// True when data was lost that somebody still wanted: not when its reader closed the pipe, as `head` does.
     var lostWantedData: Bool { state.withLock { $0.data != nil && $0.data != EPIPE } }
 
+    /// True when no more data can be written, for whatever reason.
+    var isDataLost: Bool { state.withLock { $0.data != nil } }
+
     /// Says once that something was lost, as soon as messages are taken again.
     /// - Parameter line: makes the message a line.
     func tellLoss(_ line: (String) -> String) {

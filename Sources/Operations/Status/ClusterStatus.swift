@@ -1,0 +1,35 @@
+public import ClusterModel
+public import Foundation
+public import Planning
+
+/// Everything that `slipway status` shows about a cluster.
+public struct ClusterStatus: Encodable, Sendable {
+    public enum Health: String, Codable, Sendable {
+        case healthy, unhealthy, stopped
+        /// Its spec is stored, and it has no network and no machine.
+        case notBuilt = "not-built"
+        /// The check itself failed, for example because the cloud didn't answer.
+        case unknown
+    }
+
+    public var time: Date
+    public var cluster: Inspect.ClusterSummary
+    public var health: Health
+    /// Each problem once, even if several conditions fail because of it.
+    public var problems: [ValidationReport.Problem] = []
+    public var warnings: [ValidationReport.Warning] = []
+    public var pools: [Inspect.PoolSummary]
+    public var machines: [Inspect.MachineSummary]
+    public var pending: [PendingChange] = []
+    /// Why no update can be planned. Then `pending` has only what needs a roll.
+    public var planningError: String?
+    /// Oldest first.
+    public var runs: [RunSummary] = []
+    /// Why the health is unknown.
+    public var failure: SlipwayError?
+
+    /// Without `failure`, which commands report like any other error.
+    private enum CodingKeys: String, CodingKey {
+        case time, cluster, health, problems, warnings, pools, machines, pending, planningError, runs
+    }
+}
