@@ -13,12 +13,12 @@ struct ValidateClusterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
         abstract: "Say, condition by condition, whether a cluster is healthy.",
-        usage: "slipway validate cluster <name> [--wait <duration>] [options]",
+        usage: "slipway validate cluster [<name>] [--wait <duration>] [options]",
         discussion:
             "Exits with 0 when it is and with 2 when it is not, also when its API or machines do not answer. Warnings don't change the exit code."
     )
 
-    @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
+    @Argument(help: "The cluster's name. With -f: the file's.", completion: LiveNames.clusters) var name: String?
     @Option(help: ArgumentHelp("Wait this long for it to become healthy, for example 10m.", valueName: "duration")) var wait: Seconds?
     @Option(help: ArgumentHelp("Require this many healthy rounds in a row.", valueName: "number")) var count = 1
     @Option(help: ArgumentHelp("The pause between the rounds of --count.", valueName: "duration")) var interval = Seconds(10)
@@ -34,7 +34,7 @@ struct ValidateClusterCommand: AsyncParsableCommand {
 
     func run() async throws {
         let console = Console.current
-        let spec = try await SpecFile.readIfGiven(file, name: name, console: console)
+        let (name, spec) = try await SpecFile.target(name: self.name, file: file, console: console)
         let report = try await CommandContext.with(store) { context in
             try await ValidateCluster(context, isDeep: deep, isStrict: strict).waiting(
                 name, spec: spec, timeout: wait?.duration ?? .zero, count: count, interval: interval.duration,
