@@ -6,7 +6,14 @@
 # shellcheck disable=SC2034 # the scripts that source this use them
 {
   root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
-  cache=${SLIPWAY_CACHE:-/var/cache/slipway}
+  # The same default as AssetCache.defaultRoot.
+  if ((EUID == 0)); then
+    cache=${SLIPWAY_CACHE:-/var/cache/slipway}
+  elif [[ ${XDG_CACHE_HOME:-} == /* ]]; then
+    cache=${SLIPWAY_CACHE:-$XDG_CACHE_HOME/slipway}
+  else
+    cache=${SLIPWAY_CACHE:-$HOME/.cache/slipway}
+  fi
   # Clusters of tests and of the demo take turns on a host. Nothing else takes this lock.
   host_lock=/var/lock/slipway-e2e.lock
 }

@@ -1,5 +1,5 @@
 public import ClusterModel
-import Foundation
+public import Foundation
 import HostFiles
 
 /// The folder that keeps what was downloaded or made, each file named by its SHA-256 digest.
@@ -9,12 +9,19 @@ public struct AssetCache: Sendable {
 
     public init(root: String = AssetCache.defaultRoot()) { self.root = root }
 
-    /// `$SLIPWAY_CACHE`, or `/var/cache/slipway`.
-    public static func defaultRoot() -> String { defaultRoot(environment: ProcessInfo.processInfo.environment) }
+    /// `$SLIPWAY_CACHE` if it is set. Otherwise root uses `/var/cache/slipway`, and other users `$XDG_CACHE_HOME/slipway` or
+    /// `~/.cache/slipway`.
+    public static func defaultRoot(environment: [String: String] = ProcessInfo.processInfo.environment) -> String {
+        defaultRoot(environment: environment, user: geteuid())
+    }
 
-    static func defaultRoot(environment: [String: String]) -> String {
+    static func defaultRoot(environment: [String: String], user: UInt32) -> String {
         if let chosen = environment["SLIPWAY_CACHE"], !chosen.isEmpty { return chosen }
-        return "/var/cache/slipway"
+        if user == 0 { return "/var/cache/slipway" }
+        // The XDG specification says to ignore a relative path.
+        if let caches = environment["XDG_CACHE_HOME"], caches.hasPrefix("/") { return "\(caches)/slipway" }
+        let home = environment["HOME"].flatMap { $0.isEmpty ? nil : $0 } ?? NSHomeDirectory()
+        return "\(home)/.cache/slipway"
     }
 
     static let roomHint = "free up space or fix the permissions there, or choose another folder with SLIPWAY_CACHE"

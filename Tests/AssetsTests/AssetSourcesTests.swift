@@ -44,9 +44,17 @@ import Testing
         #expect(error?.cause.contains("hunter2") == false)
     }
 
-    @Test func theCacheIsWhereTheEnvironmentSays() {
-        #expect(AssetCache.defaultRoot(environment: [:]) == "/var/cache/slipway")
-        #expect(AssetCache.defaultRoot(environment: ["SLIPWAY_CACHE": ""]) == "/var/cache/slipway")
-        #expect(AssetCache.defaultRoot(environment: ["SLIPWAY_CACHE": "/tmp/c"]) == "/tmp/c")
+    @Test(arguments: [0, 1000] as [UInt32]) func slipwayCacheOverridesTheDefault(_ user: UInt32) {
+        #expect(AssetCache.defaultRoot(environment: ["SLIPWAY_CACHE": "/tmp/c", "XDG_CACHE_HOME": "/xdg"], user: user) == "/tmp/c")
+    }
+
+    @Test func rootUsesTheSystemCache() {
+        let environment = ["SLIPWAY_CACHE": "", "XDG_CACHE_HOME": "/xdg", "HOME": "/home/ann"]
+        #expect(AssetCache.defaultRoot(environment: environment, user: 0) == "/var/cache/slipway")
+    }
+
+    @Test(arguments: [("/xdg", "/xdg/slipway"), ("", "/home/ann/.cache/slipway"), ("relative", "/home/ann/.cache/slipway")])
+    func otherUsersHaveTheirOwnCache(_ variable: String, _ expected: String) {
+        #expect(AssetCache.defaultRoot(environment: ["XDG_CACHE_HOME": variable, "HOME": "/home/ann"], user: 1000) == expected)
     }
 }

@@ -57,7 +57,7 @@ struct GetAssets: AsyncParsableCommand {
         let lines = AssetLines { console.say($0) }
         let source = try AssetSources.resolve(
             assets ?? surroundings.variable("SLIPWAY_ASSETS") ?? AssetSources.official, architecture: arch ?? .host,
-            cacheRoot: surroundings.variable("SLIPWAY_CACHE") ?? AssetCache.defaultRoot(), environment: surroundings.environment
+            cacheRoot: AssetCache.defaultRoot(environment: surroundings.environment), environment: surroundings.environment
         ) { progress in
             if let board { board.show(progress) } else { lines.show(progress) }
         }
