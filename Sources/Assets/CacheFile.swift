@@ -18,8 +18,9 @@ struct CacheFile: Sendable {
     init?(replacing path: String) throws {
         self.path = path
         let part = "\(path).part"
-        try Self.createFolder(String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)]))
+        try Folders.create(String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)]), mode: 0o755)
         file = try Descriptor(part, O_RDWR | O_CREAT, mode: 0o644)
+        SudoUser.current?.adopt(part)
         guard try file.tryLock() else { return nil }
         do {
             // The name may have gone to another file, or to none, before the lock was ours.
@@ -43,13 +44,6 @@ struct CacheFile: Sendable {
             hash.update(data: piece[..<count])
             size += count
         }
-    }
-
-    private static func createFolder(_ path: String) throws {
-        guard mkdir(path, 0o755) != 0, errno != EEXIST else { return }
-        guard errno == ENOENT, let slash = path.lastIndex(of: "/"), slash > path.startIndex else { throw SystemError(path) }
-        try createFolder(String(path[..<slash]))
-        guard mkdir(path, 0o755) == 0 || errno == EEXIST else { throw SystemError(path) }
     }
 
     /// Throws away what was written so far.

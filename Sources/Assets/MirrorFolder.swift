@@ -69,12 +69,13 @@ public enum MirrorFolder {
         do {
             try await BlockingWork.run {
                 let manager = FileManager.default
-                try manager.createDirectory(atPath: (path as NSString).deletingLastPathComponent, withIntermediateDirectories: true)
+                try Folders.create((path as NSString).deletingLastPathComponent)
                 if (try? SHA256Text.ofFile(path).digest) != asset.sha256 {
                     let staged = "\(path).new"
                     try? manager.removeItem(atPath: staged)
                     try manager.copyItem(atPath: asset.path, toPath: staged)
                     try manager.setAttributes([.posixPermissions: 0o755], ofItemAtPath: staged)
+                    SudoUser.current?.adopt(staged)
                     try SystemError.check(path) { rename(staged, path) }
                 }
                 // One file may list several.
@@ -91,5 +92,6 @@ public enum MirrorFolder {
 
     private static func write(_ text: String, to path: String) throws {
         try Data(text.utf8).write(to: URL(fileURLWithPath: path), options: .atomic)
+        SudoUser.current?.adopt(path)
     }
 }

@@ -43,7 +43,7 @@ public final class UnpackedArchives: Sendable {
     private func unpack(_ archive: AssetFile, to folder: String) async throws -> [String: String] {
         let doing = "unpacking \(archive.path)"
         do {
-            try FileManager.default.createDirectory(atPath: root, withIntermediateDirectories: true)
+            try Folders.create(root)
             // Its lock ends with the process that unpacks, and what a dead one has left there goes with the next.
             let workshop = "\(root)/.new-\(archive.sha256)"
             return try await FolderLock.with(workshop, make: true) {
@@ -79,6 +79,7 @@ public final class UnpackedArchives: Sendable {
             try? FileManager.default.moveItem(atPath: folder, toPath: "\(staged)/.old")
             try FileManager.default.moveItem(atPath: staged, toPath: folder)
             try? FileManager.default.removeItem(atPath: "\(folder)/.old")
+            SudoUser.current?.adoptTree(folder)
             return digests
         }
     }

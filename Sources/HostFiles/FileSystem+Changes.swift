@@ -17,6 +17,7 @@ extension FileSystem {
         if mkdir(path, mode_t(mode)) == 0 {
             // The process' mask may have taken others' rights away.
             if mode & 0o077 != 0 { try setMode(path, mode) }
+            sudoUser?.adopt(path)
         } else if errno != EEXIST {
             throw failure("creating the folder", SystemError(path))
         }
@@ -136,6 +137,7 @@ extension FileSystem {
             if error.number == EEXIST { return false }
             throw failure("creating", error)
         }
+        sudoUser?.adopt(other)
         try fill(file, other, bytes)
         return true
     }

@@ -15,16 +15,20 @@ public struct FileSystem: Sendable {
     private let accessHint: String?
     /// False where a folder is only good with what is laid into it later, and synced then.
     let syncsNewFolders: Bool
+    /// Receives the new entries in their own folders. Nil where ownership must stay root's, as on a machine's disk.
+    let sudoUser: SudoUser?
     /// Called before every act, with its path. Tests fail it, stop the process or let others act here.
     public var before: @Sendable (Act, String) throws -> Void
     /// As link(2). Tests have file systems without it.
     package var createLink: @Sendable (String, String) -> Int32 = { Glibc.link($0, $1) }
 
     public init(
-        accessHint: String? = nil, syncsNewFolders: Bool = true, before: @escaping @Sendable (Act, String) throws -> Void = { _, _ in }
+        accessHint: String? = nil, syncsNewFolders: Bool = true, sudoUser: SudoUser? = .current,
+        before: @escaping @Sendable (Act, String) throws -> Void = { _, _ in }
     ) {
         self.accessHint = accessHint
         self.syncsNewFolders = syncsNewFolders
+        self.sudoUser = sudoUser
         self.before = before
     }
 
@@ -32,7 +36,9 @@ public struct FileSystem: Sendable {
     public func open(_ path: String, _ flags: Int32) throws -> Descriptor? {
         try before(flags & O_CREAT == 0 ? .open : .create, path)
         do throws(SystemError) {
-            return try Descriptor(path, flags)
+            let file = try Descriptor(path, flags)
+            if flags & O_CREAT != 0 { sudoUser?.adopt(path) }
+            return file
         } catch {
             if error.isMissing { return nil }
             throw failure("opening", error)

@@ -14,7 +14,7 @@ public enum FolderLock {
     }
 
     private static func acquire(_ folder: String, make: Bool, waiting: (@Sendable () -> Void)?) async throws -> Descriptor {
-        let files = FileSystem(syncsNewFolders: false)
+        let files = FileSystem(syncsNewFolders: false, sudoUser: nil)
         var hasWaited = false
         while true {
             if make { try files.createFolder(folder) }

@@ -1,7 +1,7 @@
 import HostFiles
 
 /// This host's files. What is laid into new folders is synced with them, before they get their names.
-let disk = FileSystem(accessHint: "run as root", syncsNewFolders: false)
+let disk = FileSystem(accessHint: "run as root", syncsNewFolders: false, sudoUser: nil)
 
 extension FileSystem {
     /// Makes a folder that only its owner can enter, and closes one that exists to everybody else.

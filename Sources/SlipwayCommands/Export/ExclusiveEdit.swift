@@ -81,7 +81,9 @@ struct ExclusiveEdit {
     private func openLock() throws -> Lock {
         if isPlain {
             do throws(SystemError) {
-                return Lock(file: try Descriptor(lockPath, O_CREAT | O_RDWR | O_NOFOLLOW), isOwnFile: true)
+                let file = try Descriptor(lockPath, O_CREAT | O_RDWR | O_NOFOLLOW)
+                SudoUser.current?.adopt(lockPath)
+                return Lock(file: file, isOwnFile: true)
             } catch {
                 guard [EACCES, EPERM, EROFS].contains(error.number), status() != nil else { throw error }
             }
@@ -94,8 +96,7 @@ struct ExclusiveEdit {
     private func createFolder() throws {
         let folder = (path as NSString).deletingLastPathComponent
         do {
-            try FileManager.default.createDirectory(
-                atPath: folder, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+            try Folders.create(folder, mode: 0o700)
         } catch {
             throw SlipwayError(.failed, doing: doing, cause: "the folder \(folder) cannot be created", hint: Self.hint)
         }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClusterModel
 import Foundation
+import HostFiles
 import Operations
 
 struct ExportIssuer: AsyncParsableCommand {
@@ -26,8 +27,7 @@ struct ExportIssuer: AsyncParsableCommand {
         for document in issuer.documents {
             let file = "\(out)/\(issuer.uid)/\(document.path)"
             do {
-                try FileManager.default.createDirectory(
-                    at: URL(fileURLWithPath: file).deletingLastPathComponent(), withIntermediateDirectories: true)
+                try Folders.create(URL(fileURLWithPath: file).deletingLastPathComponent().path)
                 try UserFile.write(try document.bytes(), to: file)
             } catch {
                 throw SlipwayError(

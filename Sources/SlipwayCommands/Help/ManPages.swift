@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClusterModel
 import Foundation
+import HostFiles
 
 struct ManPages: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -13,7 +14,7 @@ struct ManPages: AsyncParsableCommand {
     func run() async throws {
         let pages = try ManPage.all()
         do {
-            try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
+            try Folders.create(folder)
             for page in pages {
                 try UserFile.write(Array(page.text.utf8), to: "\(folder)/\(page.file)")
             }

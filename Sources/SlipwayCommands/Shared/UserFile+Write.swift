@@ -1,5 +1,6 @@
 import CoreFoundation
 import Glibc
+import HostFiles
 
 extension UserFile {
     /// Makes these bytes all that is in a file.
@@ -45,6 +46,7 @@ extension UserFile {
             do throws(Problem) {
                 // Somebody's file stays theirs, also when root writes it.
                 if exists, old.st_uid != geteuid() { _ = fchown(file, old.st_uid, old.st_gid) }
+                if !exists { SudoUser.current?.adopt(name) }
                 if exists, mode == nil { _ = fchmod(file, old.st_mode & 0o7777) }
                 try UserFile.send(bytes, to: file)
                 guard fsync(file) == 0 else { throw Problem(number: errno) }

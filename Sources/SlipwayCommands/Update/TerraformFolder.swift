@@ -1,5 +1,6 @@
 import ClusterModel
 import Foundation
+import HostFiles
 import SpecFormat
 
 /// A folder with a configuration for Terraform, of which one file is Slipway's.
@@ -12,7 +13,7 @@ struct TerraformFolder {
     func write(_ text: String, cluster: String, console: Console) throws {
         let file = "\(path)/\(Self.file)"
         do {
-            try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
+            try Folders.create(path)
             if FileManager.default.fileExists(atPath: file) {
                 let old = String(decoding: try UserFile.read(file), as: UTF8.self)
                 guard old.hasPrefix(TerraformNetwork.title(cluster)) else {

@@ -104,7 +104,7 @@ public enum PrivateFile {
 
     private static func check(_ status: FileStatus, _ path: String, refuse: (_ cause: String, _ hint: String) throws -> Void) throws {
         if let (cause, hint) = exposure(mode: status.mode, of: path) { try refuse(cause, hint) }
-        if status.owner != geteuid(), status.owner != 0 {
+        if status.owner != geteuid(), status.owner != 0, status.owner != SudoUser.current?.uid {
             try refuse("the file belongs to user \(status.owner)", "if you trust its content: chown it to yourself")
         }
     }

@@ -1,0 +1,47 @@
+import Foundation
+import Glibc
+
+/// The user who started this process with sudo.
+///
+/// Root would otherwise leave files in that user's folders that the user can't read or remove. The rule is the same everywhere: a new
+/// entry in a folder that the user owns is given to the user. Entries in other folders stay root's.
+public struct SudoUser: Sendable, Equatable {
+    public let uid: UInt32
+    public let gid: UInt32
+
+    /// Nil unless this process runs as root under sudo.
+    public static let current = SudoUser(environment: ProcessInfo.processInfo.environment, effectiveUser: geteuid())
+
+    init?(environment: [String: String], effectiveUser: UInt32) {
+        guard effectiveUser == 0, let uid = environment["SUDO_UID"].flatMap({ UInt32($0) }), uid != 0,
+            let gid = environment["SUDO_GID"].flatMap({ UInt32($0) })
+        else { return nil }
+        self.uid = uid
+        self.gid = gid
+    }
+
+    /// Gives a new file or folder to the user if the user owns the folder that contains it.
+    ///
+    /// Failures are ignored, because some file systems have no owners and the entry is still usable.
+    public func adopt(_ path: String) {
+        let url = URL(fileURLWithPath: path)
+        let folder = open(url.deletingLastPathComponent().path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+        guard folder >= 0 else { return }
+        defer { close(folder) }
+        var parent = stat()
+        var entry = stat()
+        guard fstat(folder, &parent) == 0, parent.st_uid == uid,
+            fstatat(folder, url.lastPathComponent, &entry, AT_SYMLINK_NOFOLLOW) == 0, entry.st_uid == 0,
+            // A hard link may be a second name for a system file.
+            entry.st_mode & S_IFMT == S_IFDIR || entry.st_nlink == 1
+        else { return }
+        _ = fchownat(folder, url.lastPathComponent, uid, gid, AT_SYMLINK_NOFOLLOW)
+    }
+
+    /// Adopts a new folder and everything in it.
+    public func adoptTree(_ path: String) {
+        adopt(path)
+        // Sorting puts each folder before its contents.
+        for entry in ((try? FileManager.default.subpathsOfDirectory(atPath: path)) ?? []).sorted() { adopt("\(path)/\(entry)") }
+    }
+}
