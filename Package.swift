@@ -84,7 +84,8 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-system", from: "1.8.0"),
     ],
     targets: [
-        .executableTarget(name: "slipway", dependencies: ["SlipwayCommands"], swiftSettings: swiftSettings),
+        .executableTarget(name: "slipway", dependencies: ["SlipwayCommands"], swiftSettings: swiftSettings, plugins: ["CommitStamp"]),
+        .plugin(name: "CommitStamp", capability: .buildTool()),
         // What tests run as a process: the same commands on a simulated cloud.
         .executableTarget(
             name: "slipway-simulated", dependencies: ["SimulatedProgram", "SlipwayCommands"], swiftSettings: swiftSettings),

@@ -37,5 +37,6 @@ struct Slipway: AsyncParsableCommand {
             CommandGroup(
                 name: "Access", subcommands: [Export.self, SSHCommand.self, Load.self, Login.self, StateCommand.self, Unlock.self]),
             CommandGroup(name: "Shells and editors", subcommands: [Completion.self, Schema.self, ManPages.self]),
+            CommandGroup(name: "Other", subcommands: [VersionCommand.self]),
         ])
 }

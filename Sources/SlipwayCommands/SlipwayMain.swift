@@ -8,17 +8,19 @@ import SpecFormat
 /// Parses, runs, and turns every failure into one of the documented exit codes.
 public enum SlipwayMain {
     /// Called before anything else in the process: what runs tasks opens files, too.
-    public static func start(stage: Stage.Maker? = nil) -> Never {
+    /// - Parameter commit: the Git commit that the program was built from.
+    public static func start(commit: String? = nil, stage: Stage.Maker? = nil) -> Never {
         StandardOutputs.reserve()
-        Task { await run(stage ?? Stage.real) }
+        Task { await run(stage ?? Stage.real, commit: commit) }
         dispatchMain()
     }
 
-    private static func run(_ stage: @escaping Stage.Maker) async -> Never {
+    private static func run(_ stage: @escaping Stage.Maker, commit: String?) async -> Never {
         ProcessMemory.keepPrivate()
         // Read, and then out of what children would inherit.
         var surroundings = Surroundings.process
         surroundings.stage = stage
+        surroundings.commit = commit
         unsetenv(Surroundings.passphraseVariable)
         let code = await main(Array(CommandLine.arguments.dropFirst()), in: surroundings)
         // Not `exit`: it takes OpenSSL down while a connection's thread may still be saying goodbye. Everything that is

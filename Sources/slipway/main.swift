@@ -1,3 +1,3 @@
 import SlipwayCommands
 
-SlipwayMain.start()
+SlipwayMain.start(commit: buildCommit)

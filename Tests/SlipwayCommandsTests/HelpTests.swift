@@ -76,6 +76,7 @@ import Testing
                 "create", "replace", "set", "edit", "unlock", "update", "rolling-update", "reconcile", "upgrade", "rotate", "apply", "stop",
                 "start", "backup", "restore", "delete", "import", "serve",
                 "get", "validate", "plan", "rehearse", "export", "ssh", "load", "login", "state", "completion", "schema", "man",
+                "version",
             ])
     }
 

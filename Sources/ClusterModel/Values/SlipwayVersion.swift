@@ -1,6 +1,6 @@
 /// Slipway's own version.
 public enum SlipwayVersion {
-    public static let text = "0.1.0"
+    public static let text = "0.2.0"
 
     /// Whether this is an earlier release. What stands behind the three numbers names a build, and locks nobody out. Nor does a text that is
     /// no version.

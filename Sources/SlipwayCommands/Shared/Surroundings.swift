@@ -22,6 +22,8 @@ struct Surroundings: Sendable {
     var infrastructure: @Sendable (CloudPlace, _ say: @escaping @Sendable (String) -> Void) throws -> Infrastructure
 
     var stage = Stage.real
+    /// The Git commit that the program was built from, if the build knew it.
+    var commit: String?
 
     /// Of the command that runs in this task.
     @TaskLocal static var current = Surroundings.process
