@@ -1,7 +1,7 @@
 #!/bin/sh
-# Runs the program of Slipway's Debian package, which it fetches first if this machine lacks it.
+# Runs the program of Slipway's tarball or Debian package, which it fetches first if this machine lacks it.
 # Usage: slipway-keeper URL SHA256 FOLDER ARGUMENT..., with the arguments of the program.
-# It only unpacks the package: to install it would bring all that local machines need.
+# A Debian package is only unpacked, because installing it would also install the tools for local machines.
 set -eu
 url=$1
 digest=$2
@@ -10,9 +10,14 @@ shift 3
 
 if [ ! -d "$folder/$digest" ]; then
     # Where unpacking fails, systemd starts this every ten seconds.
-    echo "$digest  $folder/package.deb" | sha256sum --check --status 2>/dev/null || "$0-fetch" "$url" "$digest" "$folder/package.deb"
+    echo "$digest  $folder/package" | sha256sum --check --status 2>/dev/null || "$0-fetch" "$url" "$digest" "$folder/package"
     rm -rf "$folder/unpacked"
-    dpkg-deb --extract "$folder/package.deb" "$folder/unpacked"
+    if [ "$(head -c 7 "$folder/package" | tr -d '\000')" = '!<arch>' ]; then
+        dpkg-deb --extract "$folder/package" "$folder/unpacked"
+    else
+        mkdir -p "$folder/unpacked/usr"
+        tar --extract --gzip --no-same-owner --strip-components=1 --file "$folder/package" --directory "$folder/unpacked/usr"
+    fi
     sync -f "$folder"
     mv -T "$folder/unpacked" "$folder/$digest"
 fi

@@ -50,11 +50,13 @@ import Testing
         try folder.write(kept.text(at: Self.script), to: "keeper", mode: 0o755)
         try folder.write(kept.text(at: "\(Self.script)-fetch"), to: "keeper-fetch", mode: 0o755)
         let result = try await Shell.run(Self.starts, arguments: [folder.path])
-        let expected: [String] = ["one serve", "one again", "refused with 65", "one still", "not fetched again", "two serve", "1 kept"]
+        let expected: [String] = [
+            "one serve", "one again", "refused with 65", "one still", "not fetched again", "two serve", "tarball serve", "1 kept",
+        ]
         #expect(result.output.split(separator: "\n").map { String($0) } == expected, "\(result.errors)")
     }
 
-    /// Packs two releases, and starts the keeper as its unit would.
+    /// Packs two Debian packages and a tarball, and starts the keeper as its unit would.
     private static let starts = #"""
         set -eu
         umask 022
@@ -81,6 +83,10 @@ import Testing
         start bad "$bad" serve || [ $? = 69 ] || echo "not fetched again"
         mkdir -p program/unpacked/half
         start two "$two" serve
+        mkdir -p slipway_3_linux_amd64/bin
+        sed s/two/tarball/ two/usr/bin/slipway | install /dev/stdin slipway_3_linux_amd64/bin/slipway
+        tar -czf three.tar.gz slipway_3_linux_amd64
+        "$PWD/keeper" "file://$PWD/three.tar.gz" "$(sha256sum three.tar.gz | cut -d ' ' -f 1)" "$PWD/program" serve
         echo "$(ls -A program | wc -l) kept"
         """#
 }

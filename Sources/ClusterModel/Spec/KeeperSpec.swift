@@ -1,6 +1,6 @@
 /// `slipway serve` on each control plane machine.
 public struct KeeperSpec: Codable, Sendable, Hashable {
-    /// Slipway's Debian package: a URL, or a path on those machines.
+    /// Slipway's tarball or Debian package: a URL, or a path on those machines.
     public var package: String
     /// The package's digest.
     public var sha256: String
