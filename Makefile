@@ -12,15 +12,15 @@ demo: ## create a cluster, validate it, resize its workers under load, delete it
 	@scripts/demo
 
 build: ## install what is needed and build slipway (.build/debug/slipway)
-	@scripts/setup
+	@scripts/setup build
 	@scripts/build
 
 install: ## build for release and install to PREFIX (/usr/local), with manual pages and completion
-	@scripts/setup
+	@scripts/setup build
 	@PREFIX="$(PREFIX)" DESTDIR="$(DESTDIR)" scripts/install
 
 package: ## build a Debian package, for Debian 12 and 13; prints its path last
-	@scripts/setup
+	@scripts/setup build
 	@scripts/package
 
 man: build ## write the manual pages to artifacts/man/man1
@@ -30,7 +30,7 @@ assets: ## prepare the mirror of Kubernetes' binaries; prints its path last
 	@scripts/assets
 
 lint: ## check the format, the scripts and that nothing warns
-	@scripts/setup
+	@scripts/setup test
 	@scripts/lint
 
 test: ## set up and test everything, unit to end to end (as root)
@@ -46,7 +46,7 @@ bench: ## measure beside floors and peers in one run; prints ratios (as root; sc
 	@scripts/bench
 
 golden: ## regenerate the golden files from the current code
-	@scripts/setup
+	@scripts/setup test
 	@scripts/build --build-tests
 	SLIPWAY_REFRESH_GOLDEN=1 swift test --skip-build --disable-xctest --enable-swift-testing --skip EndToEndTests --skip CrashMatrixTests
 	@git status --short -- Tests
