@@ -1,7 +1,7 @@
 # The one entry point for people. The work itself is in scripts/.
 
 .DEFAULT_GOAL := help
-.PHONY: help install package man build assets demo test test-long test-current bench lint golden clean
+.PHONY: help install dist image package man build assets demo test test-long test-current bench lint golden clean
 MAKEFLAGS += --no-print-directory
 PREFIX ?= /usr/local
 
@@ -18,6 +18,14 @@ build: ## install what is needed and build slipway (.build/debug/slipway)
 install: ## build for release and install to PREFIX (/usr/local), with manual pages and completion
 	@scripts/setup build
 	@PREFIX="$(PREFIX)" DESTDIR="$(DESTDIR)" scripts/install
+
+dist: ## build a tarball that needs only glibc 2.35, with checksums; prints its path last
+	@scripts/setup build
+	@scripts/dist
+
+image: dist ## build a container image from the tarball; prints the path of its archive last
+	@scripts/setup image
+	@scripts/image
 
 package: ## build a Debian package, for Debian 12 and 13; prints its path last
 	@scripts/setup build

@@ -118,6 +118,11 @@ lock_build() {
   flock 6
 }
 
+# required_glibc PROGRAM: the oldest glibc release that can run it.
+required_glibc() {
+  objdump --private-headers "$1" | grep -oE 'GLIBC_[0-9.]+' | cut -d _ -f 2 | sort -V | tail -n 1
+}
+
 # ---- the host --------------------------------------------------------------
 
 # Waits until no other run has machines on this host. The lock is descriptor 8, which nothing that stays may inherit.
