@@ -16,7 +16,7 @@ struct PackageTests {
         cp "$2" "$1.deb"
         mmdebstrap --mode=root --variant=minbase --format=directory --include=systemd-sysv,dbus --aptopt="$1.conf" \
             --dpkgopt=force-unsafe-io --customize-hook="copy-in $1.deb /" \
-            --customize-hook="chroot \\"\\$1\\" apt-get install --yes /${1##*/}.deb" \
+            --customize-hook="chroot \\"\\$1\\" apt-get install --yes --install-recommends /${1##*/}.deb" \
             "$VERSION_CODENAME" "$1" $(find /etc/apt -name '*.list' -o -name '*.sources')
         """
 
