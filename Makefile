@@ -38,7 +38,7 @@ assets: ## prepare the mirror of Kubernetes' binaries; prints its path last
 	@scripts/assets
 
 lint: ## check the format, the scripts and that nothing warns
-	@scripts/setup test
+	@scripts/setup lint
 	@scripts/lint
 
 test: ## set up and test everything, unit to end to end (as root)
