@@ -1,7 +1,7 @@
 # The one entry point for people. The work itself is in scripts/.
 
 .DEFAULT_GOAL := help
-.PHONY: help install dist image package man build assets demo test test-long test-current bench lint golden clean
+.PHONY: help install dist image package release man build assets demo test test-unit test-long test-current bench lint golden clean
 MAKEFLAGS += --no-print-directory
 PREFIX ?= /usr/local
 
@@ -31,6 +31,9 @@ package: ## build a Debian package, for Debian 12 and 13; prints its path last
 	@scripts/setup build
 	@scripts/package
 
+release: ## draft a GitHub release from the files in artifacts (TAG=v0.2.0)
+	@scripts/release
+
 man: build ## write the manual pages to artifacts/man/man1
 	@.build/debug/slipway man artifacts/man/man1
 
@@ -43,6 +46,9 @@ lint: ## check the format, the scripts and that nothing warns
 
 test: ## set up and test everything, unit to end to end (as root)
 	@scripts/test
+
+test-unit: ## only the tests that start no machine
+	@scripts/test --unit
 
 test-long: ## the tests that take too long for every day (as root)
 	@scripts/test --long
