@@ -1,7 +1,7 @@
 # The one entry point for people. The work itself is in scripts/.
 
 .DEFAULT_GOAL := help
-.PHONY: help install package man build assets demo test test-long test-current bench lint golden clean
+.PHONY: help install dist image package release man build assets demo test test-unit test-long test-current bench lint golden clean
 MAKEFLAGS += --no-print-directory
 PREFIX ?= /usr/local
 
@@ -12,16 +12,27 @@ demo: ## create a cluster, validate it, resize its workers under load, delete it
 	@scripts/demo
 
 build: ## install what is needed and build slipway (.build/debug/slipway)
-	@scripts/setup
+	@scripts/setup build
 	@scripts/build
 
 install: ## build for release and install to PREFIX (/usr/local), with manual pages and completion
-	@scripts/setup
+	@scripts/setup build
 	@PREFIX="$(PREFIX)" DESTDIR="$(DESTDIR)" scripts/install
 
+dist: ## build a tarball that needs only glibc 2.35, with checksums; prints its path last
+	@scripts/setup build
+	@scripts/dist
+
+image: dist ## build a container image from the tarball; prints the path of its archive last
+	@scripts/setup image
+	@scripts/image
+
 package: ## build a Debian package, for Debian 12 and 13; prints its path last
-	@scripts/setup
+	@scripts/setup build
 	@scripts/package
+
+release: ## draft a GitHub release from the files in artifacts (TAG=v0.2.0)
+	@scripts/release
 
 man: build ## write the manual pages to artifacts/man/man1
 	@.build/debug/slipway man artifacts/man/man1
@@ -30,11 +41,14 @@ assets: ## prepare the mirror of Kubernetes' binaries; prints its path last
 	@scripts/assets
 
 lint: ## check the format, the scripts and that nothing warns
-	@scripts/setup
+	@scripts/setup lint
 	@scripts/lint
 
 test: ## set up and test everything, unit to end to end (as root)
 	@scripts/test
+
+test-unit: ## only the tests that start no machine
+	@scripts/test --unit
 
 test-long: ## the tests that take too long for every day (as root)
 	@scripts/test --long
@@ -46,7 +60,7 @@ bench: ## measure beside floors and peers in one run; prints ratios (as root; sc
 	@scripts/bench
 
 golden: ## regenerate the golden files from the current code
-	@scripts/setup
+	@scripts/setup test
 	@scripts/build --build-tests
 	SLIPWAY_REFRESH_GOLDEN=1 swift test --skip-build --disable-xctest --enable-swift-testing --skip EndToEndTests --skip CrashMatrixTests
 	@git status --short -- Tests

@@ -6,7 +6,14 @@
 # shellcheck disable=SC2034 # the scripts that source this use them
 {
   root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
-  cache=${SLIPWAY_CACHE:-/var/cache/slipway}
+  # The same default as AssetCache.defaultRoot.
+  if ((EUID == 0)); then
+    cache=${SLIPWAY_CACHE:-/var/cache/slipway}
+  elif [[ ${XDG_CACHE_HOME:-} == /* ]]; then
+    cache=${SLIPWAY_CACHE:-$XDG_CACHE_HOME/slipway}
+  else
+    cache=${SLIPWAY_CACHE:-$HOME/.cache/slipway}
+  fi
   # Clusters of tests and of the demo take turns on a host. Nothing else takes this lock.
   host_lock=/var/lock/slipway-e2e.lock
 }
@@ -109,6 +116,11 @@ lock_build() {
   flock --nonblock 6 && return
   say "build: waiting for another build in this clone"
   flock 6
+}
+
+# required_glibc PROGRAM: the oldest glibc release that can run it.
+required_glibc() {
+  objdump --private-headers "$1" | grep -oE 'GLIBC_[0-9.]+' | cut -d _ -f 2 | sort -V | tail -n 1
 }
 
 # ---- the host --------------------------------------------------------------

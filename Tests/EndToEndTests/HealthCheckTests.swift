@@ -199,6 +199,18 @@ struct HealthCheckTests {
         }
     }
 
+    @Test func statusAndReportShowTheRealCluster() async throws {
+        try await onBench { bench in
+            let store = try await cluster(bench)
+            let status = try await store.slipway("status").expect(0).output
+            try check(status.contains("health-nodes-a-2"), "status says: \(status)")
+            let archive = "\(bench.folder)/report.tar.gz"
+            try await store.slipway("report", Self.name, "--out", archive).expect(0)
+            let contents = try await bench.run("tar", ["-xzOf", archive]).expect(0).output
+            try check(contents.contains("Started kubelet") && !contents.contains("PRIVATE KEY"), "the archive has no journal, or a key")
+        }
+    }
+
     @Test func theClusterIsDeleted() async throws {
         try await onBench { bench in
             _ = try await cluster(bench).slipway("delete", "cluster", Self.name, "--delete-volumes", "--yes").expect(0)

@@ -58,11 +58,10 @@ import Testing
 
     @Test func pendingPod() throws {
         let pod = try decode(PodObject.self, Recorded.pendingPod).observation
-        #expect(
-            pod
-                == PodObservation(
-                    namespace: "shop", name: "web-5d8c7b9d4-zzzzz", uid: "77", node: nil, phase: "Pending", isReady: false,
-                    podIP: nil, labels: [:]))
+        var expected = PodObservation(
+            namespace: "shop", name: "web-5d8c7b9d4-zzzzz", uid: "77", node: nil, phase: "Pending", isReady: false, podIP: nil, labels: [:])
+        expected.details = .init(unschedulable: "0/2 nodes are available: 2 node(s) had taints that the pod didn't tolerate.")
+        #expect(pod == expected)
     }
 
     @Test func listPages() throws {

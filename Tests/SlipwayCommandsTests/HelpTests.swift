@@ -78,6 +78,7 @@ import Testing
                 "status",
                 "get", "validate", "plan", "rehearse", "export", "ssh", "load", "login", "state", "completion", "schema", "man",
                 "report",
+                "version",
             ])
     }
 
