@@ -50,7 +50,8 @@ public struct ValidateCluster: Sendable {
             if rules.hasNetworkFault { observation.cluster.names = nil }
             let desired = (spec ?? state.desired).resolved(as: state.desired)
             let content = try ContentDesign(
-                desired: desired, state: state, secretsVersion: try await clients.secretsCache.existing()?.versionID)
+                desired: desired, state: state, secretsVersion: try await clients.secretsCache.existing()?.versionID,
+                digests: context.digests)
             let known = try await clients.secretsCache.existing()
             var report = Validation.report(
                 desired: desired, state: state, observation: observation, content: content, now: context.run.now()

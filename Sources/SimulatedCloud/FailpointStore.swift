@@ -31,6 +31,8 @@ public struct FailpointStore: StateStore {
     public func history(_ cluster: String) async throws -> [KeptState] { try await base.history(cluster) }
     public func runs(_ cluster: String) async throws -> [String] { try await base.runs(cluster) }
     public func runEvents(_ cluster: String, run: String) async throws -> [RunEvent] { try await base.runEvents(cluster, run: run) }
+    public func runExcerpt(_ cluster: String, run: String) async throws -> RunExcerpt { try await base.runExcerpt(cluster, run: run) }
+    public func lockHolder(_ cluster: String) async throws -> LockInfo? { try await base.lockHolder(cluster) }
 
     public func lock(
         _ cluster: String, as owner: LockInfo, timeout: Duration, waiting: @Sendable (LockInfo?) -> Void

@@ -64,6 +64,8 @@ public struct HealthWarnings: Sendable {
         let spec = desired.spec
         var state = state.refreshed(by: observation.cloud)
         state.keepVersions(before: desired)
+        state.desired = desired
+        let rollReasons = state.rollReasons
         let machines = state.machines.values.filter { $0.isNode && $0.providerID != nil }.sorted { $0.name < $1.name }
         return Dictionary(grouping: machines, by: \.pool).sorted { $0.key < $1.key }.compactMap { name, members in
             let pool = spec.pools.first { $0.name == name }
@@ -72,9 +74,7 @@ public struct HealthWarnings: Sendable {
                     "pending-roll", "pool \(name) isn't in the spec, but still has \(TerminalText.counted(members.count, "machine"))",
                     "preview the change: slipway reconcile cluster \(state.name)")
             }
-            let reasons = members.compactMap { machine in
-                if let pool { Outdated.reason(machine, pool, spec) } else { Outdated.reason(machine, spec.controlPlane, spec) }
-            }
+            let reasons = members.compactMap { rollReasons[$0.name] }
             guard let reason = reasons.first else { return nil }
             return warning(
                 "pending-roll",

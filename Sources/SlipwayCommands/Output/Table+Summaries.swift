@@ -6,20 +6,16 @@ import Operations
 extension Table {
     init(machines: [Inspect.MachineSummary], now: Date, wide: Bool = false) {
         let hasAccessAddresses = machines.contains { $0.accessAddress != nil }
-        self.init(
-            ["NAME", "STATUS", "NODE", "VERSION", "AGE", "ADDRESS"] + (hasAccessAddresses ? ["ACCESS"] : [])
-                + (wide ? ["ROLE", "ZONE", "TYPE", "PODS", "ROLL REASON"] : []))
+        let details = ["ADDRESS"] + (hasAccessAddresses ? ["ACCESS"] : []) + ["ROLE", "ZONE", "PODS", "ROLL REASON"]
+        self.init(["NAME", "STATUS", "NODE", "VERSION", "AGE", "TYPE"] + (wide ? details : []))
         for machine in machines {
             var row = [
                 machine.name, machine.status, machine.node?.rawValue ?? "-", machine.kubernetesVersion ?? "-",
-                ShortTime.age(of: machine.joined, at: now), machine.address ?? "-",
+                ShortTime.age(of: machine.joined, at: now), StepText.size(machine.instanceType, machine.market),
             ]
-            if hasAccessAddresses { row.append(machine.accessAddress ?? "-") }
             if wide {
-                row += [
-                    machine.role.rawValue, machine.zone, StepText.size(machine.instanceType, machine.market),
-                    machine.role.isOfNodes ? machine.podCIDR : "-", machine.rollReason ?? "-",
-                ]
+                row += [machine.address ?? "-"] + (hasAccessAddresses ? [machine.accessAddress ?? "-"] : [])
+                row += [machine.role.rawValue, machine.zone, machine.role.isOfNodes ? machine.podCIDR : "-", machine.rollReason ?? "-"]
             }
             rows.append(row)
         }

@@ -12,7 +12,7 @@ import Testing
         var report = ClusterReport(cluster: text, time: Date(timeIntervalSince1970: 1_800_000_000))
         let problem = ValidationReport.Problem(address: text, cause: text, remedy: text)
         report.validation = ValidationReport(
-            cluster: text, isHealthy: false, conditions: [.init(name: text, passed: false, summary: text, problems: [problem, problem])],
+            cluster: text, isHealthy: false, conditions: [.init(name: text, summary: text, problems: [problem, problem])],
             warnings: [.init(name: text, address: text, cause: "warning \(text)", remedy: text)])
         report.machines = [
             ReportedMachine(
