@@ -60,7 +60,8 @@ struct StatusText {
         // Pending rolls have their own section.
         let warnings = status.warnings.filter { $0.name != "pending-roll" }
         let shownProblems = status.problems.prefix(listLimit)
-        let shownWarnings = warnings.prefix(max(1, listLimit - shownProblems.count))
+        // In the smallest layout, a problem takes the warning's place.
+        let shownWarnings = warnings.prefix(max(listLimit > 1 ? 1 : 0, listLimit - shownProblems.count))
         var lines: [String] = []
         for (index, problem) in shownProblems.enumerated() {
             lines += labelled("problem", .red, "\(problem.address): \(problem.cause)")

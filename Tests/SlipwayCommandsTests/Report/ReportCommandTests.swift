@@ -26,7 +26,10 @@ import Testing
             #expect(await shell.run("get", "spec", "demo").output == report.files["spec.yaml"])
             #expect(await shell.run("state", "pull", "demo").output == report.files["state.json"])
             let log = try #require(runs.first)
-            #expect(try String(contentsOfFile: "\(shell.folder)/state/demo/\(log)", encoding: .utf8) == report.text(log))
+            let stored = try String(contentsOfFile: "\(shell.folder)/state/demo/\(log)", encoding: .utf8).split(separator: "\n")
+            let archived = try report.text(log).split(separator: "\n")
+            // The first stored line also names the user and the host, which the archive leaves out.
+            #expect(stored.count > 1 && Array(stored.dropFirst()) == Array(archived.dropFirst()))
             #expect(try !report.text("observation.json").contains("[redacted]"))
             #expect(try report.text("validation.txt").contains("cluster demo is healthy"))
 
