@@ -23,7 +23,8 @@ import Testing
             slipway update cluster demo --yes >&2
             slipway export kubeconfig demo >&2
             slipway man manual/man1 >&2
-            ls -d state/demo .config/slipway/key .kube/config plan.json manual/man1/slipway.1 >&2
+            slipway report demo --out report.tar.gz >&2
+            ls -d report.tar.gz state/demo .config/slipway/key .kube/config plan.json manual/man1/slipway.1 >&2
             not_the_users
             """
         let run = try await Program.with { try await $0.run(Self.prelude + script) }

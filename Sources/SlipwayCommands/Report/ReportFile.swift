@@ -1,6 +1,7 @@
 import ClusterModel
 import CoreFoundation
 import Foundation
+import HostFiles
 
 /// The destination of a report: a new file that only its owner can read.
 struct ReportFile {
@@ -20,6 +21,7 @@ struct ReportFile {
         let descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else { throw failure(errno) }
         defer { close(descriptor) }
+        SudoUser.current?.adopt(path)
         do throws(UserFile.Problem) {
             try UserFile.send(bytes, to: descriptor)
             guard fsync(descriptor) == 0 else { throw UserFile.Problem(number: errno) }
