@@ -26,10 +26,10 @@ import Testing
             #expect(await shell.run("get", "spec", "demo").output == report.files["spec.yaml"])
             #expect(await shell.run("state", "pull", "demo").output == report.files["state.json"])
             let log = try #require(runs.first)
-            let stored = try String(contentsOfFile: "\(shell.folder)/state/demo/\(log)", encoding: .utf8).split(separator: "\n")
-            let archived = try report.text(log).split(separator: "\n")
-            // The first stored line also names the user and the host, which the archive leaves out.
-            #expect(stored.count > 1 && Array(stored.dropFirst()) == Array(archived.dropFirst()))
+            let stored = try String(contentsOfFile: "\(shell.folder)/state/demo/\(log)", encoding: .utf8)
+            // The archive leaves out the run's owner, which the first stored line has.
+            let withoutOwner = stored.replacing(/,"(host|lock|user)":"[^"]*"/, with: "", maxReplacements: 3)
+            #expect(try withoutOwner == report.text(log))
             #expect(try !report.text("observation.json").contains("[redacted]"))
             #expect(try report.text("validation.txt").contains("cluster demo is healthy"))
 
