@@ -97,13 +97,6 @@ public struct KeptState: Sendable, Equatable {
 extension StateStore {
     public func id() async throws -> String? { nil }
 
-    public func runExcerpt(_ cluster: String, run: String) async throws -> RunExcerpt {
-        let events = try await runEvents(cluster, run: run)
-        return RunExcerpt(first: events.first, last: events.last)
-    }
-
-    public func lockHolder(_ cluster: String) async throws -> LockInfo? { nil }
-
     public func resealSecrets(_ sealed: [UInt8], cluster: String) async throws -> (sealed: [UInt8], key: KeyUse) {
         throw SlipwayError(.failed, at: Address(.secrets, cluster), doing: "re-encrypting the secrets", cause: "this store has no key")
     }

@@ -57,6 +57,8 @@ private struct StateAfterStatus: StateStore {
     func history(_ cluster: String) async throws -> [KeptState] { try await base.history(cluster) }
     func runs(_ cluster: String) async throws -> [String] { try await base.runs(cluster) }
     func runEvents(_ cluster: String, run: String) async throws -> [RunEvent] { try await base.runEvents(cluster, run: run) }
+    func runExcerpt(_ cluster: String, run: String) async throws -> RunExcerpt { try await base.runExcerpt(cluster, run: run) }
+    func lockHolder(_ cluster: String) async throws -> LockInfo? { try await base.lockHolder(cluster) }
 
     func openSecrets(_ sealed: [UInt8], cluster: String) async throws -> [String: Secret] {
         try await base.openSecrets(sealed, cluster: cluster)
