@@ -19,16 +19,17 @@ secrets=$(sed -n 's/.*"secrets" *: *"\([0-9a-f-]*\)".*/\1/p' /etc/slipway/conten
 release=$(sed -n 's/.*"release" *: *"\([0-9A-Za-z.+-]*\)".*/\1/p' /etc/slipway/content.json 2>/dev/null | head -n 1)
 # Kubelet renews its own certificate while it runs. One that was off for the certificate's year needs another.
 if [ -n "$(find -L /var/lib/kubelet/pki/kubelet-client-current.pem -mtime +364 2>/dev/null)" ]; then until=$(date +%s); fi
+certificates_as_der() {
+    sed -n '/^-----BEGIN CERTIFICATE-----$/,/^-----END CERTIFICATE-----$/{/^-/!p}' "$@" </dev/null 2>/dev/null | base64 -d 2>/dev/null
+}
 # The latest start of a certificate that this machine uses. In DER it is the date that another date follows. Not every machine has openssl.
 latest_start() {
-    sed -n '/^-----BEGIN CERTIFICATE-----$/,/^-----END CERTIFICATE-----$/{/^-/!p}' "$@" </dev/null 2>/dev/null | base64 -d 2>/dev/null |
-        grep -aoE "[0-9]{12}Z[$(printf '\027\030')]" | sort |
+    certificates_as_der "$@" | grep -aoE "[0-9]{12}Z[$(printf '\027\030')]" | sort |
         sed -n '$s/^\(..\)\(..\)\(..\)\(..\)\(..\)\(..\).*/20\1-\2-\3 \4:\5:\6/p'
 }
 now=$(date +%s)
 # The end of kubelet's certificate is its last date.
-end=$(sed -n '/^-----BEGIN CERTIFICATE-----$/,/^-----END CERTIFICATE-----$/{/^-/!p}' /var/lib/kubelet/pki/kubelet-client-current.pem \
-    2>/dev/null | base64 -d 2>/dev/null | grep -aoE "Z$(printf '\027\015')[0-9]{12}Z" |
+end=$(certificates_as_der /var/lib/kubelet/pki/kubelet-client-current.pem | grep -aoE "Z$(printf '\027\015')[0-9]{12}Z" |
     sed -n '1s/^...\(..\)\(..\)\(..\)\(..\)\(..\)\(..\).*/20\1-\2-\3 \4:\5:\6/p')
 if [ -n "$end" ] && end=$(date -u -d "$end" +%s 2>/dev/null) && [ "$end" -le "$now" ]; then until=$end; fi
 # shellcheck disable=SC2046 # a list

@@ -108,7 +108,7 @@ public struct AddonInput: Sendable {
         }
         self.init(
             version: version, network: spec.network, workers: spec.pools.reduce(0) { $0 + $1.count },
-            resolvesOutside: spec.cloud.provider.traits.alwaysHasEgress || spec.network.egress == true)
+            resolvesOutside: spec.hasEgress)
         clusterName = cluster.name
         imageTags = spec.assets.versions(for: version).images
         region = spec.cloud.place.region

@@ -75,16 +75,12 @@ extension Inspect {
         else { return nil }
         let clients = ClusterClients(try context.infrastructure(state.place), secrets: secrets, run: context.run)
         return try await clients.closing {
-            try await RunContext.waiting {
-                await withTaskGroup(of: Value?.self) { group in
-                    group.addTask { try? await request(try await clients.api.access(state.refreshed(by: seen))) }
-                    group.addTask {
-                        try? await Task.sleep(for: Self.apiTimeout)
-                        return nil
-                    }
-                    defer { group.cancelAll() }
-                    return await group.next() ?? nil
+            do {
+                return try await withTimeLimit(Self.apiTimeout, doing: "asking the API") {
+                    try? await request(try await clients.api.access(state.refreshed(by: seen)))
                 }
+            } catch is SlipwayError {
+                return nil
             }
         }
     }

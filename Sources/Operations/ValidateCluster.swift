@@ -49,10 +49,9 @@ public struct ValidateCluster: Sendable {
                 state: state, probes: probes, nodes: observation.cluster.nodes, pods: observation.cluster.workload?.pods ?? [])
             if rules.hasNetworkFault { observation.cluster.names = nil }
             let desired = (spec ?? state.desired).resolved(as: state.desired)
-            let content = try ContentDesign(
-                desired: desired, state: state, secretsVersion: try await clients.secretsCache.existing()?.versionID,
-                digests: context.digests)
             let known = try await clients.secretsCache.existing()
+            let content = try ContentDesign(
+                desired: desired, state: state, secretsVersion: known?.versionID, digests: context.digests)
             var report = Validation.report(
                 desired: desired, state: state, observation: observation, content: content, now: context.run.now()
             ).with(

@@ -32,13 +32,6 @@ public struct ValidationReport: Codable, Sendable, Equatable {
         public var address: String
         public var cause: String
         public var remedy: String
-
-        public init(name: String, address: String, cause: String, remedy: String) {
-            self.name = name
-            self.address = address
-            self.cause = cause
-            self.remedy = remedy
-        }
     }
 
     public var cluster: String
@@ -55,6 +48,12 @@ extension ValidationReport.Problem {
 }
 
 extension ValidationReport {
+    /// Each problem once, although it may fail several conditions.
+    public var distinctProblems: [Problem] {
+        var seen: Set<Problem> = []
+        return conditions.flatMap(\.problems).filter { seen.insert($0).inserted }
+    }
+
     public func adding(_ more: [Condition]) -> ValidationReport {
         var report = self
         report.conditions += more

@@ -73,6 +73,9 @@ extension ClusterSpec {
         (addons ?? []).contains { $0.name == AddonSpec.dns } ? network.dnsAddress : nil
     }
 
+    /// Whether machines and pods can reach addresses outside the cluster.
+    public var hasEgress: Bool { cloud.provider.traits.alwaysHasEgress || network.egress == true }
+
     /// Changes the login to a registry, which then has an entry also if nothing else is said of it.
     public mutating func login(to registry: String, _ login: (String?) -> String?) {
         var entries = registries ?? []

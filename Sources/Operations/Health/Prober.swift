@@ -19,6 +19,7 @@ struct Prober: Sendable {
         guard let pods = observation.cluster.workload?.pods, observation.cluster.api.status == .ready else {
             return try await probe(state, machines: { ProbePlan.probes(for: reached, serving: [], spec: state.desired.spec) }, api: nil)
         }
+        let version = state.heldVersion ?? state.desired.spec.kubernetesVersion
         let api = APIProber(access: try await clients.api.access(state), run: run)
         return try await probe(
             state,
@@ -27,7 +28,7 @@ struct Prober: Sendable {
                 let protected = (try? await api.namespacesWithNetworkPolicies()) ?? Set(pods.map(\.namespace))
                 return ProbePlan.probes(
                     for: reached, serving: serving, spec: state.desired.spec, pods: pods, protectedNamespaces: protected)
-            }, api: { try await api.everything(kubelets: serving.sorted(), pods: pods, version: state.oldestControlPlaneVersion) })
+            }, api: { try await api.everything(kubelets: serving.sorted(), pods: pods, version: version) })
     }
 
     /// Runs the tests of one machine, with the control plane as its peers. Their number doesn't depend on the size of the cluster.
@@ -90,8 +91,4 @@ struct Prober: Sendable {
         }
         return Probes.Machine(MachineProbe.Result(answer.text), sent: sent, received: run.now())
     }
-}
-
-extension ClusterState {
-    fileprivate var oldestControlPlaneVersion: KubernetesVersion? { heldVersion ?? desired.spec.kubernetesVersion }
 }

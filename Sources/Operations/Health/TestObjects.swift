@@ -36,9 +36,7 @@ struct TestObjects: Sendable {
     func name(ofPool index: Int) -> String { "\(name)-\(index)" }
 
     func pod(in pool: PoolSpec, index: Int) -> JSONValue {
-        var spec = Self.podSpec(tolerating: pool.taints)
-        spec["nodeSelector"] = .object([NodeDesigns.poolLabel: .string(pool.name)])
-        return object("v1", "Pod", name: name(ofPool: index), spec: spec)
+        object("v1", "Pod", name: name(ofPool: index), spec: Self.podSpec(in: pool))
     }
 
     func service(ofPool index: Int) -> JSONValue {
@@ -55,8 +53,7 @@ struct TestObjects: Sendable {
     }
 
     func podWithVolume(in pool: PoolSpec) -> JSONValue {
-        var spec = Self.podSpec(tolerating: pool.taints, mounts: [["name": "data", "mountPath": "/data"]])
-        spec["nodeSelector"] = .object([NodeDesigns.poolLabel: .string(pool.name)])
+        var spec = Self.podSpec(in: pool, mounts: [["name": "data", "mountPath": "/data"]])
         spec["volumes"] = [["name": "data", "persistentVolumeClaim": ["claimName": .string("\(name)-volume")]]]
         return object("v1", "Pod", name: "\(name)-volume", spec: spec)
     }
@@ -74,7 +71,7 @@ struct TestObjects: Sendable {
     }
 
     /// It meets the restricted Pod Security Standard, and uses the image that every node has.
-    private static func podSpec(tolerating taints: [Taint] = [], mounts: [JSONValue] = []) -> [String: JSONValue] {
+    private static func podSpec(in pool: PoolSpec? = nil, mounts: [JSONValue] = []) -> [String: JSONValue] {
         let container: JSONValue = [
             "name": "pause", "image": .string(NodeImages.pause), "imagePullPolicy": "Never", "volumeMounts": .array(mounts),
             "securityContext": ["allowPrivilegeEscalation": false, "capabilities": ["drop": ["ALL"]]],
@@ -82,7 +79,8 @@ struct TestObjects: Sendable {
         return [
             "containers": [container], "restartPolicy": "Never", "terminationGracePeriodSeconds": 1, "automountServiceAccountToken": false,
             "securityContext": ["runAsNonRoot": true, "runAsUser": 65535, "seccompProfile": ["type": "RuntimeDefault"]],
-            "tolerations": .array(taints.map { ["key": .string($0.key), "operator": "Exists"] }),
+            "nodeSelector": .object(pool.map { [NodeDesigns.poolLabel: .string($0.name)] } ?? [:]),
+            "tolerations": .array((pool?.taints ?? []).map { ["key": .string($0.key), "operator": "Exists"] }),
         ]
     }
 }

@@ -48,7 +48,7 @@ public enum ProbePlan {
         // Each DNS pod is asked from its own machine, so that a network fault isn't blamed on it.
         let dnsPods = ready.filter(\.isDNS)
         for pod in dnsPods { probes[pod.node ?? ""]?.dnsServers += [pod.address].compactMap(\.self) }
-        if spec.cloud.provider.traits.alwaysHasEgress || spec.network.egress == true, let node = dnsPods.first?.node {
+        if spec.hasEgress, let node = dnsPods.first?.node {
             probes[node]?.outsideDNS = server
         }
         return probes

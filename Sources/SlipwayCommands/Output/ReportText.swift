@@ -15,11 +15,11 @@ enum ReportText {
             text += wrap(": \(problem.cause)", width: page.textWidth, indent: 2, start: label.count + problem.address.count) + "\n"
             text += "  " + wrap(problem.remedy.keepingCommandsWhole, width: page.textWidth, indent: 2, start: 2).withSpaces + "\n"
         }
-        // A problem may fail several conditions, and with --strict each warning is a problem too.
-        var printed: Set<ValidationReport.Problem> = []
-        for problem in report.conditions.flatMap(\.problems) where printed.insert(problem).inserted { add(problem) }
-        let warnings = report.warnings.map(\.problem).filter { !printed.contains($0) }
-        for warning in warnings { add(warning, label: "warning: ") }
+        let problems = report.distinctProblems
+        for problem in problems { add(problem) }
+        // With --strict, each warning is a problem too.
+        let printed = Set(problems)
+        for warning in report.warnings.map(\.problem) where !printed.contains(warning) { add(warning, label: "warning: ") }
         let verdict = report.isHealthy ? page.styled("healthy", .green) : page.styled("not healthy", .red)
         return text + "\ncluster \(report.cluster) is \(verdict)\n"
     }

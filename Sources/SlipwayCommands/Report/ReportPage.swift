@@ -49,9 +49,7 @@ struct ReportPage {
     }
 
     private var problems: HTML? {
-        var seen: Set<[String]> = []
-        let rows = (report.validation?.conditions ?? []).flatMap(\.problems).map { [$0.address, $0.cause, $0.remedy] }
-        return findings("Problems", rows.filter { seen.insert($0).inserted })
+        findings("Problems", (report.validation?.distinctProblems ?? []).map { [$0.address, $0.cause, $0.remedy] })
     }
 
     private var warnings: HTML? { findings("Warnings", (report.validation?.warnings ?? []).map { [$0.address, $0.cause, $0.remedy] }) }
