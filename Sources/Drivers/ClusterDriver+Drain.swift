@@ -98,7 +98,7 @@ extension ClusterDriver {
 
     private func waitUntilPodsCanMove(from name: String, state: ClusterState, context: StepContext) async throws {
         let lines = ProgressOnChange(context.progress)
-        let deadline = context.run.now().addingTimeInterval(Self.patience / .seconds(1))
+        let deadline = context.run.now().addingTimeInterval(Self.readyTimeout / .seconds(1))
         while let obstacle = try await obstacles(name, state).first {
             guard context.run.now() < deadline else {
                 throw SlipwayError(
@@ -246,7 +246,7 @@ extension ClusterDriver {
         _ name: String, state: ClusterState, cluster: any ClusterAccess, context: StepContext
     ) async throws -> StepOutcome {
         let lines = ProgressOnChange(context.progress)
-        let deadline = context.run.now().addingTimeInterval(Self.patience / .seconds(1))
+        let deadline = context.run.now().addingTimeInterval(Self.readyTimeout / .seconds(1))
         var passes = 0
         while true {
             let found = try await problems(name)

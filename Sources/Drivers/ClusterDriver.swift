@@ -26,7 +26,7 @@ public struct ClusterDriver: Driver {
     public typealias DrainCheck = @Sendable (_ machine: String, ClusterState) async throws -> [ValidationReport.Problem]
 
     /// How long an API server may take to answer, and a node to register and become ready.
-    static let patience: Duration = .seconds(300)
+    static let readyTimeout: Duration = .seconds(300)
     /// How long a kubelet may take to register its node. It does so when it starts and never again: when somebody deletes the
     /// Node object, it has to start again.
     private static let registration: Duration = .seconds(20)
@@ -79,7 +79,7 @@ public struct ClusterDriver: Driver {
 
     private func waitForAPI(_ cluster: any ClusterAccess, state: ClusterState, context: StepContext) async throws -> StepOutcome {
         let lines = ProgressOnChange(context.progress)
-        let ready = try await context.run.poll(every: .milliseconds(250), for: ClusterDriver.patience) {
+        let ready = try await context.run.poll(every: .milliseconds(250), for: ClusterDriver.readyTimeout) {
             let health = await cluster.health()
             if health.status == .ready { return true }
             lines.say(health.details.first ?? health.status.rawValue)
@@ -217,11 +217,11 @@ public struct ClusterDriver: Driver {
         _ what: String, _ name: String, state: ClusterState, cluster: any ClusterAccess, context: StepContext,
         until condition: @Sendable (NodeObservation) -> Bool
     ) async throws -> NodeObservation {
-        if let node = try await observe(for: Self.patience, what, name, cluster: cluster, context: context, until: condition) {
+        if let node = try await observe(for: Self.readyTimeout, what, name, cluster: cluster, context: context, until: condition) {
             return node
         }
         throw SlipwayError(
-            .failed, doing: "waiting for the node to be \(what)", cause: "timed out after \(ClusterDriver.patience)",
+            .failed, doing: "waiting for the node to be \(what)", cause: "timed out after \(ClusterDriver.readyTimeout)",
             hint: "slipway ssh \(state.name) \(name) -- journalctl -u kubelet -n 50",
             log: await machines.unitLog(.kubelet, on: name, state: state))
     }

@@ -46,13 +46,13 @@ extension Inspect {
         }
     }
 
-    /// What the API says about the machines.
+    /// The cluster's nodes, and when each one registered.
     struct NodeList: Sendable {
         var nodes: [NodeObservation]
         var joinTimes: [String: Date] = [:]
     }
 
-    /// Every machine of the state and of the cloud. Without the key or the API, what only nodes can tell is left out.
+    /// Every machine of the state and of the cloud. Without the key or the API, node status and age are left out.
     public func machines(_ name: String) async throws -> [MachineSummary] {
         let state = try await context.recoveredState(of: name)
         let seen = try await context.infrastructure(state.place).cloud.observe(state.identity)

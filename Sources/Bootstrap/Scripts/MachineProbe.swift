@@ -55,7 +55,7 @@ public struct MachineProbe: Sendable {
 }
 
 extension MachineProbe {
-    /// What the script printed. A test that didn't run counts as passed.
+    /// The script's parsed output. A test that didn't run counts as passed.
     public struct Result: Sendable, Equatable {
         public enum Reach: String, Sendable {
             case ok, unreachable

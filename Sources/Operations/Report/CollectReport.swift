@@ -81,7 +81,7 @@ public struct CollectReport: Sendable {
         }
     }
 
-    /// Returns what was observed, or nil if not even the cloud answered.
+    /// Returns the observation, or nil if the cloud didn't answer.
     private func addHealth(
         of state: ClusterState, hasSecrets: Bool, to report: inout ClusterReport, redactor: Redactor
     ) async throws -> Observation? {

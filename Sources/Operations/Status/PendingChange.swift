@@ -21,7 +21,7 @@ extension PendingChange {
         }
     }
 
-    /// What the plan of an update does, with each machine counted once.
+    /// Summarizes an update's plan, counting each machine once.
     static func updates(in plan: Plan, state: ClusterState) -> [PendingChange] {
         var pools = state.machines.mapValues(\.design.pool)
         for design in plan.newMachines { pools[design.name] = design.pool }

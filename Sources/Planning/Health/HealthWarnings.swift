@@ -7,7 +7,7 @@ public import struct Foundation.Date
 public struct HealthWarnings: Sendable {
     private typealias Warning = ValidationReport.Warning
 
-    /// What the store knows besides the state.
+    /// Facts from the store's secrets, notes and backups.
     public struct History: Sendable {
         public var isRotating = false
         public var upgradeTarget: KubernetesVersion?
