@@ -68,7 +68,9 @@ import Testing
 
     /// A new command has to be added to the matrix, or listed here with the reason why it needs no case.
     @Test func everyCommandIsClassified() {
-        let readOnly = ["get", "validate", "plan", "rehearse", "export", "import", "completion", "schema", "man"]
+        let readOnly = [
+            "status", "report", "version", "get", "validate", "plan", "rehearse", "export", "import", "completion", "schema", "man",
+        ]
         // `SafetyExampleTests` covers `state move`.
         let storeOnly = ["replace", "set", "edit", "state", "unlock"]
         // These apply their plans the way that update does.
