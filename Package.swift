@@ -1,23 +1,33 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-// The house. A target imports only targets that stand below it in this list; only programs
-// import SlipwayCommands. ClusterModel, Planning, Bootstrap and PKI import no networking library.
+// A target imports only targets that are listed after it, and only executables import SlipwayCommands.
+// ClusterModel, Planning, Bootstrap and PKI import no networking library.
 
 let swiftSettings: [SwiftSetting] = [
     .swiftLanguageMode(.v6),
     .enableUpcomingFeature("ExistentialAny"),
     .enableUpcomingFeature("InternalImportsByDefault"),
     .enableUpcomingFeature("MemberImportVisibility"),
-    // A warning in our own targets fails every build; those of the dependencies are none of our business.
+    // Applies to Slipway's targets only, not to dependencies.
     .treatAllWarnings(as: .error),
 ]
 
-func target(_ name: String, _ dependencies: [Target.Dependency], path: String? = nil, resources: [Resource]? = nil) -> Target {
-    .target(name: name, dependencies: dependencies, path: path, resources: resources, swiftSettings: swiftSettings)
+/// The folder that holds a group of targets.
+enum Group: String {
+    case cli = "Sources/CLI"
+    case core = "Sources/Core"
+    case node = "Sources/Node"
+    case providers = "Sources/Providers"
+    case io = "Sources/IO"
+    case testSupport = "Tests/Support"
 }
 
-/// All tests hold values of ClusterModel. The package manager builds a target again only when one that it names has changed.
+func target(_ name: String, in group: Group, _ dependencies: [Target.Dependency]) -> Target {
+    .target(name: name, dependencies: dependencies, path: "\(group.rawValue)/\(name)", swiftSettings: swiftSettings)
+}
+
+/// Every test target names ClusterModel, because SwiftPM rebuilds a target only when a direct dependency changes.
 func tests(_ name: String, _ dependencies: [Target.Dependency], exclude: [String] = []) -> Target {
     let own: [Target.Dependency] = Set([name, "TestSupport", "ClusterModel"]).sorted().map { .target(name: $0) }
     return .testTarget(name: "\(name)Tests", dependencies: own + dependencies, exclude: exclude, swiftSettings: swiftSettings)
@@ -59,7 +69,7 @@ let localTemplates = [
     "local-start.sh", "local-system.conf",
 ]
 
-/// Scripts and units of hosts that people already have, under `templates/`.
+/// Scripts and units of the hosts provider, under `templates/`.
 let hostTemplates = [
     "host-api-proxy.service", "host-api-proxy.sh", "host-api-proxy.socket", "host-claim.sh", "host-common.sh", "host-inspect.sh",
     "host-originals.sh", "host-pod-tunnel.service", "host-pod-tunnel.sh", "host-pod-tunnel.timer", "host-probe.pl", "host-release.sh",
@@ -84,14 +94,17 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-system", from: "1.8.0"),
     ],
     targets: [
-        .executableTarget(name: "slipway", dependencies: ["SlipwayCommands"], swiftSettings: swiftSettings, plugins: ["CommitStamp"]),
-        .plugin(name: "CommitStamp", capability: .buildTool()),
-        // What tests run as a process: the same commands on a simulated cloud.
         .executableTarget(
-            name: "slipway-simulated", dependencies: ["SimulatedProgram", "SlipwayCommands"], swiftSettings: swiftSettings),
-        target("SimulatedProgram", ["SlipwayCommands", "Operations", "SimulatedCloud", "StateStore", "ClusterModel"]),
+            name: "slipway", dependencies: ["SlipwayCommands"], path: "Sources/CLI/slipway", swiftSettings: swiftSettings,
+            plugins: ["CommitStamp"]),
+        .plugin(name: "CommitStamp", capability: .buildTool()),
+        // Slipway's commands on the simulated cloud, for tests that need a separate process.
+        .executableTarget(
+            name: "slipway-simulated", dependencies: ["SimulatedProgram", "SlipwayCommands"], path: "Tests/Support/slipway-simulated",
+            swiftSettings: swiftSettings),
+        target("SimulatedProgram", in: .testSupport, ["SlipwayCommands", "Operations", "SimulatedCloud", "StateStore", "ClusterModel"]),
         target(
-            "SlipwayCommands",
+            "SlipwayCommands", in: .cli,
             [
                 "Operations", "Engine", "Planning", "LocalCloud", "AWSCloud", "HostsCloud", "AWSAPI", "SSH", "KubernetesAPI", "Assets",
                 "StateStore", "PKI", "KopsImport", "SpecFormat", "Bootstrap", "Addons", "HostFiles", "ClusterModel", argumentParser, yams,
@@ -99,45 +112,48 @@ let package = Package(
                 subprocess, "CZlib",
             ]),
         target(
-            "Operations",
+            "Operations", in: .core,
             [
                 "Engine", "Drivers", "Planning", "PlanAudit", "SimulatedCloud", "PKI", "StateStore", "SpecFormat", "Bootstrap", "Addons",
                 "Redaction", "ClusterModel", crypto, cryptoExtras,
             ]),
-        target("Redaction", ["Addons", "ClusterModel", yams]),
-        target("Engine", ["ClusterModel"]),
-        target("PlanAudit", ["ClusterModel"]),
-        target("Drivers", ["Planning", "Bootstrap", "Addons", "PKI", "ClusterModel"]),
-        target("Planning", ["Bootstrap", "Addons", "ClusterModel"]),
-        target("SimulatedCloud", ["Bootstrap", "Addons", "StateStore", "HostFiles", "ClusterModel", crypto]),
-        target("Bootstrap", ["HostFiles", "ClusterModel", "Templates", yams, mustache, crypto]),
-        target("PKI", ["ClusterModel", x509, crypto, asn1, yams]),
-        target("StateStore", ["AWSRequests", "AWSAPI", "HostFiles", "ClusterModel", crypto, cryptoExtras]),
-        // Made by scripts/aws-requests.
-        target("AWSRequests", ["AWSAPI"]),
+        target("Redaction", in: .core, ["Addons", "ClusterModel", yams]),
+        target("Engine", in: .core, ["ClusterModel"]),
+        target("PlanAudit", in: .core, ["ClusterModel"]),
+        target("Drivers", in: .core, ["Planning", "Bootstrap", "Addons", "PKI", "ClusterModel"]),
+        target("Planning", in: .core, ["Bootstrap", "Addons", "ClusterModel"]),
+        target("SimulatedCloud", in: .providers, ["Bootstrap", "Addons", "StateStore", "HostFiles", "ClusterModel", crypto]),
+        target("Bootstrap", in: .node, ["HostFiles", "ClusterModel", "Templates", yams, mustache, crypto]),
+        target("PKI", in: .node, ["ClusterModel", x509, crypto, asn1, yams]),
+        target("StateStore", in: .core, ["AWSRequests", "AWSAPI", "HostFiles", "ClusterModel", crypto, cryptoExtras]),
+        // Generated by scripts/aws-requests.
+        target("AWSRequests", in: .providers, ["AWSAPI"]),
         target(
-            "AWSAPI",
+            "AWSAPI", in: .providers,
             ["ProxiedHTTP", "HostFiles", "ClusterModel", http, nioCore, nioPosix, nioHTTP1, nioSSL, crypto, subprocess, systemPackage]),
-        target("KubernetesAPI", ["ClusterModel", http, nioCore, nioPosix, nioHTTP1, nioSSL]),
-        target("Assets", ["ProxiedHTTP", "HostFiles", "ClusterModel", http, nioCore, nioHTTP1, crypto, subprocess, systemPackage]),
-        target("UnaryRPC", ["ClusterModel", nioCore, nioPosix, nioHTTP2, nioHPACK]),
-        target("ProxiedHTTP", ["ClusterModel", http, nioCore, nioHTTP1]),
-        target("SSH", ["ClusterModel", "CLibSSH2", crypto]),
-        .systemLibrary(name: "CLibSSH2", pkgConfig: "libssh2", providers: [.apt(["libssh2-1-dev"])]),
-        .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
-        target("AWSCloud", ["AWSAPI", "AWSRequests", "ClusterModel"]),
-        target("LocalCloud", ["HostFiles", "ClusterModel", "Templates", subprocess, systemPackage, mustache, crypto]),
-        target("HostsCloud", ["Bootstrap", "ClusterModel", "Templates", subprocess, systemPackage, crypto]),
-        target("KopsImport", ["SpecFormat", "Addons", "ClusterModel"]),
-        // The spec as people write it: a new message or rule concerns only the commands.
-        target("SpecFormat", ["Addons", "ClusterModel", yams]),
-        target("Addons", ["ClusterModel", yams]),
+        target("KubernetesAPI", in: .io, ["ClusterModel", http, nioCore, nioPosix, nioHTTP1, nioSSL]),
+        target(
+            "Assets", in: .node, ["ProxiedHTTP", "HostFiles", "ClusterModel", http, nioCore, nioHTTP1, crypto, subprocess, systemPackage]),
+        target("UnaryRPC", in: .io, ["ClusterModel", nioCore, nioPosix, nioHTTP2, nioHPACK]),
+        target("ProxiedHTTP", in: .io, ["ClusterModel", http, nioCore, nioHTTP1]),
+        target("SSH", in: .io, ["ClusterModel", "CLibSSH2", crypto]),
+        .systemLibrary(name: "CLibSSH2", path: "Sources/IO/CLibSSH2", pkgConfig: "libssh2", providers: [.apt(["libssh2-1-dev"])]),
+        .systemLibrary(name: "CZlib", path: "Sources/IO/CZlib", providers: [.apt(["zlib1g-dev"])]),
+        target("AWSCloud", in: .providers, ["AWSAPI", "AWSRequests", "ClusterModel"]),
+        target("LocalCloud", in: .providers, ["HostFiles", "ClusterModel", "Templates", subprocess, systemPackage, mustache, crypto]),
+        target("HostsCloud", in: .providers, ["Bootstrap", "ClusterModel", "Templates", subprocess, systemPackage, crypto]),
+        target("KopsImport", in: .core, ["SpecFormat", "Addons", "ClusterModel"]),
+        // Separate from ClusterModel, so that a new rule or message doesn't rebuild every target.
+        target("SpecFormat", in: .core, ["Addons", "ClusterModel", yams]),
+        target("Addons", in: .node, ["ClusterModel", yams]),
         // Files, locks and archives on this host.
-        target("HostFiles", ["ClusterModel"]),
-        target("ClusterModel", []),
-        target("Templates", [], path: "templates", resources: (nodeTemplates + localTemplates + hostTemplates).map { .embedInCode($0) }),
-        target("TestSupport", ["Addons", "StateStore", "HostFiles", "ClusterModel", crypto]),
-        // Measures for `make bench`; in no product that is installed.
+        target("HostFiles", in: .io, ["ClusterModel"]),
+        target("ClusterModel", in: .core, []),
+        .target(
+            name: "Templates", path: "templates", resources: (nodeTemplates + localTemplates + hostTemplates).map { .embedInCode($0) },
+            swiftSettings: swiftSettings),
+        target("TestSupport", in: .testSupport, ["Addons", "StateStore", "HostFiles", "ClusterModel", crypto]),
+        // Run by `make bench`. It is never installed.
         .executableTarget(
             name: "slipway-bench",
             dependencies: [

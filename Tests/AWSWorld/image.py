@@ -21,7 +21,7 @@ def _swift_list(source, name):
 
 
 def recipe():
-    source = host.read(f"{host.REPOSITORY}/Sources/LocalCloud/LocalImage.swift")
+    source = host.read(f"{host.REPOSITORY}/Sources/Providers/LocalCloud/LocalImage.swift")
     release = re.search(r'static let release = "([^"]+)"', source).group(1)
     packages = _swift_list(source, "packages") + MORE_PACKAGES
     files = {

@@ -292,7 +292,7 @@ import Testing
         let files = try #require(FileManager.default.enumerator(atPath: root.path)).compactMap { $0 as? String }.filter { path in
             // Its own words in help texts; what only tests have; generated ones.
             path.hasSuffix(".swift")
-                && !["SlipwayCommands", "SpecFormat", "Simulated", "TestSupport", "AWSRequests", "Addons"].contains { path.hasPrefix($0) }
+                && !["SlipwayCommands", "SpecFormat", "SimulatedCloud", "AWSRequests", "Addons"].contains { path.contains("/\($0)/") }
         }
         var used: Set<String> = []
         for file in files {

@@ -5,7 +5,7 @@ import HostFiles
 /// is said in `scripts/host-snapshot` alone. Meant for a host on which nobody else makes machines meanwhile.
 public struct HostSnapshot: Sendable {
     private static let path = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-        .appendingPathComponent("../../scripts/host-snapshot").standardizedFileURL
+        .appendingPathComponent("../../../scripts/host-snapshot").standardizedFileURL
 
     private let lines: String
 
