@@ -56,8 +56,8 @@ test-long: ## the tests that take too long for every day (as root)
 test-current: ## only the stories of a cluster's life, in their long form (as root; RELEASE=1.33.4 for another Kubernetes)
 	@scripts/test --current $(RELEASE)
 
-bench: ## measure beside floors and peers in one run; prints ratios (as root; scripts/bench PART for a part)
-	@scripts/bench
+bench: ## measure beside floors and peers in one run; prints ratios (as root; Benchmarks/scripts/bench PART for a part)
+	@Benchmarks/scripts/bench
 
 golden: ## regenerate the golden files from the current code
 	@scripts/setup test

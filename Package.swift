@@ -159,7 +159,7 @@ let package = Package(
             dependencies: [
                 "Operations", "Engine", "Planning", "SimulatedCloud", "AWSCloud", "AWSAPI", "StateStore", "PKI", "ClusterModel",
                 "SSH", "TestSupport",
-            ], path: "Benchmarks", exclude: ["kubeadm", "terraform"], swiftSettings: swiftSettings),
+            ], path: "Benchmarks", exclude: ["kubeadm", "scripts", "terraform"], swiftSettings: swiftSettings),
         tests("ClusterModel", []),
         tests("HostFiles", [subprocess]),
         tests("Addons", [], exclude: ["Golden"]),

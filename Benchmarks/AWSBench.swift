@@ -10,7 +10,7 @@ import StateStore
 import TestSupport
 
 /// What preview, create, an update that finds nothing to do and delete of three control plane nodes and three workers cost on AWS, in time and
-/// in calls. The server is the one that `AWS_ENDPOINT_URL` names, and counts (`scripts/s3-server`). Everything is as on real
+/// in calls. The server is the one that `AWS_ENDPOINT_URL` names, and counts (`Tests/Mocks/s3-server`). Everything is as on real
 /// machines but the machines themselves: they take no time.
 enum AWSBench {
     private static let region = "us-east-1"
@@ -82,7 +82,7 @@ enum AWSBench {
     /// By operation, those since it was asked last.
     private static func callsOnServer() throws -> [String: Int] {
         guard let address = ProcessInfo.processInfo.environment["AWS_ENDPOINT_URL"], let url = URL(string: "\(address)/.calls") else {
-            throw Surprise("AWS_ENDPOINT_URL names no server: start scripts/bench aws")
+            throw Surprise("AWS_ENDPOINT_URL names no server: start Benchmarks/scripts/bench aws")
         }
         return try JSONDecoder().decode([String: Int].self, from: Data(contentsOf: url))
     }

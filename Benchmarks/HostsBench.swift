@@ -2,7 +2,7 @@ import ClusterModel
 import Foundation
 import SSH
 
-/// One command or one file for many hosts at once. `scripts/bench-hosts` starts the servers, says what to do, takes the time of the
+/// One command or one file for many hosts at once. `Benchmarks/scripts/bench-hosts` starts the servers, says what to do, takes the time of the
 /// whole process and verifies the result, as it does for the peers.
 enum HostsBench {
     private struct Job: Decodable, Sendable {
@@ -26,7 +26,7 @@ enum HostsBench {
 
     static func run() async throws {
         guard let text = ProcessInfo.processInfo.environment["SLIPWAY_BENCH_HOSTS"] else {
-            throw Surprise("SLIPWAY_BENCH_HOSTS names no servers: start scripts/bench hosts")
+            throw Surprise("SLIPWAY_BENCH_HOSTS names no servers: start Benchmarks/scripts/bench hosts")
         }
         let job = try JSONDecoder().decode(Job.self, from: Data(text.utf8))
         let key = try Data(contentsOf: URL(fileURLWithPath: job.keyFile))

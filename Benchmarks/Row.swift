@@ -1,6 +1,6 @@
 import Foundation
 
-/// One line of the benchmark's table. Printed as words between tabs; `scripts/bench` makes the table.
+/// One line of the benchmark's table. Printed as words between tabs; `Benchmarks/scripts/bench` makes the table.
 struct Row {
     var what: String
     var value: String

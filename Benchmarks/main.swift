@@ -1,6 +1,6 @@
 import Foundation
 
-// The measurements of `make bench` that need no machine. `scripts/bench` runs it and makes a table of its lines.
+// The measurements of `make bench` that need no machine. `Benchmarks/scripts/bench` runs it and makes a table of its lines.
 
 #if DEBUG
     note("configuration: debug")

@@ -1,5 +1,5 @@
 # What Slipway makes on AWS for three control plane nodes and three workers in three zones, for Terraform: the
-# peer of `scripts/bench aws`. Where the provider leaves a choice, the one that calls AWS less
+# peer of `Benchmarks/scripts/bench aws`. Where the provider leaves a choice, the one that calls AWS less
 # often is taken: rules and routes stand within their group and table, images are named by id.
 #
 # Endpoint, region and credentials are from the environment.

@@ -7,7 +7,7 @@ import Testing
 @testable import AWSAPI
 @testable import AWSCloud
 
-/// What AWS refuses its double refuses, too (scripts/moto_limits): otherwise the tests that talk to it prove little.
+/// What AWS refuses its double refuses, too (Tests/Mocks/moto_limits): otherwise the tests that talk to it prove little.
 @Suite("The double of AWS", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
 struct DoubleTests {
     /// An account with a network.

@@ -40,7 +40,7 @@ struct Account: Sendable {
             say: said)
     }
 
-    /// Sets one of the double's switches (scripts/moto_limits/switches.py). An empty value turns it off.
+    /// Sets one of the double's switches (Tests/Mocks/moto_limits/switches.py). An empty value turns it off.
     func turn(_ name: String, to value: String = "on") async throws {
         let aws = try owner()
         let home = try await aws.send(EC2.DescribeVpcsRequest()).vpcs.filter { $0.isDefault == true }.compactMap(\.vpcId)

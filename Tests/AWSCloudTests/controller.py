@@ -12,7 +12,7 @@ import boto3
 from botocore.exceptions import ClientError
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "AWSWorld"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Mocks/AWS"))
 import service_controller  # noqa: E402
 
 

@@ -115,7 +115,7 @@ struct HostsKeeperTests {
         let folder = world.bench.folder
         let files: [String] = ["-m", "http.server", "\(Self.filePort)", "--bind", address, "--directory", "\(folder)/files"]
         // The server ends with its standard input, so that is a pipe that it holds open itself.
-        let server = Manual.root.appendingPathComponent("scripts/s3-server").path
+        let server = Manual.root.appendingPathComponent("Tests/Mocks/s3-server").path
         let s3: [String] = ["-euc", #"mkfifo "$0"; exec "$@" <>"$0""#, "\(folder)/s3-input", python, server, Self.bucket]
         _ = try await world.run(at: .router, python, files) { fileServer in
             _ = try await world.run(at: .router, "sh", s3, environment: ["S3_SERVER_ADDRESS": address]) { bucket in

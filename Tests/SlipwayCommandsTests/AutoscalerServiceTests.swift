@@ -14,7 +14,7 @@ import UnaryRPC
 /// Against gRPC's client for Python, which `make test` puts on `PATH`.
 @Suite struct AutoscalerServiceTests {
     private static let script = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-        .appendingPathComponent("../Autoscaler/autoscaler.py").standardizedFileURL.path
+        .appendingPathComponent("../Mocks/Autoscaler/autoscaler.py").standardizedFileURL.path
 
     private static func python(_ arguments: [String]) async throws -> (isSuccess: Bool, text: String) {
         let result = try await Subprocess.run(

@@ -1,7 +1,7 @@
 import Foundation
 import TestSupport
 
-/// A world of AWS on this host (Tests/AWSWorld): its API, a real machine for every instance, networks that let through what
+/// A world of AWS on this host (Tests/Mocks/AWS): its API, a real machine for every instance, networks that let through what
 /// the API was told. It ends with this process, and there is one at a time on a host.
 final class AWSWorld: Sendable {
     /// What the world says of itself when it is ready.
@@ -17,7 +17,7 @@ final class AWSWorld: Sendable {
     }
 
     static let folder = "/var/lib/slipaws"
-    private static let sources = URL(filePath: #filePath).appending(path: "../../../AWSWorld").standardizedFileURL.path
+    private static let sources = URL(filePath: #filePath).appending(path: "../../../Mocks/AWS").standardizedFileURL.path
 
     let ready: Ready
     let bench: Bench

@@ -7,9 +7,9 @@ extension Bench {
     var sockets: String { "\(folder)/sockets" }
 
     /// Plays cluster-autoscaler at the cluster's socket.
-    /// - Parameter arguments: those that Tests/Autoscaler/autoscaler.py takes after the socket.
+    /// - Parameter arguments: those that Tests/Mocks/Autoscaler/autoscaler.py takes after the socket.
     func autoscaler(of cluster: String, _ arguments: String...) async throws -> String {
-        let script = Manual.root.appendingPathComponent("Tests/Autoscaler/autoscaler.py").path
+        let script = Manual.root.appendingPathComponent("Tests/Mocks/Autoscaler/autoscaler.py").path
         let all: [String] = ["-B", script, "\(sockets)/\(cluster).sock"] + arguments
         return try await run("python3", all).expect(0).output.trimmingCharacters(in: .whitespacesAndNewlines)
     }

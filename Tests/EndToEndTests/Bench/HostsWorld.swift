@@ -1,7 +1,7 @@
 import Foundation
 import Glibc
 
-/// Plain Debian hosts behind a jump host (scripts/test-hosts-world). They end with this process.
+/// Plain Debian hosts behind a jump host (Tests/Mocks/test-hosts-world). They end with this process.
 struct HostsWorld: Sendable {
     enum Host: String, CaseIterable, Sendable {
         case cp1, cp2, cp3
@@ -40,7 +40,7 @@ struct HostsWorld: Sendable {
 
     static let jumpAddress = "10.77.0.1"
     static let jumpUser = "jump"
-    private static let script = Manual.root.appendingPathComponent("scripts/test-hosts-world").path
+    private static let script = Manual.root.appendingPathComponent("Tests/Mocks/test-hosts-world").path
 
     let bench: Bench
     /// Those that were booted.

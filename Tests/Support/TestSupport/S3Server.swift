@@ -10,7 +10,7 @@ public final class S3Server: Sendable {
     /// The server ends with it.
     private let connection: LoopbackConnection
 
-    /// The access key of somebody who may do what the policy in the manual permits, and nothing else (scripts/moto_limits). Any other
+    /// The access key of somebody who may do what the policy in the manual permits, and nothing else (Tests/Mocks/moto_limits). Any other
     /// may do everything.
     public static let operatorKey = "AKIASLIPWAYOPERATOR0"
 
@@ -28,7 +28,7 @@ public final class S3Server: Sendable {
     /// Loads what all the servers of a process have in common, which takes seconds.
     private static let template = Result {
         guard let python else { throw Failure(description: "$SLIPWAY_TEST_S3_PYTHON names no Python") }
-        let script = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../../../scripts/s3-server")
+        let script = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../../Mocks/s3-server")
             .standardizedFileURL.path
         return try ServerProcess(python, [script, "--copies", name], environment: ["PATH": "/usr/bin:/bin", "HOME": "/nonexistent"])
     }

@@ -13,7 +13,7 @@ public enum SeaweedFSServer {
     }
 
     private static let server = Task {
-        let script = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../../scripts/seaweedfs-server").standardized
+        let script = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../Mocks/seaweedfs-server").standardized
         return try await ServerProcess.started(
             script.path, [program ?? "", bucket], environment: ["PATH": "/usr/bin:/bin", "HOME": "/nonexistent"])
     }

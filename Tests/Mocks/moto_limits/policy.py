@@ -17,7 +17,7 @@ from .evaluation import Principal, listed, of_role
 
 # Who signs with this key has that policy. Who is neither this nor a role that IAM has, as tests that look behind, may do anything.
 OPERATOR = "AKIASLIPWAYOPERATOR0"
-DOCUMENT = pathlib.Path(__file__).resolve().parents[2] / "docs/aws-reference.md"
+DOCUMENT = pathlib.Path(__file__).resolve().parents[3] / "docs/aws-reference.md"
 # What was refused, each once, as its caller heard it.
 denials = []
 # Roles that AWS makes for itself, with the rights of whoever asks first.

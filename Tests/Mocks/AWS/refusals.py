@@ -1,5 +1,5 @@
 """What AWS refuses because of what is there, and moto does not: in a program that is right with moto alone, these are the bugs.
-What is wrong with a request itself is scripts/moto_limits' affair."""
+What is wrong with a request itself is Tests/Mocks/moto_limits' affair."""
 
 import os
 import sys
@@ -10,7 +10,7 @@ from moto.ec2.models import EC2Backend
 from moto.ec2.models.route_tables import Route
 from moto.elbv2.models import ELBv2Backend, elbv2_backends
 
-sys.path.append(os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "..", "scripts"))
+sys.path.append(os.path.join(os.path.dirname(os.path.realpath(__file__)), ".."))
 import moto_limits  # noqa: E402
 import moto_nat_gateways  # noqa: E402
 

@@ -7,7 +7,7 @@ import subprocess
 import threading
 import time
 
-REPOSITORY = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+REPOSITORY = os.path.dirname(os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))))
 # Everything of ours that is not in a namespace of our own has this at the beginning of its name.
 PREFIX = "slipaws"
 FOLDER = f"/var/lib/{PREFIX}"
