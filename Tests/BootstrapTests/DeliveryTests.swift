@@ -132,6 +132,29 @@ import Testing
         #expect(facts.certificatesFrom == (secondsSinceStart < 0 ? start : nil))
     }
 
+    @Test(arguments: [-1, 0]) func expiredKubeletCertificateIsReported(secondsSinceExpiry: Int) async throws {
+        defer { folder.remove() }
+        let expiry = 1_801_039_176
+        let certificate = """
+            -----BEGIN CERTIFICATE-----
+            MIIBbDCCAROgAwIBAgIUEhL1xkfggVr9XqAkOR5ysyD1Fk0wCgYIKoZIzj0EAwIw
+            DDEKMAgGA1UEAwwBdDAeFw0yNjEyMjgwODM5MzZaFw0yNzAxMjcwODM5MzZaMAwx
+            CjAIBgNVBAMMAXQwWTATBgcqhkjOPQIBBggqhkjOPQMBBwNCAATgDcmuaEZKvEkv
+            VrcqAgucH/Ea2SpjH1hNHysB9Bej/4aLITLsG4g1klGk+MZ/dNGV3JnHUkMj9GHT
+            8a50iqr+o1MwUTAdBgNVHQ4EFgQUQU/a1yZw/6CtfZ/PkFPVwSvvmHMwHwYDVR0j
+            BBgwFoAUQU/a1yZw/6CtfZ/PkFPVwSvvmHMwDwYDVR0TAQH/BAUwAwEB/zAKBggq
+            hkjOPQQDAgNHADBEAiBhqp0NedMKb+LEyLTLieWSQP3IzFy0HkwXA7FrxDERqgIg
+            CNbdz7ptGsk6OJuw/mWbRmWr8WE1AHgSJOXi0Un3BRI=
+            -----END CERTIFICATE-----
+
+            """
+        try folder.write(certificate, to: "kubelet/kubelet-client-current.pem")
+        let clock = "date() { if [ $# = 1 ]; then echo \(expiry + secondsSinceExpiry); else command date \"$@\"; fi; }\n"
+        let script = moved(ObservationScript.text.replacing("/var/lib/kubelet/pki", with: "\(folder.path)/kubelet"))
+        let facts = try ObservationScript.facts(from: try await Shell.run(clock + script).output)
+        #expect(facts.certificatesUntil == (secondsSinceExpiry < 0 ? nil : expiry))
+    }
+
     @Test func aDeliveredMachineIsObserved() async throws {
         defer { folder.remove() }
         var content = try NodeContent.render(Fixture.input())
