@@ -10,13 +10,17 @@ enum ReportText {
                 condition.passed ? condition.summary : counted(condition.problems.count, "problem"))
         }
         var text = table.text
-        func add(_ problem: ValidationReport.Problem, label: String = "") {
-            text += "\n" + (label.isEmpty ? "" : page.styled(label, .yellow)) + page.styled(problem.address, .bold)
+        var isInGroup = false
+        func add(_ problem: ValidationReport.Problem, label: String = "", next: ValidationReport.Problem? = nil) {
+            text += (isInGroup ? "" : "\n") + (label.isEmpty ? "" : page.styled(label, .yellow)) + page.styled(problem.address, .bold)
             text += wrap(": \(problem.cause)", width: page.textWidth, indent: 2, start: label.count + problem.address.count) + "\n"
+            // Consecutive problems with the same remedy share it.
+            isInGroup = next?.remedy == problem.remedy
+            guard !isInGroup else { return }
             text += "  " + wrap(problem.remedy.keepingCommandsWhole, width: page.textWidth, indent: 2, start: 2).withSpaces + "\n"
         }
         let problems = report.distinctProblems
-        for problem in problems { add(problem) }
+        for (index, problem) in problems.enumerated() { add(problem, next: problems.dropFirst(index + 1).first) }
         // With --strict, each warning is a problem too.
         let printed = Set(problems)
         for warning in report.warnings.map(\.problem) where !printed.contains(warning) { add(warning, label: "warning: ") }
