@@ -134,10 +134,15 @@ struct DeepCheck: Sendable {
 
     /// Failures are ignored, because Kubernetes deletes the objects itself when their owner's deadline passes.
     private func delete(_ objects: [JSONValue]) async {
+        var volumes: [JSONValue] = []
+        for claim in objects where claim["kind"] == "PersistentVolumeClaim" {
+            guard let name = try? await access.get(claim)?["spec"]?["volumeName"] else { continue }
+            volumes.append(["apiVersion": "v1", "kind": "PersistentVolume", "metadata": ["name": name]])
+        }
         _ = try? await objects.concurrentMap { try? await access.delete($0) }
-        // A pod that is still terminating would show up in the user's next command.
-        _ = try? await run.poll(every: .milliseconds(300), for: Self.cleanupTimeout) { () -> Bool? in
-            try await objects.concurrentMap { try await access.get($0) }.allSatisfy { $0 == nil } ? true : nil
+        // A pod that is still terminating would show up in the user's next command, and a volume would block `delete cluster`.
+        _ = try? await run.poll(every: .milliseconds(300), for: Self.cleanupTimeout) { [volumes] () -> Bool? in
+            try await (objects + volumes).concurrentMap { try await access.get($0) }.allSatisfy { $0 == nil } ? true : nil
         }
     }
 
