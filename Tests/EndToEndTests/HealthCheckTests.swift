@@ -86,6 +86,10 @@ struct HealthCheckTests {
             metadata: {name: ingress, namespace: default}
             spec: {priorityClassName: system-cluster-critical, nodeSelector: {disk: none}, containers: [{name: a, image: "slipway.dev/pause:1"}]}
             """, line: "pod/default/ingress: the pod has no node yet"),
+        Fault(
+            "a scheduler without permissions", on: .api, cause: "k delete clusterrolebinding system:kube-scheduler",
+            repair: "k create clusterrolebinding system:kube-scheduler --clusterrole system:kube-scheduler --user system:kube-scheduler",
+            line: "kube-scheduler has lost its permissions"),
         .frozen("kube-proxy", on: .worker, line: "node/$NODE: kube-proxy fails its health check"),
         .firewall(
             "a small MTU", rules: ["INPUT -d $RANGE -p icmp -m length --length 1300:65535 -j DROP"],
@@ -186,7 +190,8 @@ struct HealthCheckTests {
             }
             let output = try await store.slipway("validate", "cluster", Self.name, "--deep").expect(0).output
             try check(output.contains("Services and DNS; a volume mounts"), "validate says: \(output)")
-            _ = try await until("the test's objects are gone") { try await objects().isEmpty ? true : nil }
+            let left = try await objects()
+            try check(left.isEmpty, "validate left: \(left)")
             guard Length.isLong else { return }
 
             try await deepCheck(endedBy: SIGINT).expect(75)
@@ -196,6 +201,21 @@ struct HealthCheckTests {
             _ = try await until(within: .seconds(400), every: .seconds(5), "the objects are gone after a kill") {
                 try await objects().isEmpty ? true : nil
             }
+        }
+    }
+
+    @Test func anEditedCorefileIsAWarningUntilItIsReset() async throws {
+        try await onBench { bench in
+            let store = try await cluster(bench)
+            func isReported() async throws -> Bool {
+                try await store.slipway("validate", "cluster", Self.name).output.contains("kube-system/coredns was edited")
+            }
+            try check(!(try await isReported()), "an unedited ConfigMap is reported")
+            _ = try await store.kubectl(Self.name, "-n", "kube-system", "patch", "cm", "coredns", "-p", #"{"data":{"Corefile":"typo"}}"#)
+            try check(try await isReported(), "the edit isn't reported")
+            _ = try await store.kubectl(Self.name, "-n", "kube-system", "delete", "cm", "coredns")
+            try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
+            try check(!(try await isReported()), "the reset ConfigMap is still reported")
         }
     }
 

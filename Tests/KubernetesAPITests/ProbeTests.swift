@@ -20,6 +20,15 @@ import Testing
         }
     }
 
+    @Test func accessReviewReportsADenial() async throws {
+        let answers = [true, false].map { Answer.json(#"{"status":{"allowed":\#($0)}}"#, status: 201) }
+        try await scenario([("POST /apis/authorization.k8s.io/v1/subjectaccessreviews", answers)]) { client, _ in
+            let request = APIProbeRequest.authorize(user: "ana", verb: "watch", resource: "pods")
+            let answers = [try await client.probe(request), try await client.probe(request)]
+            #expect(answers == [nil, "ana may not watch pods"])
+        }
+    }
+
     @Test func onlyLongRunningPodsAreCritical() async throws {
         let pods = """
             {"metadata":{},"items":[

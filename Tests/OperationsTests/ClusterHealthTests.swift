@@ -222,6 +222,15 @@ import Testing
         }
     }
 
+    @Test func schedulerWithoutPermissionsFailsValidationAndStopsARoll() async throws {
+        try await Bench.withCluster { bench in
+            bench.world.network(try await bench.uid) { $0.unauthorizedUsers = ["system:kube-scheduler"] }
+            let cause = "kube-scheduler has lost its permissions, so no pod gets a node: system:kube-scheduler may not watch pods"
+            #expect(try await bench.validate() == ["controllers": ["cluster/demo: \(cause)"]])
+            try await expectStop(bench, keeping: Bench.worker, because: cause)
+        }
+    }
+
     private static let two = CreatedCluster(Fixtures.cluster(workers: 2))
 
     /// The second successor isn't the one that the plan validates first.

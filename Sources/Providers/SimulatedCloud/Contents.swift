@@ -37,6 +37,8 @@ extension SimulatedWorld {
         public var metrics: String?
         /// Why the API refuses to create pods.
         public var podRefusal: String?
+        /// The users whose role bindings were deleted.
+        public var unauthorizedUsers: [String]?
     }
 
     /// A budget and how many of its pods must stay ready.

@@ -144,6 +144,11 @@ private struct SimulatedAPI: ClusterAccess {
     func close() async {}
 
     func probe(_ request: APIProbeRequest) async throws -> String? {
+        if case .authorize(let user, let verb, let resource) = request {
+            return try await reading("access review of \(user)") {
+                $0.unauthorizedUsers?.contains(user) == true ? "\(user) may not \(verb) \(resource)" : nil
+            }
+        }
         guard case .kubelet(let node) = request else { return try await reading("dry run of a pod") { $0.podRefusal } }
         return try await world.read(.apiRead, "api kubelet of \(node)") { contents in
             guard uid(contents) != nil else { throw unreachable() }

@@ -63,6 +63,8 @@ public enum APIProbeRequest: Sendable, Equatable {
     case createPod(JSONValue)
     /// Asks a kubelet for its health through the API server, over the connection that `kubectl logs` and `exec` use.
     case kubelet(node: String)
+    /// Asks whether a user is authorized to apply a verb to a core resource, in all namespaces.
+    case authorize(user: String, verb: String, resource: String)
 }
 
 public struct NodeChanges: Sendable, Equatable {

@@ -15,7 +15,10 @@ struct APIProber: Sendable {
         try await results(of: [kubeletTest(kubelets)] + (includesScheduling ? schedulingTests : []))
     }
 
-    func everything(kubelets: [String], pods: [PodObservation], version: KubernetesVersion?) async throws -> Probes.API {
+    /// - Parameter configMaps: the ConfigMaps of the built-in add-ons, as Slipway would apply them.
+    func everything(
+        kubelets: [String], pods: [PodObservation], configMaps: [JSONValue], version: KubernetesVersion?
+    ) async throws -> Probes.API {
         // Older releases can't select Services by type.
         let selector = version?.isAtLeast(1, 33) == true ? "?fieldSelector=spec.type%3DLoadBalancer" : ""
         let more: [Test] = [
@@ -27,6 +30,7 @@ struct APIProber: Sendable {
             test(\.loadBalancers) { try await items("/api/v1/services\(selector)").filter { $0["spec"]?["type"] == "LoadBalancer" } },
             test(\.budgets) { try await access.disruptionBudgets() },
             test(\.pendingClaims) { try await pendingClaims(of: pods) },
+            test(\.editedConfigMaps) { try await edited(among: configMaps) },
         ]
         return try await results(of: [kubeletTest(kubelets)] + schedulingTests + more)
     }
@@ -64,7 +68,14 @@ struct APIProber: Sendable {
             let refusal = try await access.probe(.createPod(TestObjects.dryRunPod))
             return { $0.podRefusal = refusal }
         }
-        return leases + [admission]
+        // A component that has lost its cluster role can still renew its lease, which another role allows.
+        let permissions = ProbeRules.components.map { service -> Test in
+            {
+                let denial = try await access.probe(.authorize(user: "system:\(service.rawValue)", verb: "watch", resource: "pods"))
+                return { $0.missingPermissions[service] = denial }
+            }
+        }
+        return leases + permissions + [admission]
     }
 
     /// Leaves some of the client's eight connections to the other tests.
@@ -114,6 +125,16 @@ struct APIProber: Sendable {
         let endpoints = (list?["items"]?.elements ?? []).flatMap { $0["endpoints"]?.elements ?? [] }
         if endpoints.contains(where: { $0["conditions"]?["ready"] != false }) { return true }
         return try await access.get(path: "/api/v1/namespaces/\(namespace)/services/\(service)")?["spec"]?["type"] == "ExternalName"
+    }
+
+    private func edited(among configMaps: [JSONValue]) async throws -> [Probes.EditedConfigMap] {
+        try await configMaps.concurrentMap { object -> Probes.EditedConfigMap? in
+            // A webhook may refuse the dry run. Other tests report that.
+            guard let fields = try? await access.forecast(applying: object).overwritten, !fields.isEmpty else { return nil }
+            let metadata = object["metadata"]
+            return Probes.EditedConfigMap(
+                namespace: metadata?["namespace"]?.text ?? "", name: metadata?["name"]?.text ?? "", fields: fields)
+        }.compactMap(\.self)
     }
 
     /// A claim without a pod may be pending on purpose, until its first use.

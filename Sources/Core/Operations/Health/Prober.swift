@@ -1,3 +1,4 @@
+import Addons
 import Bootstrap
 import ClusterModel
 import Drivers
@@ -28,7 +29,19 @@ struct Prober: Sendable {
                 let protected = (try? await api.namespacesWithNetworkPolicies()) ?? Set(pods.map(\.namespace))
                 return ProbePlan.probes(
                     for: reached, serving: serving, spec: state.desired.spec, pods: pods, protectedNamespaces: protected)
-            }, api: { try await api.everything(kubelets: serving.sorted(), pods: pods, version: version) })
+            },
+            api: {
+                try await api.everything(
+                    kubelets: serving.sorted(), pods: pods, configMaps: Self.builtInConfigMaps(of: state), version: version)
+            })
+    }
+
+    /// Users' own manifests are left out, because their controllers may change them on purpose.
+    private static func builtInConfigMaps(of state: ClusterState) -> [JSONValue] {
+        guard let input = try? AddonInput(state.desired, of: state, for: state.heldVersion) else { return [] }
+        let manifests = Set((state.desired.spec.manifests ?? []).map(\.name))
+        let addons = state.desired.spec.wantedAddons.filter { !manifests.contains($0.name) }
+        return addons.flatMap { (try? $0.objects(input)) ?? [] }.filter { $0["kind"] == "ConfigMap" }
     }
 
     /// Runs the tests of one machine, with the control plane as its peers. Their number doesn't depend on the size of the cluster.

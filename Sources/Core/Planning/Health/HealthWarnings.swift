@@ -34,7 +34,7 @@ public struct HealthWarnings: Sendable {
     }
 
     public var all: [ValidationReport.Warning] {
-        [unfinished, pendingRolls, budgets, pendingObjects, podPolicy, backups, zones, release, ownClock].flatMap(\.self)
+        [unfinished, pendingRolls, budgets, pendingObjects, edits, podPolicy, backups, zones, release, ownClock].flatMap(\.self)
     }
 
     private func warning(_ name: String, _ cause: String, _ remedy: String) -> Warning {
@@ -110,6 +110,17 @@ public struct HealthWarnings: Sendable {
             + services.compactMap { $0["metadata"] }.map {
                 pending("load balancer of Service", "service", "\($0["namespace"]?.text ?? "")/\($0["name"]?.text ?? "")")
             }
+    }
+
+    private var edits: [Warning] {
+        (probes.api?.editedConfigMaps ?? []).map { map in
+            warning(
+                "edited",
+                "the ConfigMap \(map.namespace)/\(map.name) was edited, and the next change to its add-on will overwrite "
+                    + map.fields.joined(separator: ", "),
+                "to reset it now: \(state.kubectl) delete configmap --namespace \(map.namespace) \(map.name); "
+                    + "then run: slipway update cluster \(state.name) --yes")
+        }
     }
 
     private var podPolicy: [Warning] {

@@ -85,19 +85,27 @@ public struct ProbeRules: Sendable {
             guard unit.health == .failed else { return nil }
             return Problem(address, "it runs, but fails its health check", restart(service, on: machine))
         }
+        if problems.isEmpty, let denial = probes.api?.missingPermissions[service], let machine = units.first?.machine {
+            return [
+                Problem(
+                    Address(.cluster, state.name), "\(service.rawValue) has lost its permissions, so \(effect(of: service)): \(denial)",
+                    "an API server restores the default roles when it starts: \(ssh(machine, "systemctl restart kube-apiserver"))")
+            ]
+        }
         guard problems.isEmpty, !units.contains(where: { $0.unit.uptime < Self.startupTime }) else { return problems }
         return leaderProblem(of: service, on: units.first?.machine).map { [$0] } ?? []
     }
+
+    private func effect(of outage: NodeService) -> String { outage == .scheduler ? "no pod gets a node" : "no pod is replaced" }
 
     private func leaderProblem(of service: NodeService, on machine: String?) -> Problem? {
         // Without a control plane machine's clock, the age of a lease can't be judged.
         guard let machine, let api = probes.api else { return nil }
         let age = api.leaseAges[service].map { $0 + (probes.referenceOffset(in: state)?.lowerBound ?? 0) }
         if let age, age <= Self.leaseTimeout { return nil }
-        let effect = service == .scheduler ? "no pod gets a node" : "no pod is replaced"
         return Problem(
             Address(.cluster, state.name),
-            "\(service.rawValue) has no leader, so \(effect): its lease \(age == nil ? "is missing" : "has expired")",
+            "\(service.rawValue) has no leader, so \(effect(of: service)): its lease \(age == nil ? "is missing" : "has expired")",
             restart(service, on: machine))
     }
 

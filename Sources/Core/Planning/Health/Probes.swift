@@ -33,6 +33,20 @@ public struct Probes: Sendable {
         }
     }
 
+    /// A ConfigMap of a built-in add-on that someone other than Slipway has changed.
+    public struct EditedConfigMap: Sendable {
+        public var namespace: String
+        public var name: String
+        /// Each changed field with its manager, for example `.data.Corefile (kubectl-edit)`.
+        public var fields: [String]
+
+        public init(namespace: String, name: String, fields: [String]) {
+            self.namespace = namespace
+            self.name = name
+            self.fields = fields
+        }
+    }
+
     /// The tests that go through the Kubernetes API.
     public struct API: Sendable {
         /// How long ago each leader lease was renewed, by this machine's clock. A component without a lease is absent.
@@ -45,6 +59,9 @@ public struct Probes: Sendable {
         public var apiServices: [JSONValue] = []
         /// Why the API server can't reach a kubelet, by node.
         public var kubeletFailures: [String: String] = [:]
+        /// A permission that the scheduler or the controller manager needs, but lacks.
+        public var missingPermissions: [NodeService: String] = [:]
+        public var editedConfigMaps: [EditedConfigMap] = []
         public var loadBalancers: [JSONValue] = []
         public var budgets: [DisruptionBudget] = []
         /// The claims that unscheduled pods wait for, as `NAMESPACE/NAME`.

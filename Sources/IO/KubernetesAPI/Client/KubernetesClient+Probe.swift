@@ -13,6 +13,16 @@ extension KubernetesClient {
                 answer = try await transport.exchange(request, within: limits.call * 3.5)
             case .kubelet(let node):
                 answer = try await transport.exchange(APIRequest(.get, "\(try APIPath.node(node))/proxy/healthz"), within: limits.call)
+            case .authorize(let user, let verb, let resource):
+                let review: JSONValue = [
+                    "apiVersion": "authorization.k8s.io/v1", "kind": "SubjectAccessReview",
+                    "spec": ["user": .string(user), "resourceAttributes": ["verb": .string(verb), "resource": .string(resource)]],
+                ]
+                let request = APIRequest(
+                    .post, "/apis/authorization.k8s.io/v1/subjectaccessreviews",
+                    body: .init(type: "application/json", bytes: try review.canonicalBytes()))
+                let isAllowed = try await send(request).decoded(JSONValue.self)["status"]?["allowed"] == true
+                return isAllowed ? nil : "\(user) may not \(verb) \(resource)"
             }
             return (200...299).contains(answer.status) ? nil : TerminalText.clean(HTTPFailure(answer).message)
         } catch KubernetesAPIError.timedOut {
