@@ -3,11 +3,11 @@ import PKI
 
 import struct Foundation.Date
 
-/// The run's one connection to the cluster's API, made when it is first needed: its address is known only after the
-/// network was made, its client certificate only after the secrets were.
+/// The shared connection to the cluster's API for one run. Connects lazily, because the address isn't known until the network exists and
+/// the client certificate needs the secrets.
 public actor APIConnection {
     public static let certificateLifetime: Duration = .seconds(4 * 3600)
-    /// A run may take longer than its certificate lives. Whoever asks for the connection has at least this long to use it.
+    /// The minimum certificate lifetime left on a connection that is handed out. A run can outlast its certificate.
     private static let leastLeft: Duration = .seconds(3600)
 
     private struct Server: Equatable {
@@ -20,10 +20,10 @@ public actor APIConnection {
     private let connect: @Sendable (APIEndpoint) throws -> any ClusterAccess
     private let login: MachineLogin?
     private var current: (servers: [Server], access: any ClusterAccess, until: Date)?
-    /// Those whose certificates end soon, or whose servers have changed. Steps that began with them still use them.
+    /// Connections that were replaced because their certificate expires soon or the servers changed. Running steps may still use them.
     private var aged: [any ClusterAccess] = []
 
-    /// - Parameter login: leads to the API servers of hosts that cannot be reached from here.
+    /// - Parameter login: Provides SSH tunnels to API servers on hosts that aren't directly reachable.
     public init(
         secretsCache: SecretsCache, run: RunContext, login: MachineLogin? = nil,
         connect: @escaping @Sendable (APIEndpoint) throws -> any ClusterAccess
@@ -45,7 +45,7 @@ public actor APIConnection {
         if let access = lasting(at: servers) { return access }
         let now = run.now()
         let access = try await connect(to: servers, now: now)
-        // Of two that came at once the first one's is everybody's.
+        // If two callers connected concurrently, keep the first connection.
         if let first = lasting(at: servers) {
             await access.close()
             return first
@@ -72,15 +72,15 @@ public actor APIConnection {
         return try connect(endpoint)
     }
 
-    /// The network's address; on hosts, which have none, every control plane machine. The same from inside: a load balancer does not
-    /// bring a machine's connection back to that machine.
+    /// Returns the network's API address, or every control plane machine for hosts, which have no shared address. Inside the cluster it
+    /// also returns the machines, because a load balancer doesn't route a machine's connection back to that machine.
     private func servers(of state: ClusterState, _ network: NetworkRecord) async throws -> [Server] {
         let inside: [Server] = state.apiMachines.compactMap { insideServer(on: $0) }
         guard inside.isEmpty else { return inside }
         let traits = state.desired.spec.cloud.provider.traits
         guard traits.borrowsHosts else { return [Server(url: network.accessURL)] }
         var servers: [Server] = []
-        // One that was rebuilt from what is left of it has no host.
+        // A machine entry from a rebuilt state has no host.
         for machine in state.apiMachines where machine.host != nil || !traits.listsHosts {
             servers.append(try await server(on: machine, state: state))
         }
@@ -92,10 +92,11 @@ public actor APIConnection {
         return Server(url: "https://\(address):\(NodePorts.api)")
     }
 
-    /// Its certificate is not for the address that it has outside, which may change; the machine's name is always in it.
+    /// Returns the API server on one machine. The certificate doesn't cover the external address, which can change, but always covers the
+    /// machine's name.
     private func server(on machine: MachineEntry, state: ClusterState) async throws -> Server {
         guard let address = machine.address else {
-            throw SlipwayError(.unreachable, doing: "asking the API server", cause: "the API endpoint has no address yet")
+            throw SlipwayError(.unreachable, doing: "contacting the API server", cause: "the API endpoint has no address yet")
         }
         if let inside = insideServer(on: machine) { return inside }
         if machine.host != nil, let login,
@@ -107,16 +108,16 @@ public actor APIConnection {
         return Server(url: "https://\(host):\(NodePorts.api)", connectsTo: machine.accessAddress)
     }
 
-    /// How one control plane node's own API server is.
+    /// Returns the health of the API server on one control plane node.
     public func health(of machine: MachineEntry, state: ClusterState) async -> APIHealth {
         do {
             return try await asking(machine, state: state) { await $0.health() }
         } catch {
-            return APIHealth(status: .unreachable, details: [SlipwayError(wrapping: error, doing: "asking the API server").cause])
+            return APIHealth(status: .unreachable, details: [SlipwayError(wrapping: error, doing: "contacting the API server").cause])
         }
     }
 
-    /// Asks one control plane node's own API server, at the machine's address.
+    /// Runs a request against the API server on one control plane node, at that machine's address.
     public func asking<Answer: Sendable>(
         _ machine: MachineEntry, state: ClusterState, _ question: @Sendable (any ClusterAccess) async throws -> Answer
     ) async throws -> Answer {

@@ -2,7 +2,7 @@ public import Addons
 public import ClusterModel
 
 extension AddonNote {
-    /// Objects that somebody has deleted from finished add-ons, by add-on. Of kinds that cannot be listed nothing is said.
+    /// Returns the objects that have been deleted from fully installed add-ons, by add-on. Skips kinds that can't be listed.
     public static func lostObjects(of notes: [AddonNote], in cluster: any ClusterAccess) async throws -> [String: [Reference]] {
         let finished = notes.filter { !$0.digest.isEmpty }
         let kinds = Set(finished.flatMap(\.objects).filter(\.lasts).map(\.objectKind))
@@ -18,12 +18,13 @@ extension AddonNote {
 extension AddonNote.Reference {
     fileprivate var objectKind: ObjectKind { ObjectKind(apiVersion: apiVersion, kind: kind) }
 
-    /// Jobs and pods may go once they have ended.
+    /// Whether the object is expected to persist. Jobs and pods may be deleted once they finish.
     fileprivate var lasts: Bool { !["Job", "Pod"].contains(kind) }
 
-    /// What kubectl needs to find it, with a space after it.
+    /// The kubectl namespace option for this object, with a trailing space.
     var option: String { namespace.isEmpty ? "" : "--namespace \(namespace) " }
 
-    /// Who names no namespace means `default`. For a kind that has none the API drops whatever is named.
+    /// The names that the object may be listed under. An empty namespace means `default`, and the API ignores the namespace of
+    /// cluster-scoped kinds.
     fileprivate var possibleNames: [String] { [name, "\(namespace.isEmpty ? "default" : namespace)/\(name)"] }
 }

@@ -2,22 +2,23 @@ public import Addons
 import Bootstrap
 public import ClusterModel
 
-/// Which objects of the cluster are an add-on's own. They are asked just before they are changed or deleted.
+/// Decides which objects in the cluster belong to an add-on. Objects are read right before they are changed or deleted.
 public struct AddonOwnership: Sendable {
     let name: String
     let state: ClusterState
     let cluster: PatientAccess
 
-    /// - Parameter state: with the spec that decides what is wanted.
+    /// - Parameter state: The state whose spec decides which objects are wanted.
     public init(name: String, state: ClusterState, access: any ClusterAccess, run: RunContext) {
         self.name = name
         self.state = state
         cluster = PatientAccess(access: access, run: run)
     }
 
-    /// Objects may come from an add-on that no longer wants them, and from Kubernetes itself. What somebody else has installed stays as it is.
-    /// - Returns: those that are there.
-    /// - Throws: `.refused` for the first object that is not ours to change.
+    /// Checks that the add-on may apply the objects. It can adopt objects that Kubernetes created or that another add-on no longer wants,
+    /// but not ones installed by other means.
+    /// - Returns: The objects that already exist.
+    /// - Throws: `.refused` for the first object that the add-on may not change.
     @discardableResult
     public func check(_ objects: [JSONValue]) async throws -> Set<AddonNote.Reference> {
         var present: Set<AddonNote.Reference> = []
@@ -31,32 +32,32 @@ public struct AddonOwnership: Sendable {
             throw SlipwayError(
                 .refused, doing: "installing the add-on",
                 cause: "the cluster has a \(reference.title) that \(owner.map { "belongs to \($0)" } ?? "Slipway did not create")",
-                hint: "to keep what was installed by other means, take \(name) out of the spec; to hand the object over: "
+                hint: "to keep what was installed by other means, remove \(name) from the spec; to hand the object over: "
                     + "\(state.kubectl) label \(reference.option)\(reference.kind.lowercased()) \(reference.name) \(Addon.label)=\(name)")
         }
         return present
     }
 
-    /// An object that the add-on had and no longer has.
+    /// An object that is no longer part of the add-on.
     public struct Leftover: Sendable {
         public enum Fate: Sendable {
             case goes
-            /// People's data goes with it.
+            /// Deleting the object also deletes user data.
             case goesWithData
-            /// It only goes when somebody says so: nobody knows what goes with it.
+            /// The object is only deleted if the plan lists it, because the side effects are unknown.
             case staysUnlessNamed
-            /// Kubernetes needs it: it loses what the add-on has set.
+            /// Kubernetes needs the object, so only the fields that the add-on set are removed.
             case isReleased
         }
 
         public var reference: AddonNote.Reference
         public var fate: Fate
-        /// As it is in the cluster.
+        /// The live object.
         var object: JSONValue
     }
 
-    /// What is to become of objects that the add-on no longer has. Left out are namespaces, volumes and definitions with people's data, what
-    /// others were given, and what is still wanted: by another add-on, or under another version of its API.
+    /// Decides what to do with objects that are no longer part of the add-on. Omits namespaces, volumes and definitions that hold user
+    /// data, objects that changed owner, and objects that are still wanted by another add-on or under another API version.
     public func leftovers(of references: [AddonNote.Reference]) async throws -> [Leftover] {
         guard !references.isEmpty else { return [] }
         let wanted = try wanted { _ in true }
@@ -87,21 +88,21 @@ extension JSONValue {
     /// The add-on that an object belongs to.
     fileprivate var addon: String? { self["metadata"]?["labels"]?[Addon.label]?.text }
 
-    /// Whether it is a StatefulSet that deletes its volumes when it goes.
+    /// Whether this is a StatefulSet whose volumes are deleted with it.
     fileprivate var takesClaimsAlong: Bool { self["spec"]?["persistentVolumeClaimRetentionPolicy"]?["whenDeleted"] == "Delete" }
 }
 
 extension AddonNote.Reference {
-    /// Whether it can be the same object: under another version of its API, or of a kind without namespaces, where the API drops the one
-    /// that a manifest names.
-    /// - Parameter there: what the cluster has under this name.
+    /// Returns whether `other` could be the same object. The API version may differ, and so may the namespace of a cluster-scoped kind,
+    /// which the API ignores.
+    /// - Parameter there: The live object with this name.
     fileprivate func isNamesake(of other: Self, _ there: JSONValue) -> Bool {
         func place(_ namespace: String) -> String { namespace.isEmpty ? "default" : namespace }
         return kind == other.kind && name == other.name
             && (there["metadata"]?["namespace"] == nil || place(namespace) == place(other.namespace))
     }
 
-    /// Whether it is in every cluster or in every namespace, and comes back when it is deleted.
+    /// Returns whether Kubernetes creates the object in every cluster or namespace, and recreates it after deletion.
     fileprivate func isCreatedByKubernetes(_ there: JSONValue) -> Bool {
         switch kind {
         case "Namespace": ["default", "kube-system", "kube-public", "kube-node-lease"].contains(name)

@@ -2,36 +2,35 @@ import ClusterModel
 
 import struct Foundation.Date
 
-/// Whether machines that do not answer yet have ended, by their cloud's word. It asks now and then, once for all machines.
+/// Detects machines that stopped or terminated before they became reachable. Polls the cloud once for all machines.
 actor BootWatch {
-    /// Between two questions.
+    /// The minimum time between polls.
     static let interval: Duration = .seconds(2)
-    /// A cloud may be behind, and say of a machine that was just started what was true before. One that it never said to run
-    /// has this long.
+    /// The grace period for a machine that was never reported as running. The cloud may return a stale status right after a start.
     static let doubt: Duration = .seconds(30)
 
     private let cloud: any Cloud
     private var lastAsked: Date?
     private var hasRun: Set<String> = []
-    /// Since when each machine was said to be over, without a break.
+    /// The time since which each machine has continuously been reported as stopped or terminated.
     private var over: [String: Date] = [:]
-    /// How often in a row.
+    /// The number of consecutive such reports for each machine.
     private var said: [String: Int] = [:]
 
     init(_ cloud: any Cloud) { self.cloud = cloud }
 
-    /// True once it is certain: said twice in a row of a machine that was said to run before.
+    /// Returns true once the machine was reported down twice in a row, after it was seen running or its grace period has passed.
     func hasEnded(_ machine: String, of cluster: ClusterIdentity, now: Date) async -> Bool {
         if lastAsked.map({ now.timeIntervalSince($0) >= Self.interval / .seconds(1) }) ?? true {
             lastAsked = now
-            // A cloud that cannot be asked says nothing.
+            // A failed request leaves the known status unchanged.
             if let machines = try? await cloud.observe(cluster).machines { note(machines, now: now) }
         }
         guard let since = over[machine], said[machine, default: 0] > 1 else { return false }
         return hasRun.contains(machine) || now.timeIntervalSince(since) >= Self.doubt / .seconds(1)
     }
 
-    /// It was said to be over, and once more would make it certain.
+    /// Returns whether the machine was reported down and one more report would confirm it.
     func suspects(_ machine: String) -> Bool { over[machine] != nil && hasRun.contains(machine) }
 
     private func note(_ machines: [MachineRecord], now: Date) {
@@ -49,7 +48,7 @@ actor BootWatch {
         }
     }
 
-    /// Empty when they cannot be had.
+    /// Returns the last lines of the console output, or an empty array if it is unavailable.
     func lastWords(_ machine: String, of cluster: ClusterIdentity) async -> [String] {
         (try? await cloud.consoleTail(cluster, name: machine, lines: 20)) ?? []
     }

@@ -1,10 +1,10 @@
 import ClusterModel
 
 extension CloudDriver {
-    /// Tries the types of the machine's pool one after the other, until the cloud has one to spare.
+    /// Tries the pool's instance types in order until the cloud has capacity for one.
     ///
-    /// Each try records its type with the intent before the cloud is asked, and only a plain no leads to the next type. So after a kill
-    /// or a lost answer the state names the only type under which a machine may exist, and that one is asked for first.
+    /// Each attempt records its type in the intent before calling the cloud, and only a definite refusal moves on to the next type. After a
+    /// crash or a lost response, the state therefore names the only type that may exist, and that type is tried first.
     func createSpotMachine(_ design: MachineDesign, cluster: ClusterIdentity, context: StepContext) async throws -> StepOutcome {
         let state = await context.state()
         let begun: String = state.machines[design.name]?.design.instanceType ?? design.instanceType
@@ -22,12 +22,12 @@ extension CloudDriver {
                 refusal = error
             }
         }
-        // None was made: the next run begins with the type that the pool prefers.
+        // No machine was created, so the next run should start with the pool's preferred type.
         if let first = listed.first, first != types.last {
             try await context.record(.machineResized(name: design.name, instanceType: first))
         }
         if types.count > 1 { refusal.cause += "; tried before: \(types.dropLast().joined(separator: ", "))" }
-        // Capacity does not come back within seconds, and another zone may have some.
+        // Capacity doesn't return within seconds, and another zone may have some.
         refusal.retry = .permanent
         throw refusal
     }

@@ -2,19 +2,19 @@ import Bootstrap
 public import ClusterModel
 import PKI
 
-/// Applies what concerns the cloud: network, machines, routes.
+/// Performs the steps that change cloud resources: the network, machines and routes.
 public struct CloudDriver: Driver {
     private let cloud: any Cloud
     private let secretsCache: SecretsCache
     private let assets: @Sendable (String, Architecture) throws -> any AssetSource
-    /// The state store's name, written on everything as a tag.
+    /// The name of the state store, which every resource is tagged with.
     private let store: String
     private let storeID: String?
-    /// Tags of the network are written in turns, so that an older high-water mark never follows a newer one.
+    /// Serializes writes to the network's tags, so that an older high-water mark never overwrites a newer one.
     private let networkTags = SerialQueue()
-    /// The machines that this run is to create.
+    /// The machines that this run will create.
     private let unintended: UnintendedMachines
-    /// The same, by the name of the machine that each replaces.
+    /// The replacement machines that this run will create, keyed by the machine they replace.
     private let successors: [String: MachineDesign]
     private let intents = SerialQueue()
 
@@ -46,7 +46,7 @@ public struct CloudDriver: Driver {
         case .startMachine:
             context.progress("booting")
             let record = try await cloud.startMachine(cluster, name: step.address.name)
-            // A run that changed its size may not have come to note it.
+            // An interrupted run may have resized the machine without recording it.
             if let entry = state.machines[record.name], entry.instanceType != record.instanceType {
                 try await context.record(.machineResized(name: record.name, instanceType: record.instanceType))
             }
@@ -111,7 +111,7 @@ public struct CloudDriver: Driver {
         let make = try await make(design.name, spec, cluster: cluster, context: context)
         let entry = entry(design, make, cluster: cluster, hostKey: hostKey.fingerprint)
         let token = entry.token
-        // The intent is durable before the cloud is asked: whatever happens then, the machine is known to be ours.
+        // Record the intent before calling the cloud, so that the machine is known to be ours whatever happens next.
         try await intents.run {
             try await intend(design.pool, below: design.ordinal, context: context)
             if await context.state().machines[design.name] != entry { try await context.record(.machineIntended(entry)) }
@@ -143,8 +143,8 @@ public struct CloudDriver: Driver {
         return .changed
     }
 
-    /// Lower ordinals of a pool come first, whichever step is the fastest: below the highest none is left over, or a run that goes on
-    /// after a kill would give other names. Only in a turn of `intents`.
+    /// Records intents for the pool's lower ordinals first, regardless of which step runs first. A gap below the highest ordinal would make
+    /// a resumed run choose different names. Must be called on the `intents` queue.
     private func intend(_ pool: String, below ordinal: Int, context: StepContext) async throws {
         let secrets = try await secretsCache.secrets()
         let state = await context.state()
@@ -152,7 +152,7 @@ public struct CloudDriver: Driver {
         guard !earlier.isEmpty else { return }
         let ranges = Set(state.machines.values.lazy.map(\.design.podCIDR))
         for design in earlier {
-            // It waits until the machine that has its range is gone.
+            // This machine has to wait until the current owner of its pod range is deleted.
             guard !ranges.contains(design.podCIDR) else { continue }
             let hostKey = secrets.hostKey(for: design.name)
             try await context.record(
@@ -161,7 +161,7 @@ public struct CloudDriver: Driver {
         }
     }
 
-    /// A pool that scales has the size that the state shows. So a successor enters the state before its machine leaves it.
+    /// Records the replacement before the old machine leaves the state, because an autoscaled pool takes its size from the state.
     private func intendSuccessor(of name: String, spec: ClusterSpec, context: StepContext) async throws {
         guard let successor = successors[name],
             spec.pools.contains(where: { $0.name == successor.pool && $0.scales })
@@ -169,7 +169,7 @@ public struct CloudDriver: Driver {
         try await intents.run { try await intend(successor.pool, below: successor.ordinal + 1, context: context) }
     }
 
-    /// What the spec says, but for a machine that an earlier run has made from something else and could not record.
+    /// Returns the spec's machine configuration, unless an earlier run created the machine with a different one and failed to record it.
     private func make(
         _ name: String, _ spec: ClusterSpec, cluster: ClusterIdentity, context: StepContext
     ) async throws -> MachineMake? {
@@ -181,7 +181,7 @@ public struct CloudDriver: Driver {
     private func binaries(
         for design: MachineDesign, _ spec: ClusterSpec
     ) async throws -> (files: [String: AssetFile], notes: [String: String]) {
-        // Only a disk on this host can be filled before the first boot. Other machines fetch their binaries, or are brought them later.
+        // Only a local disk can be populated before the first boot. Other machines download their binaries or receive them later.
         guard cloud.provider.traits.sharesHost else { return ([:], [:]) }
         guard design.role.isOfNodes, let version = design.version ?? spec.kubernetesVersion else { return ([:], [:]) }
         let source = try assets(spec.assets.source, try await cloud.architecture(of: design.instanceType))
@@ -198,7 +198,7 @@ public struct CloudDriver: Driver {
         return entry
     }
 
-    /// Reads the tags again just before something is destroyed.
+    /// Verifies the ownership tag again right before a resource is destroyed.
     private func checkOwnership(_ step: Step, state: ClusterState) async throws {
         let tags = try await cloud.tags(state.identity, machine: step.address.kind == .machine ? step.address.name : nil)
         guard let tags, tags[Tag.clusterUID] != state.uid else { return }
@@ -209,7 +209,7 @@ public struct CloudDriver: Driver {
     }
 }
 
-/// The machines of a plan that haven't entered the state yet.
+/// The planned machines that aren't in the state yet.
 private actor UnintendedMachines {
     private var byPool: [String: ArraySlice<MachineDesign>]
 

@@ -3,26 +3,27 @@ import ClusterModel
 import Foundation
 
 extension ClusterDriver {
-    /// Deletes what an add-on no longer has. Whatever waits for a controller to tidy up after it goes first, and the rest, the controller
-    /// probably among it, once that is done. Workloads and their pods go before the configuration and accounts that the pods mount:
-    /// a kubelet that restarts can't release a pod whose ConfigMap or Secret is gone, and the pod would stay forever.
-    /// - Parameter named: what the plan says that goes.
+    /// Deletes objects that are no longer part of an add-on. Objects that need cleanup by a controller are deleted first, because the
+    /// controller is probably among the rest. Workloads and their pods are deleted before the configuration and accounts they mount: a
+    /// restarted kubelet can't release a pod whose ConfigMap or Secret is gone, so the pod would stay forever.
+    /// - Parameter named: The deletions that the plan lists.
     func remove(
         _ references: [AddonNote.Reference], named: [DeletedObject]?, ownership: AddonOwnership, context: StepContext
     ) async throws {
         let titles = Set((named ?? []).map(\.title))
-        // Whoever uses another goes before it.
+        // Delete dependents before their dependencies.
         let leftovers = try await ownership.leftovers(of: references.reversed()).filter { leftover in
             leftover.fate != .staysUnlessNamed || titles.contains(leftover.reference.title) || leftover.isGoing
         }
-        // A plan names nothing where the API did not answer when it was made. The note keeps the object, so the next plan names it.
+        // The plan lists no deletions if the API was unreachable during planning. The add-on's record keeps the object, so the next plan
+        // lists it.
         let withData = Set((named ?? []).filter { $0.holdsData == true }.map(\.title))
         let unnamed = leftovers.filter { $0.fate == .goesWithData && !$0.isGoing }.map(\.reference.title).filter { !withData.contains($0) }
         guard unnamed.isEmpty else {
             throw SlipwayError(
-                .refused, doing: "deleting what the spec no longer has",
-                cause: "data would go with \(unnamed.joined(separator: ", ")), and the plan did not say so",
-                hint: "see what is deleted, then say --yes: slipway update cluster \(ownership.state.name)")
+                .refused, doing: "deleting objects that were removed from the spec",
+                cause: "deleting \(unnamed.joined(separator: ", ")) would destroy data, which the plan did not show",
+                hint: "review the deletions, then pass --yes: slipway update cluster \(ownership.state.name)")
         }
         let cluster = ownership.cluster
         for leftover in leftovers where leftover.fate == .isReleased { try await cluster.apply(leftover.reference.object) }
@@ -58,21 +59,21 @@ extension ClusterDriver {
             () async throws -> Bool? in
             let pods = try await cluster.pods(of: workload)
             guard let pod = pods.first else { return true }
-            lines.say("waiting for \(pod.title) to end")
+            lines.say("waiting for \(pod.title) to terminate")
             let waited = context.run.now().timeIntervalSince(start)
             try await forceDelete(pods.filter { $0.isStuck(terminatingFor: waited) }, cluster: cluster, context: context)
             return nil
         }
         guard areGone == nil, let pod = try await cluster.pods(of: workload).first else { return }
         throw SlipwayError(
-            .failed, doing: "waiting for the pods of \(workload.title) to end", cause: "\(pod.title) was still there after \(timeout)",
-            hint: "see what keeps it, then run the same command again: "
+            .failed, doing: "waiting for the pods of \(workload.title) to terminate", cause: "\(pod.title) still existed after \(timeout)",
+            hint: "find out what is blocking it, then run the same command again: "
                 + "\(state.kubectl) describe pod --namespace \(pod.namespace) \(pod.name)")
     }
 }
 
 extension AddonOwnership.Leftover {
-    /// An earlier run has deleted it, and its controller still has to tidy up.
+    /// Whether an earlier run deleted the object and its controller is still cleaning up.
     fileprivate var isGoing: Bool { object["metadata"]?["deletionTimestamp"] != nil }
     fileprivate var hasFinalizers: Bool { object["metadata"]?["finalizers"]?.elements.isEmpty == false }
 }

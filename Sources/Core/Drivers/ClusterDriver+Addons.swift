@@ -3,7 +3,7 @@ import Bootstrap
 import ClusterModel
 
 extension ClusterDriver {
-    /// How long an object may take to be gone.
+    /// The timeout for an object to disappear after it is deleted.
     static let goingPatience: Duration = .seconds(180)
 
     func applyAddon(
@@ -14,7 +14,7 @@ extension ClusterDriver {
         let cluster = PatientAccess(access: access, run: context.run)
         guard let addon = state.desired.spec.wantedAddons.first(where: { $0.name == name }) else {
             throw SlipwayError(
-                .refused, doing: "installing the add-on", cause: "this Slipway does not know it", hint: "use a newer Slipway")
+                .refused, doing: "installing the add-on", cause: "this version of Slipway does not support it", hint: "use a newer Slipway")
         }
         let before = try await note(of: name, state: state, cluster: cluster)
         if let before, before.digest == digest, try await AddonNote.lostObjects(of: [before], in: access).isEmpty { return .unchanged }
@@ -26,13 +26,13 @@ extension ClusterDriver {
         try await bringImages(of: addon, for: version, state: state, context: context)
         if name == Addon.imagesName { try await restartPodsWaitingForImages(state: state, cluster: cluster, context: context) }
         let wanted = objects.map(AddonNote.Reference.init)
-        // What a hook of the first installation has made serves the upgrades, too.
+        // Keep objects that install hooks created, because upgrades rely on them.
         let others = all.map(AddonNote.Reference.init).filter { !wanted.contains($0) }
         let earlier = try await (before?.objects ?? []).filter(others.contains).concurrentMap { reference in
             try await cluster.get(reference.object) == nil ? nil : reference
         }.compactMap(\.self)
         let left = (before?.objects ?? []).filter { !wanted.contains($0) && !others.contains($0) }
-        // Wherever this ends: nothing that was ever applied is forgotten.
+        // Record every object up front, so that an interrupted run never loses track of one it applied.
         let begun = AddonNote(name: name, digest: "", wasInstalled: isUpgrade, objects: wanted + earlier + left)
         try await cluster.apply(begun.object(cluster: state.identity))
         try await createNamespaces(for: objects, of: name, state: state, cluster: access, context: context)
@@ -45,10 +45,10 @@ extension ClusterDriver {
         for object in AddonOrder.injectorsFirst(own) where !isGround(object) {
             try await apply(object, replacing: present, state: state, cluster: access, context: context)
         }
-        // What has left may hold what the new pods wait for: a port, a volume, an address.
+        // Removed objects may hold a port, volume or address that the new pods are waiting for.
         try await remove(left, named: step.deletes, ownership: ownership, context: context)
         ended += try await run(.after, of: objects, upgrade: isUpgrade, digest: digest, state: state, cluster: access, context: context)
-        // Where the network comes with the cluster it is among what is waited for.
+        // If the spec's manifests provide the pod network, it is one of the workloads to wait for.
         let comesAlong = state.desired.spec.manifests?.isEmpty == false
         if comesAlong ? true : try await hasNetwork(state, access) {
             for object in own { try await waitUntilServing(object, state: state, cluster: access, context: context) }
@@ -71,11 +71,11 @@ extension ClusterDriver {
         return .changed
     }
 
-    /// What an add-on has brought goes when a machine needs the room.
+    /// Unpins images that are no longer needed, so that kubelet can remove them when the disk fills up.
     private func releaseImages(_ state: ClusterState) async throws {
         guard let images else { return }
         _ = try await state.machines.values.filter { $0.providerID != nil && $0.isNode }.concurrentMap { machine in
-            // One that does not answer now does it with its next image.
+            // An unreachable machine catches up on its next image import.
             try? await images.release(on: machine.name, state: state)
         }
     }
@@ -84,25 +84,25 @@ extension ClusterDriver {
         try await cluster.get(path: AddonNote.path(of: name)).flatMap { AddonNote($0, cluster: state.identity) }
     }
 
-    /// Machines that were there before the add-on do not have its images.
+    /// Imports the add-on's images on existing machines, which were created without them.
     private func bringImages(of addon: Addon, for version: KubernetesVersion?, state: ClusterState, context: StepContext) async throws {
         guard let images else { return }
         let spec = state.desired.spec
         let machines = state.machines.values.filter { $0.providerID != nil && !spec.images(of: addon, on: $0.role, for: version).isEmpty }
         guard !machines.isEmpty else { return }
-        context.progress("bringing its images to \(TerminalText.counted(machines.count, "machine"))")
+        context.progress("copying its images to \(TerminalText.counted(machines.count, "machine"))")
         _ = try await machines.concurrentMap { machine in
-            // An upgrade is still to come to it, and must not wait for its login or its disk.
+            // This worker has an upgrade pending, which must not be blocked by a failed login or a full disk.
             let isLeaving = machine.role == .worker && machine.version != nil && state.heldVersion == nil
             let wanted = spec.images(of: addon, on: machine.role, for: version)
             for attempt in 1...3 {
                 do {
                     return try await images.bring(wanted, for: addon.name, to: machine.name, state: state)
                 } catch let error as SlipwayError where machine.role == .worker && machine.host != nil && error.code != .failed {
-                    // A silent host holds up nobody. It pulls them itself when it is back.
-                    return context.progress("\(machine.name) gets no images: \(error.cause)")
+                    // An unreachable host must not block the run. It pulls the images itself when it returns.
+                    return context.progress("could not copy images to \(machine.name): \(error.cause)")
                 } catch let error as SlipwayError where isLeaving {
-                    if attempt == 3 { context.progress("\(machine.name) gets no images: \(error.cause)") }
+                    if attempt == 3 { context.progress("could not copy images to \(machine.name): \(error.cause)") }
                 }
             }
         }
@@ -126,7 +126,8 @@ extension ClusterDriver {
         }
     }
 
-    /// A namespace may come with another add-on, whose pods may in turn need those of this one.
+    /// Creates namespaces that this add-on uses but another one defines. The other add-on can't go first, since its pods may depend on this
+    /// one.
     private func createNamespaces(
         for objects: [JSONValue], of name: String, state: ClusterState, cluster: any ClusterAccess, context: StepContext
     ) async throws {
@@ -142,7 +143,7 @@ extension ClusterDriver {
         }
     }
 
-    /// - Parameter present: what was there before.
+    /// - Parameter present: The objects that existed before this step.
     private func apply(
         _ object: JSONValue, replacing present: Set<AddonNote.Reference>, state: ClusterState, cluster access: any ClusterAccess,
         context: StepContext
@@ -160,7 +161,7 @@ extension ClusterDriver {
         }
     }
 
-    /// What is being deleted takes no changes, and a namespace no objects. Another one of its name does.
+    /// Waits for a pending deletion to finish. A terminating object rejects changes, and a terminating namespace rejects new objects.
     func waitUntilGone(_ object: JSONValue, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
         let reference = AddonNote.Reference(object)
         let title = reference.title
@@ -173,12 +174,12 @@ extension ClusterDriver {
         }
         guard isGone == nil else { return }
         throw SlipwayError(
-            .failed, doing: "waiting for the old \(title) to be gone", cause: "the object was still there after \(Self.goingPatience)",
-            hint: "its finalizers say who holds it up: "
+            .failed, doing: "waiting for the old \(title) to be deleted", cause: "the object still existed after \(Self.goingPatience)",
+            hint: "check its finalizers: "
                 + "\(state.kubectl) get \(reference.kind.lowercased()) \(reference.option)\(reference.name) -o yaml")
     }
 
-    /// Objects of a new kind are only taken once the API knows it.
+    /// Waits until the API serves a new kind, because it rejects objects of that kind until then.
     private func waitUntilServed(
         _ definition: JSONValue, state: ClusterState, cluster: any ClusterAccess, context: StepContext
     ) async throws {
@@ -192,7 +193,7 @@ extension ClusterDriver {
         }
         guard isServed == nil else { return }
         throw SlipwayError(
-            .failed, doing: "waiting for the API to know \(kind)", cause: "the API server does not serve \(path)",
+            .failed, doing: "waiting for the API to serve \(kind)", cause: "the API server does not serve \(path)",
             hint: "\(state.kubectl) describe customresourcedefinition \(definition["metadata"]?["name"]?.text ?? "")")
     }
 }

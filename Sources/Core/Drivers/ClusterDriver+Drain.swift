@@ -4,13 +4,13 @@ import Foundation
 import Planning
 
 extension ClusterDriver {
-    /// How long the other nodes of a pool may take to be ready before one is cordoned.
+    /// The timeout for the pool's other nodes to become ready before a node is cordoned.
     private static let availabilityPatience: Duration = .seconds(120)
     private static let drainPause: Duration = .milliseconds(500)
-    /// How long an API that does not answer is waited for in the middle of a drain.
+    /// The number of seconds that a drain tolerates an unresponsive API.
     private static let silencePatience = 120.0
 
-    // MARK: Marks on a node
+    // MARK: Taints and cordons
 
     func taint(_ name: String, cluster: any ClusterAccess, context: StepContext) async throws -> StepOutcome {
         try await update(name, cluster: cluster, context: context) { NodePatch.leaving($0) }
@@ -45,7 +45,7 @@ extension ClusterDriver {
         return .changed
     }
 
-    /// A node that serves is taken out only when enough others do.
+    /// Waits until enough other nodes of the pool are available to take this one out of service.
     private func checkAvailability(
         of pool: String, least: Int, without name: String, state: ClusterState, cluster: any ClusterAccess, context: StepContext
     ) async throws {
@@ -55,7 +55,7 @@ extension ClusterDriver {
         ) { () -> Bool? in
             try await watch.refresh(from: cluster, state: state)
             guard let ready = await watch.availableNodes(in: pool, besides: name), ready < least else { return true }
-            lines.say("waiting: \(ready) other nodes of pool \(pool) are ready, and \(least) should be")
+            lines.say("waiting: \(ready) other nodes of pool \(pool) are ready, \(least) required")
             return nil
         }
         guard enough == nil else { return }
@@ -75,7 +75,7 @@ extension ClusterDriver {
         do {
             if options.deletesVolumes != true { try await refuseVolumes(on: name, state: state, cluster: cluster) }
             if options.isForced != true { try await waitUntilPodsCanMove(from: name, state: state, context: context) }
-            // A control plane node is still to leave the API's endpoint, and waits then.
+            // A control plane node waits later, when it is removed from the API endpoint.
             let isUnbalanced = state.machines[name]?.role == .worker ? try await find(name, cluster)?.isUnbalanced == true : false
             let targets = TargetWait(isUnbalanced ? cloud?.loadBalancerService : nil)
             try await targets.untilDraining(name, state: state, context: context)
@@ -90,7 +90,7 @@ extension ClusterDriver {
             try await targets.untilGone(name, state: state, context: context)
             return outcome
         } catch  where (error as? SlipwayError)?.retry != .transient {
-            // It stays, so it goes on serving. That goes for an interrupt, too.
+            // The node stays after a failure or an interrupt, so return it to service.
             _ = try? await uncordon(name, cluster: cluster, context: context)
             throw error
         }
@@ -110,13 +110,13 @@ extension ClusterDriver {
         }
     }
 
-    /// One may have been made since the plan was.
+    /// Throws if the node has local volumes. One may have been created since planning.
     private func refuseVolumes(on name: String, state: ClusterState, cluster: any ClusterAccess) async throws {
         let volumes = try await cluster.volumes(onlyFor: name) { $0.isOfMachine }
         guard !volumes.isEmpty else { return }
         throw SlipwayError(
             .refused, doing: "draining the node",
-            cause: "on its disk are the volumes of claims " + volumes.map { "\($0.namespace)/\($0.claim)" }.joined(separator: ", "),
+            cause: "its disk holds the volumes of these claims: " + volumes.map { "\($0.namespace)/\($0.claim)" }.joined(separator: ", "),
             hint: "copy the data and delete the claims, or allow its loss: --delete-volumes")
     }
 
@@ -154,7 +154,7 @@ extension ClusterDriver {
                     throw SlipwayError(
                         .refused, doing: "draining the node", cause: "the pod \(pod.title) can never be evicted: \(reason)",
                         hint:
-                            "two PodDisruptionBudgets may cover it: leave one, then run the same command again; --force-drain deletes such pods instead"
+                            "two PodDisruptionBudgets may cover it: keep only one, then run the same command again; --force-drain deletes such pods instead"
                     )
                 case .refuse(let refused):
                     throw SlipwayError(
@@ -164,7 +164,7 @@ extension ClusterDriver {
                 }
                 lines.say(drain.progress(look.pods))
             } catch let error as SlipwayError where error.retry == .transient {
-                // An API server that restarts is ridden out.
+                // Tolerate an API server restart.
                 guard context.run.now().timeIntervalSince(lastAnswer) < Self.silencePatience else { throw error }
                 lines.say(error.cause)
             }
@@ -180,11 +180,11 @@ extension ClusterDriver {
         }
     }
 
-    /// A node that is being drained, as it is now.
+    /// A snapshot of a node that is being drained.
     private struct Look: Sendable {
         var isReady: Bool
         var pods: [PodObservation]
-        /// Uids of pods whose DaemonSet is gone.
+        /// The UIDs of pods whose DaemonSet was deleted.
         var orphans: Set<String>
     }
 
@@ -197,7 +197,7 @@ extension ClusterDriver {
                     do {
                         return (pod, try await cluster.evict(pod))
                     } catch let error as SlipwayError where error.retry == .transient {
-                        // What breaks one eviction, as a webhook that is down, breaks no other one.
+                        // One failed eviction, for example because a webhook is down, must not affect the others.
                         return (pod, .failed(reason: error.cause))
                     }
                 }
@@ -206,7 +206,7 @@ extension ClusterDriver {
         }
     }
 
-    /// Uids of pods whose DaemonSet is gone: nothing would make them again.
+    /// Returns the UIDs of pods whose DaemonSet was deleted. Nothing would recreate them.
     private func orphans(among pods: [PodObservation], cluster: any ClusterAccess) async throws -> Set<String> {
         var exists: [String: Bool] = [:]
         var orphans: Set<String> = []
@@ -226,18 +226,18 @@ extension ClusterDriver {
         let parts = left.map { blocked -> String in
             let covering = budgets.filter { $0.covers(blocked.pod) }.map { "\($0.namespace)/\($0.name)" }
             guard let reason = blocked.reason else {
-                guard let finalizer = blocked.pod.finalizers?.first else { return "the pod \(blocked.pod.title) does not end" }
-                return "the pod \(blocked.pod.title) is kept by its finalizer \(finalizer), which its own controller has to take off"
+                guard let finalizer = blocked.pod.finalizers?.first else { return "the pod \(blocked.pod.title) is not terminating" }
+                return "the pod \(blocked.pod.title) is blocked by the finalizer \(finalizer), which its controller must remove"
             }
             guard !blocked.isBroken else { return "the pod \(blocked.pod.title) cannot be evicted: \(reason)" }
             let named = covering.isEmpty ? "" : " by PodDisruptionBudget \(covering.joined(separator: ", "))"
             return "the pod \(blocked.pod.title) is blocked\(named) (\(reason))"
         }
         return SlipwayError(
-            .refused, doing: "draining the node", cause: "not within \(options.timeout): " + parts.joined(separator: "; "),
+            .refused, doing: "draining the node", cause: "timed out after \(options.timeout): " + parts.joined(separator: "; "),
             hint: (left.contains(where: \.isBroken)
-                ? "fix or remove what the API names there" : "make room for its replacement or change the budget")
-                + ", then run the same command again; the node takes pods as before; --force-drain deletes such pods instead")
+                ? "fix or remove the object named in the error" : "make room for its replacement or change the budget")
+                + ", then run the same command again; the node is schedulable again; --force-drain deletes such pods instead")
     }
 
     // MARK: Health
@@ -260,10 +260,10 @@ extension ClusterDriver {
             guard context.run.now() < deadline else {
                 throw SlipwayError(
                     .failed, doing: "waiting for the machine to be healthy", cause: found.joined(separator: "; "),
-                    hint: "the others were left as they are; slipway validate cluster \(state.name)",
+                    hint: "the other machines were not changed; slipway validate cluster \(state.name)",
                     log: await machines.unitLog(.kubelet, on: name, state: state))
             }
-            // Kubernetes may have brought a taint back that was taken off when the node was admitted.
+            // Kubernetes may have restored a taint that was removed when the node was admitted.
             if !found.isEmpty { try? await update(name, cluster: cluster, context: context) { NodePatch.open($0) } }
             try await context.run.pause(.seconds(1))
         }
@@ -271,17 +271,17 @@ extension ClusterDriver {
 
     private func finishUpgrade(of name: String, state: ClusterState, context: StepContext) async throws {
         do {
-            _ = try await machines.run(NodeBinaries.cleanupScript, on: name, state: state, doing: "removing the earlier binaries")
+            _ = try await machines.run(NodeBinaries.cleanupScript, on: name, state: state, doing: "removing the old binaries")
         } catch let error as SlipwayError {
-            // They only take room.
-            context.progress("the earlier binaries stay until the next upgrade: \(error.cause)")
+            // The old binaries only take up disk space.
+            context.progress("keeping the old binaries until the next upgrade: \(error.cause)")
         }
         try await context.record(.machineUpgraded(name: name))
     }
 }
 
 extension ClusterAccess {
-    /// Volumes that no other node can have. It lists the other nodes only when this one can have such a volume at all.
+    /// Returns the volumes that only this node can mount. Lists the other nodes only if this one can mount a bound volume at all.
     func volumes(onlyFor name: String, where matters: (BoundVolume) -> Bool = { _ in true }) async throws -> [BoundVolume] {
         guard let node = try await node(name),
             try await boundVolumes(among: [node]).contains(where: { matters($0) && $0.nodes.contains(name) })

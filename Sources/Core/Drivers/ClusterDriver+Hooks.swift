@@ -2,14 +2,14 @@ import Addons
 import ClusterModel
 
 extension ClusterDriver {
-    /// On a hook's object, the digest of the add-on that it ran for: a run that was interrupted finds it at work, or done.
+    /// The annotation that holds the add-on digest a hook ran for, so that a resumed run recognizes a running or finished hook.
     private static let annotation = "slipway.dev/digest"
-    /// How long a hook may stand still without a pod at work.
+    /// The timeout for a hook that has no running pod.
     private static let hookPatience: Duration = .seconds(180)
 
-    /// Runs the hooks of a chart, one after the other, each to its end.
-    /// - Returns: those that are gone again.
-    /// - Throws: when one fails. What comes after it relies on it.
+    /// Runs a chart's hooks in order, each to completion.
+    /// - Returns: The hooks that were deleted after they succeeded.
+    /// - Throws: If a hook fails, because later objects depend on it.
     func run(
         _ moment: ChartHook.Moment, of objects: [JSONValue], upgrade: Bool, digest: String, state: ClusterState,
         cluster access: any ClusterAccess, context: StepContext
@@ -37,12 +37,12 @@ extension ClusterDriver {
         return ended.map { AddonNote.Reference($0.object) }
     }
 
-    /// Waits for as long as a pod of it is at work: nobody knows how long a migration takes.
+    /// Waits for a hook to finish. There is no timeout while one of its pods is running, because a migration can take any time.
     private func waitForEnd(of hook: JSONValue, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
         let reference = AddonNote.Reference(hook)
         let namespace = reference.namespace.isEmpty ? "default" : reference.namespace
-        context.progress("waiting for \(reference.title) to end")
-        // One that is deleted once it has ended may be gone before anybody looks.
+        context.progress("waiting for \(reference.title) to finish")
+        // A Job with a TTL may be deleted before the next poll sees it finish.
         let goesByItself = hook["spec"]?["ttlSecondsAfterFinished"] != nil
         var progress = HookProgress.runs
         var pods: [PodObservation] = []
@@ -64,20 +64,20 @@ extension ClusterDriver {
             getsOn = isAtWork || standstill < Self.pullPatience && pods.contains(where: \.mayRunYet)
         } while progress == .runs && getsOn
         throw await SlipwayError(
-            .failed, doing: "waiting for \(reference.title), a hook of its chart, to end",
-            cause: pods.compactMap(\.waiting).first ?? (progress == .failed ? "the hook failed" : "no pod of it runs"),
+            .failed, doing: "waiting for the chart hook \(reference.title) to finish",
+            cause: pods.compactMap(\.waiting).first ?? (progress == .failed ? "the hook failed" : "none of its pods is running"),
             hint: "\(state.kubectl) logs \(reference.option)\(reference.kind.lowercased())/\(reference.name)"
         ).explainingCrash(among: pods, state: state, cluster: cluster)
     }
 }
 
 extension PodObservation {
-    /// Its images may come over a slow line. After one that has failed, a Job waits longer each time before it tries again, and says itself
-    /// when it gives up.
+    /// Whether the pod may still run. Its images may be slow to pull, and a Job retries failed pods with backoff and reports when it gives
+    /// up.
     fileprivate var mayRunYet: Bool { node != nil && !isEnding && waiting?.hasPrefix("CrashLoopBackOff") != false }
 }
 
-/// How far a Job or a Pod is.
+/// The status of a hook's Job or Pod.
 private enum HookProgress {
     case runs, succeeded, failed
 

@@ -3,14 +3,15 @@ import Foundation
 
 /// Pods of one controller that a drain moves.
 struct MovedPods: Codable, Sendable, Equatable {
-    /// On a node that is drained: those that have to run again before it goes. A run that is killed leaves them to the next one.
+    /// The node annotation that lists the pods which must be running again before the node is deleted. It lets the next run resume an
+    /// interrupted wait.
     static let annotation = "slipway.dev/moved-pods"
-    /// The same on a node that is changed in place. It outlasts the cordon, because its pods are waited for once the node is back.
+    /// The equivalent annotation for an in-place change. It outlasts the cordon, because the wait starts once the node is back.
     static let returningAnnotation = "slipway.dev/returning-pods"
 
     var namespace: String
     var controller: PodObservation.Controller
-    /// How many of them were ready before.
+    /// The number of ready replicas before the drain.
     var ready: Int
 
     var title: String { "\(namespace)/\(controller.name)" }
@@ -26,7 +27,7 @@ struct MovedPods: Codable, Sendable, Equatable {
     }
 }
 
-/// The nodes that this run has drained for a change in place.
+/// The nodes that this run has drained for an in-place change.
 actor ReturningNodes {
     private var names: Set<String> = []
 
@@ -34,15 +35,15 @@ actor ReturningNodes {
     func contains(_ name: String) -> Bool { names.contains(name) }
 }
 
-/// Before the next machine goes, the pods of this one run again: else each machine of a roll would take some with it.
+/// Waiting for evicted pods to run again before the next drain. Otherwise each machine in a rolling update would take more replicas down.
 extension ClusterDriver {
-    /// Those on the node that can run elsewhere, by their controllers, and those that an earlier run has moved from it. All are noted on
-    /// the node before any goes.
+    /// Returns the node's pods that can run elsewhere, grouped by controller, plus those that an earlier run evicted. Records them on the
+    /// node before any is evicted.
     func podsToMove(from node: String, cluster: any ClusterAccess, context: StepContext) async throws -> [MovedPods] {
         try await notePods(on: node, in: MovedPods.annotation, cluster: cluster, context: context) { NodePatch.leaving($0, moved: $1) }
     }
 
-    /// Before the drain of a change in place: waits for the pods that an interrupted run didn't wait for, and notes this node's own.
+    /// Prepares the drain for an in-place change: waits for pods that an interrupted run didn't wait for, then records this node's pods.
     func prepareReturn(of node: String, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws -> [MovedPods] {
         for other in await watch.returned.sorted() where other != node {
             guard await !returning.contains(other) else { continue }
@@ -54,7 +55,7 @@ extension ClusterDriver {
         }
     }
 
-    /// Waits for the pods that were evicted from a node that is back, and removes its note.
+    /// Waits for the pods that were evicted from a node that is back in service, then removes its annotation.
     func waitForReturn(of node: String, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
         let moved = MovedPods.noted(in: MovedPods.returningAnnotation, of: try await find(node, cluster))
         guard !moved.isEmpty else { return }
@@ -80,7 +81,7 @@ extension ClusterDriver {
         return all
     }
 
-    /// The ready pods on the node that can run elsewhere, by their controllers.
+    /// Returns the node's ready pods that can run elsewhere, grouped by controller.
     func readyPods(on node: String, cluster: any ClusterAccess) async throws -> [MovedPods] {
         let pods = try await cluster.pods(onNode: node).filter { $0.isReady && !$0.isEnding }
         let claims = pods.contains { $0.claims?.isEmpty == false } ? try await claimsBound(to: node, cluster: cluster) : []
@@ -94,17 +95,17 @@ extension ClusterDriver {
         return Array(moved.values)
     }
 
-    /// Whose volumes no other node can have.
+    /// Returns the claims whose volumes only this node can mount.
     private func claimsBound(to node: String, cluster: any ClusterAccess) async throws -> Set<String> {
         Set(try await cluster.volumes(onlyFor: node).map { "\($0.namespace)/\($0.claim)" })
     }
 
-    /// Returns when as many are ready as before, or as are wanted by now.
-    /// - Throws: `.refused`, saying what keeps them, when they are not in time.
+    /// Waits until each controller has as many ready pods as before, or as many as it now wants if that is fewer.
+    /// - Throws: `.refused` on timeout, with the reason the pods aren't ready.
     func waitForPods(_ moved: [MovedPods], state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
         guard !moved.isEmpty else { return }
         let lines = ProgressOnChange(context.progress)
-        // Twice: controllers may not have missed those yet that have just ended.
+        // Check twice, because controllers may not yet have noticed the pods that just terminated.
         for _ in 1...2 {
             try await context.run.pause(.seconds(1))
             var areBack: Bool?
@@ -126,23 +127,23 @@ extension ClusterDriver {
                 cause: lacking.problem + (await reason(lacking.pods, waiting: unready?.first, cluster: cluster))
             ).explainingCrash(among: unready ?? [], state: state, cluster: cluster)
             error.hint =
-                "fix that, then run the same command again; the node takes pods as before; --skip-pod-wait continues without them"
+                "fix that, then run the same command again; the node is schedulable again; --skip-pod-wait continues without them"
                 + (error.hint.map { "; see \($0)" } ?? "")
             throw error
         }
     }
 
-    /// The first of them that are fewer than they were.
+    /// Returns the first controller that has fewer ready pods than before.
     private func lacking(_ moved: [MovedPods], cluster: any ClusterAccess) async throws -> (pods: MovedPods, problem: String)? {
         for pods in moved {
             guard let path = pods.path, let now = try await cluster.get(path: path).map({ Rollout($0) }) else { continue }
             let least = min(pods.ready, now.wanted)
-            if now.ready < least { return (pods, "of \(least) pods of \(pods.title) \(now.ready) are ready") }
+            if now.ready < least { return (pods, "\(now.ready) of \(least) pods of \(pods.title) are ready") }
         }
         return nil
     }
 
-    /// Whether a pod that is lacking has its node and nobody complains, as while its image comes over a slow line.
+    /// Returns whether a missing replica is scheduled and reports no error, as during a slow image pull.
     private func areStarting(_ moved: [MovedPods], cluster: any ClusterAccess) async throws -> Bool {
         guard let lacking = try await lacking(moved, cluster: cluster)?.pods else { return false }
         return try await cluster.explainedPods(namespace: lacking.namespace).contains { pod in
@@ -150,7 +151,7 @@ extension ClusterDriver {
         }
     }
 
-    /// In Kubernetes' words: why its controller cannot make one, or why one that it made does not run.
+    /// Returns the Kubernetes event that explains why the controller can't create a pod, or why its pod isn't running.
     private func reason(_ pods: MovedPods, waiting: PodObservation?, cluster: any ClusterAccess) async -> String {
         let events =
             if let waiting {

@@ -3,23 +3,23 @@ import ClusterModel
 import Synchronization
 
 extension ClusterDriver {
-    /// How long pods that complain may stand still, and how often all are looked at.
+    /// The timeout for failing pods that make no progress, and the interval at which all pods are inspected.
     private static let podPatience: Duration = .seconds(180)
-    /// How long the pods of a Deployment may, as Kubernetes has it where the Deployment does not say.
+    /// The Kubernetes default for a Deployment's `progressDeadlineSeconds`.
     private static let progressDeadline = 600
-    /// How long they may while images come over a slow line.
+    /// The timeout for pods that are pulling images, which allows for a slow connection.
     static let pullPatience: Duration = .seconds(900)
-    /// Lists of nodes and pods are long, so only one in so many looks at a DaemonSet reads them.
+    /// The number of DaemonSet polls for each listing of nodes and pods, which is expensive.
     private static let looksForEachList = 10
 
-    /// Waits as long as the pods of a Deployment or the like get on.
+    /// Waits for a workload's rollout to finish, as long as it keeps making progress.
     func waitUntilServing(_ object: JSONValue, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
         let reference = AddonNote.Reference(object)
         guard Rollout.exists(for: reference.kind, isCustom: reference.isCustom) else { return }
         let lines = ProgressOnChange(context.progress)
         let name = object["metadata"]?["name"]?.text ?? ""
         let namespace = object["metadata"]?["namespace"]?.text ?? "default"
-        // The highest number stands for no deadline, and a short one makes no pods start faster.
+        // Int32.max means no deadline, and a short deadline doesn't make pods start faster.
         let given = object["spec"]?["progressDeadlineSeconds"]?.number ?? Self.progressDeadline
         let deadline = max(Self.podPatience, .seconds(given < Int32.max ? given : Self.progressDeadline))
         let record = Mutex(RolloutRecord())
@@ -55,7 +55,7 @@ extension ClusterDriver {
             guard pods.contains(where: \.isStarting) else { break }
             let pulling = pods.count { $0.isStarting && $0.phase == "Pending" }
             if pulling > 0 { lines.say("its images are still being pulled") }
-            // Pods that fail and are re-created pull again: an image that has come counts once.
+            // Recreated pods pull again, so only a new minimum counts as progress.
             if pulling < fewestPulling, fewestPulling < Int.max { standstill = .zero }
             fewestPulling = min(fewestPulling, pulling)
             mayStand = pulling > 0 ? max(deadline, Self.pullPatience) : deadline
@@ -65,14 +65,14 @@ extension ClusterDriver {
         var error = SlipwayError(
             .failed, doing: "waiting for its pods to be ready",
             cause: pods.compactMap(\.waiting).first ?? said.last { $0.hasPrefix("Warning ") }
-                ?? "nothing has moved for \(standstill): \(lines.last ?? "it is not there")",
+                ?? "no progress for \(standstill): \(lines.last ?? "it does not exist")",
             hint: "\(state.kubectl) describe pods --namespace \(namespace)")
         error.events = said
         throw await error.explainingCrash(among: pods, state: state, cluster: cluster)
     }
 
-    /// Takes the rollout of a DaemonSet one pod further, where silent nodes hold it up.
-    /// - Returns: whether only they are left.
+    /// Advances a DaemonSet rollout by one pod when unresponsive nodes block it.
+    /// - Returns: Whether only the unresponsive nodes remain.
     private func passSilentNodes(
         _ set: JSONValue, in namespace: String, _ cluster: any ClusterAccess, _ lines: ProgressOnChange
     ) async throws -> Bool {
@@ -82,17 +82,17 @@ extension ClusterDriver {
         switch DaemonSetRemainder(set, pods: pods, silent: silent) {
         case .waiting: return false
         case .replace(let pod):
-            // One that a budget keeps is asked for again, until the rollout has stood still for too long.
+            // An eviction that a disruption budget blocks is retried until the rollout times out.
             _ = try await cluster.evict(pod)
             return false
         case .nothing:
-            lines.say("not waiting for silent nodes: \(silent.sorted().joined(separator: ", "))")
+            lines.say("not waiting for unresponsive nodes: \(silent.sorted().joined(separator: ", "))")
             return true
         }
     }
 }
 
 extension PodObservation {
-    /// It has a node, and nobody complains.
+    /// Whether the pod is scheduled and reports no error.
     var isStarting: Bool { node != nil && waiting == nil && crash == nil && !isEnding && !isFinished }
 }

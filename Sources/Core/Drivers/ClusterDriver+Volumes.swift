@@ -2,11 +2,11 @@ import ClusterModel
 
 extension ClusterDriver {
     private static let attachments = "/apis/storage.k8s.io/v1/volumeattachments"
-    /// How long the volumes of pods that have gone may take to leave the machine.
+    /// The timeout for the volumes of evicted pods to detach.
     private static let detachment: Duration = .seconds(120)
 
-    /// Only a kubelet that runs says that a volume is no longer in use. Without its word Kubernetes waits six minutes before the volume may go
-    /// to the pod's new machine. What does not leave in time, as the volume of a DaemonSet's pod, holds nothing up.
+    /// Waits for volumes to detach while kubelet can still report them unused. Without that report, Kubernetes waits six minutes before
+    /// attaching a volume to the pod's new machine. A volume that stays attached, such as a DaemonSet pod's, is not an error.
     func waitForVolumes(toLeave node: String, cluster: any ClusterAccess, context: StepContext) async throws {
         let all = try await cluster.get(path: Self.attachments)?["items"]?.elements ?? []
         let own = all.filter { $0["spec"]?["nodeName"]?.text == node }.compactMap { $0["metadata"]?["name"]?.text }
@@ -16,7 +16,7 @@ extension ClusterDriver {
             () async throws -> Bool? in
             guard try await find(node, cluster)?.isReady == true else { return true }
             for name in own where try await cluster.get(path: "\(Self.attachments)/\(name)") != nil {
-                lines.say("waiting for volumes to leave the machine")
+                lines.say("waiting for volumes to detach")
                 return nil
             }
             return true

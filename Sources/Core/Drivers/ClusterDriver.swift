@@ -3,32 +3,32 @@ public import ClusterModel
 import Foundation
 public import Planning
 
-/// Applies what goes through the Kubernetes API.
+/// Performs the steps that use the Kubernetes API.
 public struct ClusterDriver: Driver {
     private let api: APIConnection
     let machines: MachineLogin
-    /// Nil: the images of add-ons are left to the machines.
+    /// The importer for add-on images. If nil, machines pull them themselves.
     let images: ImageImport?
-    /// Whose load balancers lead to machines; nil where there are none.
+    /// The cloud whose load balancers route to the machines, or nil if there are none.
     let cloud: (any Cloud)?
-    /// Written on nodes that it cordons.
+    /// The run ID that is written on cordoned nodes.
     let runID: String
-    /// Two nodes that are cordoned at once must not count on each other.
+    /// Serializes cordons, so that two nodes can't each count the other as available.
     let cordons = SerialQueue()
     let watch = NodeWatch()
     let returning = ReturningNodes()
     private let podNetwork = PodNetworkCheck()
-    /// What is wrong with the control plane and one machine.
+    /// Returns the problems of the control plane and of one machine.
     let problems: @Sendable (_ machine: String) async throws -> [String]
     let obstacles: DrainCheck
 
     /// Finds out why the pods of a machine wouldn't come back after a drain.
     public typealias DrainCheck = @Sendable (_ machine: String, ClusterState) async throws -> [ValidationReport.Problem]
 
-    /// How long an API server may take to answer, and a node to register and become ready.
+    /// The timeout for an API server to respond, and for a node to register and become ready.
     static let readyTimeout: Duration = .seconds(300)
-    /// How long a kubelet may take to register its node. It does so when it starts and never again: when somebody deletes the
-    /// Node object, it has to start again.
+    /// The timeout for a kubelet to register its node. Kubelet registers only at startup, so it needs a restart if the Node object was
+    /// deleted.
     private static let registration: Duration = .seconds(20)
 
     public init(
@@ -58,14 +58,14 @@ public struct ClusterDriver: Driver {
             return try await applyAddon(step, digest: digest, for: version, state: state, cluster: cluster, context: context)
         case .removeAddon: return try await removeAddon(step, state: state, cluster: cluster, context: context)
         case .admitNode(var design):
-            // The plan could not know which of its pool's types the cloud would have.
+            // The plan couldn't know which of the pool's instance types would have capacity.
             if let machine = state.machines[step.address.name]?.design, machine.market == .spot {
                 design.labels[NodeDesigns.instanceTypeLabel] = machine.instanceType
             }
             return try await admit(step.address.name, design, cluster: cluster, context: context)
         case .deleteNode:
             try await cluster.deleteNode(step.address.name)
-            // Nobody ends them any more. Kubernetes finds out a minute later, and until then Services lead to them.
+            // No kubelet is left to terminate these pods. Kubernetes takes a minute to notice, and Services route to them until then.
             for pod in try await cluster.pods(onNode: step.address.name) { try await cluster.deletePod(pod) }
             return .changed
         case .taintNode: return try await taint(step.address.name, cluster: cluster, context: context)
@@ -102,15 +102,15 @@ public struct ClusterDriver: Driver {
         let state = await context.state()
         let wasAdmitted = try await find(name, cluster).map { isAdmitted($0, design) } ?? false
         if try await observe(for: Self.registration, "registered", name, cluster: cluster, context: context, until: { _ in true }) == nil {
-            context.progress("no node of that name: starting kubelet again")
+            context.progress("the node is not registered: restarting kubelet")
             _ = try? await machines.run(
-                "systemctl restart kubelet", on: name, state: state, doing: "starting kubelet again", timeout: .seconds(60))
+                "systemctl restart kubelet", on: name, state: state, doing: "restarting kubelet", timeout: .seconds(60))
         }
         let registered = try await wait("registered", name, state: state, cluster: cluster, context: context) { _ in true }
         if let expected = state.machines[name]?.providerID, registered.providerID != expected {
             throw SlipwayError(
                 .refused, doing: "admitting the node",
-                cause: "its providerID is \(registered.providerID ?? "absent"), not \(expected): it is not the machine of that name",
+                cause: "its providerID is \(registered.providerID ?? "absent"), not \(expected): a different machine registered this name",
                 hint: "remove the foreign node, or the machine that registered it")
         }
         try await waitForStorage(name, cluster: cluster, context: context)
@@ -118,7 +118,7 @@ public struct ClusterDriver: Driver {
         try await update(name, cluster: cluster, context: context) { node in
             NodePatch.design(design, on: node)
         }
-        // Last of all the taint: pods come only once labels, route, reachability and proxy are verified.
+        // Remove the taint last, so that pods are scheduled only after labels, route, reachability and proxy are verified.
         if try await podNetwork.isInstalled(at: context.run.now(), check: { try await hasNetwork(state, cluster) }) {
             if wasAdmitted { try await waitForNews(of: name, state: state, cluster: cluster, context: context) }
             _ = try await wait("ready", name, state: state, cluster: cluster, context: context, until: \.isReady)
@@ -136,21 +136,21 @@ public struct ClusterDriver: Driver {
         return wasAdmitted ? .unchanged : .changed
     }
 
-    /// Whether pods can be connected. What the user installs for it runs in pods, so nodes are open before they are ready.
+    /// Returns whether the cluster has a pod network. A user-installed network runs in pods, so nodes are untainted before they are ready.
     func hasNetwork(_ state: ClusterState, _ cluster: any ClusterAccess) async throws -> Bool {
         if state.desired.spec.network.connectsPods { return true }
         return try await cluster.nodes().contains(where: \.isReady)
     }
 
-    /// Kubelet reports itself again the moment it is given its pod range, and then only every ten seconds. It needs its
-    /// CSINode object to be ready; a range given earlier costs those ten seconds. Without one it goes on.
+    /// Waits briefly for the CSINode object, which kubelet needs to be ready. Kubelet reports its status when it gets its pod range and
+    /// then only every ten seconds, so assigning the range earlier costs ten seconds. A timeout is not an error.
     private func waitForStorage(_ name: String, cluster: any ClusterAccess, context: StepContext) async throws {
         _ = try await context.run.poll(every: .milliseconds(200), for: .seconds(5), ridingOut: { _ in }) {
             try await cluster.get(path: "/apis/storage.k8s.io/v1/csinodes/\(name)") == nil ? nil : true
         }
     }
 
-    /// The same goes for a kubelet that is still starting. This only saves time, so a failure is none of the admission.
+    /// Waits for kubelet to finish starting, to avoid the same ten-second delay. This only saves time, so failures are ignored.
     private func waitForKubelet(of node: NodeObservation, state: ClusterState) async {
         guard node.podCIDR == nil, let entry = state.machines[node.name], let version = state.version(of: entry),
             let script = KubeletStart.waitScript(for: node, version: version)
@@ -158,8 +158,8 @@ public struct ClusterDriver: Driver {
         _ = try? await machines.run(script, on: node.name, state: state, doing: "waiting for kubelet to start", timeout: .seconds(10))
     }
 
-    /// A kubelet that has started again may say first that it is not ready. Until then its node shows what the one before it said. The
-    /// API knows whole seconds, and what a kubelet says in the second of its start it does not repeat for minutes.
+    /// Waits for the first heartbeat of a restarted kubelet, which may report not ready. Until then the node shows the old status.
+    /// Timestamps have whole seconds, and a heartbeat from the second of the start counts, because the next one takes minutes.
     private func waitForNews(of name: String, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
         @Sendable func news() async throws -> Date? {
             let conditions = try await cluster.get(path: "/api/v1/nodes/\(name)")?["status"]?["conditions"]?.elements ?? []
@@ -169,16 +169,15 @@ public struct ClusterDriver: Driver {
         guard try await news() != nil else { return }
         let answer = try await machines.run(
             "date +%s --date \"$(systemctl show --value --property=ActiveEnterTimestamp kubelet)\"", on: name, state: state,
-            doing: "asking since when kubelet runs")
+            doing: "reading kubelet's start time")
         guard let start = Double(answer.text.trimmingCharacters(in: .whitespacesAndNewlines)) else { return }
         _ = try await context.run.poll(every: .milliseconds(500), for: .seconds(30), ridingOut: { _ in }) {
             try await news().map { $0.timeIntervalSince1970 >= start } == true ? true : nil
         }
     }
 
-    /// Kubernetes takes its own taint off a node that has become ready, of a new cluster once its controllers run. Before 1.26 it
-    /// writes the whole list, from what it saw before: a taint that was removed in the same moment comes back. No pod comes
-    /// earlier anyway.
+    /// Waits for Kubernetes to remove its not-ready taint, which in a new cluster happens once the controllers run. Before 1.26 it writes
+    /// back a stale taint list, restoring a taint that was removed concurrently. No pod could be scheduled earlier anyway.
     private func waitForOwnTaint(_ name: String, cluster: any ClusterAccess, context: StepContext) async throws {
         _ = try await context.run.poll(every: .milliseconds(250), for: .seconds(60), ridingOut: { _ in }) {
             let taints = try await find(name, cluster)?.taints ?? []
@@ -194,7 +193,7 @@ public struct ClusterDriver: Driver {
         NodePatch.design(design, on: node) == nil && NodePatch.open(node) == nil
     }
 
-    /// Patches on top of what was just read; somebody else's change in between makes it read again.
+    /// Reads the node and patches it, retrying on a conflicting change.
     func update(
         _ name: String, cluster: any ClusterAccess, context: StepContext, _ patch: @Sendable (NodeObservation) -> JSONValue?
     ) async throws {
@@ -226,7 +225,7 @@ public struct ClusterDriver: Driver {
             log: await machines.unitLog(.kubelet, on: name, state: state))
     }
 
-    /// Nil when the condition was not true in time.
+    /// Polls the node until it meets the condition. Returns nil on timeout.
     private func observe(
         for patience: Duration, _ what: String, _ name: String, cluster: any ClusterAccess, context: StepContext,
         until condition: @Sendable (NodeObservation) -> Bool

@@ -1,23 +1,23 @@
 import Bootstrap
 import ClusterModel
 
-/// A control plane node's turn to be changed. It begins when the others serve: what breaks one of them must not get to the next,
-/// and etcd needs a quorum while one restarts.
+/// Gates a change to one control plane node on the health of the others. A change that breaks one node must not reach the next, and etcd
+/// needs a quorum while a member restarts.
 struct ControlPlaneTurn {
     let login: MachineLogin
     let machine: String
     let state: ClusterState
 
-    /// How long the others may take, which may just have started.
+    /// The timeout for the other nodes to become healthy. They may have just started.
     private static let patience: Duration = .seconds(180)
 
-    /// Returns at once where nothing can be lost: on a worker, on the only control plane node, on one whose etcd is broken, and
-    /// without a quorum.
-    /// - Throws: `.refused` when others are not healthy in time.
+    /// Waits until the node can safely restart. Returns immediately if nothing is at risk: on a worker, on the only control plane node, on
+    /// a node whose etcd is broken, or when quorum is already lost.
+    /// - Throws: `.refused` if the other nodes don't become healthy in time.
     func begin(_ context: StepContext) async throws {
         let others = state.machines.controlPlane.filter { $0.name != machine }
         guard state.machines[machine]?.role == .controlPlane, !others.isEmpty, state.etcd.isInitialised else { return }
-        // One whose API server was never started lacks it, too: two of them would wait for each other.
+        // An API server that was never started also counts as unhealthy. Otherwise two such nodes would wait for each other.
         let own = try await sick([.etcd, .apiserver], on: machine)
         guard !own.contains(.etcd) else { return }
         let lines = ProgressOnChange(context.progress)
@@ -30,13 +30,13 @@ struct ControlPlaneTurn {
         guard isReady == nil else { return }
         throw SlipwayError(
             .refused, doing: "changing a control plane node", cause: lines.last ?? "the others are not healthy",
-            hint: "nothing restarted here; slipway validate cluster \(state.name) says what the other one lacks. To replace it, power it "
+            hint: "nothing was restarted; run slipway validate cluster \(state.name) for details. To replace the unhealthy node, power it "
                 + "off first: slipway ssh \(state.name) NAME -- systemctl poweroff; then: "
                 + "slipway rolling-update cluster \(state.name) --machine NAME --yes")
     }
 
-    /// Before it stops serving for good.
-    /// - Throws: `.refused` when the members that stay have no quorum of their own.
+    /// Checks that the node can be taken out of service permanently.
+    /// - Throws: `.refused` if the remaining members have no quorum of their own.
     func checkRest() async throws {
         guard let others = try await otherVoters() else { return }
         let problems = try await problems(of: others, lacking: [.etcd])
@@ -44,21 +44,21 @@ struct ControlPlaneTurn {
         throw SlipwayError(
             .refused, doing: "taking a control plane node out of service",
             cause: "etcd would lose its quorum: " + (problems.isEmpty ? "this is the only member" : problems.joined(separator: ", ")),
-            hint: "bring the others back first: slipway validate cluster \(state.name) says what they lack")
+            hint: "fix the other members first: slipway validate cluster \(state.name) lists their problems")
     }
 
-    /// What speaks against a restart now.
-    /// - Parameter isBroken: whether the node serves no API itself. Then the others only have to keep etcd's quorum.
+    /// Returns the reason that a restart is unsafe now, if any.
+    /// - Parameter isBroken: Whether this node's API server is down. If so, the others only have to keep etcd's quorum.
     private func problem(isBroken: Bool) async throws -> String? {
-        // Without a quorum there is none to lose.
+        // Quorum is already lost, so a restart can't make it worse.
         guard let others = try await otherVoters() else { return nil }
-        // Of two members neither can be spared. The other one is all that can be asked for.
+        // Two members can't tolerate a failure, so the most that can be required is that the other one is healthy.
         let spare = isBroken ? others.count - min(others.count, (others.count + 1) / 2 + 1) : 0
         let problems = try await problems(of: others, lacking: isBroken ? [.etcd] : [.etcd, .apiserver])
         return problems.count > spare ? problems.joined(separator: ", ") : nil
     }
 
-    /// The other members with a vote that the state knows; nil where etcd has no quorum.
+    /// Returns the other voting members that are in the state, or nil if etcd has no quorum.
     private func otherVoters() async throws -> [String]? {
         let listed = try await members()
         guard listed.exitStatus == 0 else { return nil }
@@ -66,7 +66,7 @@ struct ControlPlaneTurn {
             .filter { !$0.isLearner && $0.name != machine && state.machines[$0.name] != nil }.map(\.name).sorted()
     }
 
-    /// The others know the members, too, where nobody can log in to the machine itself.
+    /// Lists etcd's members, falling back to the other nodes if the login to this machine fails.
     private func members() async throws -> HostResult {
         func ask(_ name: String) async throws -> HostResult {
             try await login.hosts.run(Etcdctl.membersScript, on: login.endpoint(name, state: state), timeout: .seconds(30))
@@ -81,7 +81,7 @@ struct ControlPlaneTurn {
         }
     }
 
-    /// One for each machine on which not all of the services are healthy.
+    /// Returns one problem for each machine on which any of the services is unhealthy.
     private func problems(of others: [String], lacking services: [NodeService]) async throws -> [String] {
         var problems: [String] = []
         for other in others {
@@ -97,7 +97,7 @@ struct ControlPlaneTurn {
 
     private func sick(_ services: [NodeService], on name: String) async throws -> [NodeService] {
         let result = try await login.run(
-            ServiceHealth.sickScript(services), on: name, state: state, doing: "asking for its control plane")
+            ServiceHealth.sickScript(services), on: name, state: state, doing: "checking its control plane services")
         return result.text.split(whereSeparator: \.isWhitespace).compactMap { NodeService(rawValue: String($0)) }
     }
 }

@@ -2,12 +2,12 @@ import Bootstrap
 import ClusterModel
 
 extension EtcdDriver {
-    /// How long a learner may take to catch up.
+    /// The timeout for a learner to catch up.
     private static let patience: Duration = .seconds(180)
 
     // MARK: Joining
 
-    /// Goes on wherever an earlier attempt broke off: added, started, promoted.
+    /// Adds, starts and promotes a member, resuming wherever an earlier attempt stopped.
     func join(_ name: String, state: ClusterState, context: StepContext) async throws -> StepOutcome {
         guard let address = state.machines[name]?.address, case .initialised(let token) = state.etcd else {
             throw SlipwayError(
@@ -22,13 +22,13 @@ extension EtcdDriver {
                 return .unchanged
             }
         } else {
-            context.progress("adding it without a vote")
+            context.progress("adding it as a learner")
             try await changing("adding the member", on: voter, Etcdctl.addLearner(name, peerURL: url), state: state, context: context) {
                 try await members(on: voter, state: state).contains { $0.peerURLs == [url] }
             }
         }
         try await start(name, token: token, url: url, voter: voter, state: state, context: context)
-        // Before it votes: once it does no plan comes back to it, and the file would stay.
+        // Remove the formation file before promotion. No later plan revisits a voting member, so the file would stay.
         try await finish(on: name, state: state)
         try await promote(url, voter: voter, state: state, context: context)
         try await wait("healthy", name, state: state, context: context) { try await allHealthy([name], state: state) }
@@ -42,15 +42,15 @@ extension EtcdDriver {
         let listed = try await members(on: voter, state: state)
         let own = listed.first { $0.peerURLs == [url] }
         if own?.name.isEmpty == true {
-            // It never started: whatever is there is of an attempt that broke off, or of a member that was removed.
-            try await login.run(EtcdFormation.wipeScript, on: name, state: state, doing: "clearing what etcd had here before")
+            // The member never started, so any data is left over from an interrupted attempt or a removed member.
+            try await login.run(EtcdFormation.wipeScript, on: name, state: state, doing: "removing old etcd data")
         }
         let formation = try listed.map { member in
             let memberName = member.peerURLs == [url] ? name : member.name
             guard let address = state.machines[memberName]?.address else {
                 throw SlipwayError(
                     .refused, doing: "joining etcd",
-                    cause: "etcd has a member that the state does not know: \(member.name), \(member.peerURLs)",
+                    cause: "etcd has a member that is not in the state: \(member.name), \(member.peerURLs)",
                     hint: "see slipway validate cluster \(state.name)")
             }
             return EtcdFormation.Member(name: memberName, address: address)
@@ -65,14 +65,14 @@ extension EtcdDriver {
     private func promote(_ url: String, voter: String, state: ClusterState, context: StepContext) async throws {
         @Sendable func own() async throws -> EtcdFacts.Member? { try await members(on: voter, state: state).first { $0.peerURLs == [url] } }
         guard let learner = try await own(), learner.isLearner else { return }
-        context.progress("giving it a vote once it has caught up")
+        context.progress("promoting it once it has caught up")
         try await changing("promoting the learner", on: voter, Etcdctl.promote(learner.id), state: state, context: context) {
             try await own()?.isLearner == false
         }
     }
 
     private func finish(on name: String, state: ClusterState) async throws {
-        try await login.run(EtcdFormation.finishScript, on: name, state: state, doing: "ending the formation")
+        try await login.run(EtcdFormation.finishScript, on: name, state: state, doing: "removing etcd's bootstrap configuration")
     }
 
     // MARK: Leaving
@@ -95,7 +95,7 @@ extension EtcdDriver {
         return .changed
     }
 
-    /// Read again right before the act: who is left must have a quorum of its own.
+    /// Checks right before the removal that the remaining members have a quorum of their own.
     private func refuseLossOfQuorum(leaving: EtcdFacts.Member, of listed: [EtcdFacts.Member], state: ClusterState) async throws {
         let rest = listed.filter { !$0.isLearner && $0.id != leaving.id }
         try await refuseLessThan(
@@ -111,13 +111,13 @@ extension EtcdDriver {
             throw SlipwayError(
                 .refused, doing: doing,
                 cause: "of the \(rest.count) members that would be left, \(healthy.count) are healthy: etcd would lose its quorum",
-                hint: "bring the others back first: slipway validate cluster \(state.name) names what they lack")
+                hint: "fix the other members first: slipway validate cluster \(state.name) lists their problems")
         }
     }
 
     // MARK: Pausing
 
-    /// It stays a member, so that the others need the quorum of all without it.
+    /// Prepares a member for a temporary stop. It stays a member, so the others must form a majority of the full membership.
     func handOver(_ name: String, state: ClusterState, context: StepContext) async throws -> StepOutcome {
         let voter = try await voter(other: name, state: state)
         let voters = try await members(on: voter, state: state).filter { !$0.isLearner }
@@ -128,7 +128,7 @@ extension EtcdDriver {
         return .changed
     }
 
-    /// Spares the others an election. Where it does not work they hold one.
+    /// Transfers leadership to avoid an election. On failure, the other members simply hold one.
     private func moveLeadership(
         off name: String, _ own: EtcdFacts.Member, to next: EtcdFacts.Member?, state: ClusterState, context: StepContext
     ) async {
@@ -137,16 +137,16 @@ extension EtcdDriver {
         if result?.exitStatus == 0 { context.progress("leadership moved to \(next.name)") }
     }
 
-    /// A machine that is dead takes its data with it.
+    /// Stops etcd and deletes its data. Failures are ignored, because a dead machine's data is deleted with it.
     private func wipe(_ name: String, state: ClusterState) async {
         guard let endpoint = try? await login.endpoint(name, state: state) else { return }
         let script = "systemctl disable --quiet --now \(NodeService.etcd.unit) 2>/dev/null; \(EtcdFormation.wipeScript)"
         _ = try? await login.hosts.run(script, on: endpoint, timeout: .seconds(30))
     }
 
-    // MARK: Asking
+    // MARK: Queries
 
-    /// Another machine than the one that the change is about, with a healthy member.
+    /// Returns a machine other than `name` that has a healthy member.
     private func voter(other name: String, state: ClusterState) async throws -> String {
         let others = state.machines.controlPlane.filter { $0.name != name && $0.address != nil }.map(\.name)
         let (healthy, failure) = await healthy(others, state: state)
@@ -156,10 +156,10 @@ extension EtcdDriver {
             .refused, doing: "changing etcd's members",
             cause: others.isEmpty
                 ? "this is the only member" : "none of \(others.joined(separator: ", ")) is healthy, so there is no quorum",
-            hint: "slipway validate cluster \(state.name) names what they lack")
+            hint: "slipway validate cluster \(state.name) lists their problems")
     }
 
-    /// Those whose member is healthy, and why one of the others could not be asked.
+    /// Returns the machines whose member is healthy, and the last error from a machine that couldn't be checked.
     private func healthy(_ names: [String], state: ClusterState) async -> (names: [String], failure: SlipwayError?) {
         var found: [String] = []
         var failure: SlipwayError?
@@ -167,7 +167,7 @@ extension EtcdDriver {
             do {
                 if try await allHealthy([name], state: state) { found.append(name) }
             } catch {
-                failure = SlipwayError(wrapping: error, doing: "asking etcd on \(name)")
+                failure = SlipwayError(wrapping: error, doing: "checking etcd on \(name)")
             }
         }
         return (found, failure)
@@ -178,7 +178,7 @@ extension EtcdDriver {
         return try ObservationScript.etcdMembers(from: result.text)
     }
 
-    /// Makes a change that etcd refuses for a while: within its first seconds, or until a learner has caught up.
+    /// Applies a membership change with retries. etcd rejects changes in its first seconds and until a learner has caught up.
     private func changing(
         _ doing: String, on voter: String, _ script: String, state: ClusterState, context: StepContext,
         isDone: @Sendable () async throws -> Bool
@@ -190,7 +190,7 @@ extension EtcdDriver {
         ) { () async throws -> Bool? in
             let result = try await login.hosts.run(script, on: endpoint, timeout: .seconds(30))
             if result.exitStatus == 0 { return true }
-            // It may have worked without saying so.
+            // The change may have succeeded despite the error.
             if try await isDone() { return true }
             if let reason = EtcdDriver.reason(result.errorText) { lines.say(reason) }
             return nil
@@ -202,7 +202,7 @@ extension EtcdDriver {
         )
     }
 
-    /// The sentence in what etcdctl prints as JSON or as `Error: ...`.
+    /// Extracts the message from etcdctl's output, which is JSON or `Error: ...`.
     static func reason(_ output: String) -> String? {
         guard let line = output.split(separator: "\n").last(where: { $0.hasPrefix("Error:") }) ?? output.split(separator: "\n").last else {
             return nil

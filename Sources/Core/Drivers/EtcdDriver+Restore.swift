@@ -2,13 +2,13 @@ import Bootstrap
 public import ClusterModel
 import Foundation
 
-/// What a restore brings along.
+/// The backup that a restore uses.
 public struct RestoredBackup: Sendable {
-    /// The copy of etcd's data; nil where a machine has it.
+    /// The etcd snapshot, or nil if it is already on a machine.
     public var file: AssetFile?
-    /// Of all backups that are known.
+    /// The highest revision of all known backups.
     public var highestRevision: Int
-    /// The cluster whose backup it is, where another one becomes a copy of it.
+    /// The cluster that the backup came from, when restoring into a different cluster.
     public var from: String?
 
     public init(file: AssetFile? = nil, highestRevision: Int = 0, from: String? = nil) {
@@ -19,20 +19,20 @@ public struct RestoredBackup: Sendable {
 }
 
 extension RestoreNote {
-    /// The time is for people.
+    /// Returns a unique restore ID. The timestamp in it is only for readability.
     public static func newID(_ run: RunContext) -> String {
         "\(run.now().formatted(.iso8601).filter { !"-:".contains($0) })-\(run.randomHex(4))"
     }
 }
 
 extension EtcdDriver {
-    /// How long it may take to unpack a copy.
+    /// The timeout for unpacking a snapshot.
     private static let unpacking: Duration = .seconds(600)
 
-    /// Nothing is stopped before the copy is on the machine and is found to be whole. From then on the others' data goes first: members
-    /// that were cut off from this one and had it could go on as a cluster of their own.
+    /// Restores a snapshot onto one machine. Nothing is stopped until the snapshot is uploaded and verified. The other members' data is
+    /// then moved aside first, because with it they could carry on as a separate cluster after a partition.
     ///
-    /// A restore that is run again finds on the machine whether its data is in place, and leaves what was written since.
+    /// A resumed restore checks on the machine whether its data is already in place, and keeps anything written since.
     func restore(
         _ snapshot: String, onto seat: String, members: [String], state: ClusterState, context: StepContext
     ) async throws -> StepOutcome {
@@ -60,18 +60,18 @@ extension EtcdDriver {
             context.progress("stopping the control plane")
             try await onAll(members, EtcdBackup.stopScript, state: state, doing: "stopping the control plane")
             try await onAll(
-                members.filter { $0 != seat }, EtcdBackup.setAsideScript(note.id), state: state, doing: "putting etcd's old data aside")
+                members.filter { $0 != seat }, EtcdBackup.setAsideScript(note.id), state: state, doing: "moving etcd's old data aside")
             try await login.run(EtcdBackup.takeScript(note.id), on: seat, state: state, doing: "putting the snapshot in place")
         }
         try await start(on: seat, state: state, context: context)
         try await login.run(
-            EtcdBackup.settleScript(note.id, version), on: seat, state: state, doing: "forgetting former API servers")
+            EtcdBackup.settleScript(note.id, version), on: seat, state: state, doing: "removing the records of old API servers")
         try await context.record(.restoring(note.inPlace))
         return .changed
     }
 
-    /// Above all that clients have seen. Milliseconds grow faster than revisions, from one restore to the next, too. A clock that was ahead
-    /// once has left its revisions where they can be read.
+    /// Returns a revision above any that clients have seen. Milliseconds grow faster than revisions, even across restores. The revisions in
+    /// backups and on members cover a clock that was once ahead.
     private func floor(_ members: [String], state: ClusterState, now: Date) async -> Int {
         var seen = backup.highestRevision
         for name in members {
@@ -93,11 +93,12 @@ extension EtcdDriver {
             throw SlipwayError(
                 .failed, at: Address(.host, seat), doing: "unpacking backup \(snapshot)",
                 cause: "the command ended with status \(result.exitStatus)",
-                hint: "take another one: slipway get backups \(state.name)", log: said)
+                hint: "choose another backup: slipway get backups \(state.name)", log: said)
         }
         throw SlipwayError(
-            .failed, at: Address(.host, seat), doing: "unpacking backup \(snapshot)", cause: said.last ?? "its disk has too little room",
-            hint: "what earlier restores put aside is in \(NodePaths.etcdData)/before-*: remove what nobody needs any more "
+            .failed, at: Address(.host, seat), doing: "unpacking backup \(snapshot)",
+            cause: said.last ?? "its disk has too little free space",
+            hint: "earlier restores left old data in \(NodePaths.etcdData)/before-*: remove what you no longer need "
                 + "(slipway ssh \(state.name) \(seat)), and run the same command again")
     }
 
@@ -117,13 +118,13 @@ extension EtcdDriver {
 
     private func bring(_ snapshot: String, to seat: String, state: ClusterState, context: StepContext) async throws {
         guard let file = backup.file else { return }
-        context.progress("bringing the snapshot to \(seat)")
+        context.progress("uploading the snapshot to \(seat)")
         try await login.hosts.upload(
             .file(path: file.path, sha256: file.sha256), to: EtcdBackup.path(snapshot), mode: 0o600, on: login.endpoint(seat, state: state),
             timeout: MachineDriver.uploadPatience(file.size))
     }
 
-    /// Read again right before the act: one that has come up since would continue with the old data.
+    /// Checks right before the restore that no other control plane machine has started, because it would continue with the old data.
     private func refuseOthers(than members: [String], state: ClusterState) async throws {
         let seen = try await cloud.observe(state.identity).machines
         guard let other = seen.first(where: { $0.role == .controlPlane && $0.status == .running && !members.contains($0.name) }) else {

@@ -1,7 +1,7 @@
 import Bootstrap
 public import ClusterModel
 
-/// Forms etcd, once in a cluster's life, and changes its members, one at a time.
+/// Bootstraps etcd once per cluster, and changes its members one at a time.
 public struct EtcdDriver: Driver {
     let login: MachineLogin
     let cloud: any Cloud
@@ -39,23 +39,24 @@ public struct EtcdDriver: Driver {
         } else {
             try await form(token: token, members: members, state: state, context: context)
         }
-        // From here on no file on a host can start an etcd with a new cluster state.
-        try await onAll(names, EtcdFormation.finishScript, state: state, doing: "ending the formation")
+        // After this, no file on a host can start etcd as a new cluster.
+        try await onAll(names, EtcdFormation.finishScript, state: state, doing: "removing etcd's bootstrap configuration")
         return .changed
     }
 
-    /// An earlier run may have formed it of more machines: three of five are healthy, and would lose their quorum with the next one.
+    /// Returns whether etcd has exactly these members. An earlier run may have formed it with more: three of five would look healthy, but
+    /// lose quorum on the next failure.
     private func areAllMembers(_ names: [String], state: ClusterState) async throws -> Bool {
         guard let first = names.first else { return true }
         let listed = try await members(on: first, state: state)
         return Set(listed.map(\.name)) == Set(names)
     }
 
-    /// How long the network's tag may take to say what was written to it.
+    /// The timeout for a write to the network's tag to become visible.
     static let tagPatience = Duration.seconds(60)
 
-    /// Only between the two marks, read again from the state and from the network's tag. A cloud may say for a while what was
-    /// true before, so an older tag is given its time; the second mark never is: nothing comes after it.
+    /// Checks that both the state and the network's tag still say that etcd is initialising. Waits if the tag is older, because the cloud
+    /// may return stale values. An initialised tag is final, so it fails immediately.
     private func checkMark(_ expected: EtcdMark, state: ClusterState, context: StepContext) async throws {
         guard state.etcd == expected else { throw refusal(state.etcd, tag: try await tag(of: state)) }
         let lines = ProgressOnChange(context.progress)
@@ -65,7 +66,7 @@ public struct EtcdDriver: Driver {
             let tag = try await tag(of: state)
             if tag == expected { return tag }
             if case .initialised = tag { return tag }
-            lines.say("waiting until the network's tag says that etcd may be formed")
+            lines.say("waiting for the network's tag to allow forming etcd")
             return nil
         }
         guard seen == expected else { throw refusal(state.etcd, tag: try await tag(of: state)) }
@@ -78,14 +79,14 @@ public struct EtcdDriver: Driver {
     private func refusal(_ mark: EtcdMark, tag: EtcdMark?) -> SlipwayError {
         SlipwayError(
             .refused, doing: "forming etcd",
-            cause: "the cluster's marks do not allow it: state \(mark.tag ?? "none"), network \(tag?.tag ?? "none")",
-            hint: "an etcd that was initialised is never formed again; validate says what is lost")
+            cause: "the recorded etcd status does not allow it: state \(mark.tag ?? "none"), network \(tag?.tag ?? "none")",
+            hint: "an etcd that was initialised is never formed again; run validate to see what is missing")
     }
 
     private func form(token: String, members: [EtcdFormation.Member], state: ClusterState, context: StepContext) async throws {
         let names = members.map(\.name)
-        // What an earlier attempt left is wiped on all members together: half-formed members do not mix.
-        try await onAll(names, EtcdFormation.wipeScript, state: state, doing: "clearing an unfinished formation")
+        // Wipe an earlier attempt on all members together, because members from different attempts can't form a cluster.
+        try await onAll(names, EtcdFormation.wipeScript, state: state, doing: "removing data from an unfinished etcd bootstrap")
         let archive = try archive(of: EtcdFormation.environment(token: token, members: members))
         context.progress("starting \(names.count) member\(names.count == 1 ? "" : "s")")
         try await onAll(names, Self.startScript, input: archive, state: state, doing: "starting etcd")
@@ -103,7 +104,7 @@ public struct EtcdDriver: Driver {
             log: await login.unitLog(.etcd, on: names.first, state: state))
     }
 
-    /// Installs what comes on standard input and starts etcd.
+    /// A script that installs the archive on standard input and starts etcd.
     static let startScript =
         "\(NodeDelivery.script()) >/dev/null; \(ServiceStart.startScript(NodeService.etcd.unit))"
 
@@ -115,7 +116,7 @@ public struct EtcdDriver: Driver {
         ])
     }
 
-    /// - Parameter joining: goes before the question.
+    /// - Parameter joining: A script to run before the health check.
     func allHealthy(_ names: [String], joining: String = "", state: ClusterState) async throws -> Bool {
         try await withThrowingTaskGroup(of: Bool.self) { group in
             for name in names {

@@ -1,7 +1,7 @@
-/// How to learn the SHA-256 digests of a machine's files.
+/// Reads the SHA-256 digests of files on a machine.
 enum FileDigests {
-    /// Prints one line for each of the files that are there. OpenSSL, where it is, uses the processor's own instructions for it
-    /// and takes a quarter of the time that sha256sum(1) takes.
+    /// Returns a script that prints one line per existing file. Prefers OpenSSL, which uses hardware instructions and takes a quarter of
+    /// the time of sha256sum(1).
     static func script(_ paths: [String]) -> String {
         let paths = paths.joined(separator: " ")
         return """
@@ -9,12 +9,12 @@ enum FileDigests {
             """
     }
 
-    /// Digests in lower-case hexadecimal digits, by path.
+    /// Returns lower-case hexadecimal digests by path.
     static func parse(_ output: String) -> [String: String] {
         var digests: [String: String] = [:]
         for line in output.split(separator: "\n") {
             let words = line.split(separator: " ")
-            // Both mark a file that was read as binary data with an asterisk.
+            // Both tools prefix the path with an asterisk in binary mode.
             if words.count == 2 { digests[String(words[1].first == "*" ? words[1].dropFirst() : words[1])] = String(words[0]) }
         }
         return digests

@@ -2,15 +2,15 @@ import Addons
 import Bootstrap
 import ClusterModel
 
-/// Brings images of the asset source to machines, where kubelet finds them without any registry.
+/// Imports images from the asset source on machines, so that kubelet needs no registry.
 public struct ImageImport: Sendable {
     let login: MachineLogin
-    /// Whether machines have a way to registries.
+    /// Whether machines can reach registries.
     let reachesOutside: Bool
-    /// Of a machine.
+    /// Returns the asset source for a machine.
     let assets: @Sendable (String, ClusterState) async throws -> any AssetSource
 
-    /// What pods of the cluster's own need on this machine.
+    /// Imports the images that the cluster's system pods need on this machine.
     func bringAll(to machine: String, state: ClusterState, progress: (String) -> Void) async throws {
         try await bring(NodeImages.pause, as: "pause", to: machine, state: state) { source in
             guard let version = state.machines[machine]?.version ?? state.desired.spec.kubernetesVersion else {
@@ -22,7 +22,8 @@ public struct ImageImport: Sendable {
         try await bring(try await addonImages(on: role, machine: machine, state: state), to: machine, state: state, progress: progress)
     }
 
-    /// While the control plane is upgraded, pods still run what was there before. An asset source of the new release may lack that.
+    /// Returns the add-on images for a role. During a control plane upgrade, pods still run the old images, which the new release's asset
+    /// source may not have.
     private func addonImages(on role: MachineRole, machine: String, state: ClusterState) async throws -> [ContainerImage] {
         let spec = state.desired.spec
         guard let held = state.heldVersion else { return spec.addonImages(on: role) }
@@ -35,7 +36,7 @@ public struct ImageImport: Sendable {
         return images
     }
 
-    /// - Parameter addon: whose they are. Others may bring an image of the same name at the same time.
+    /// - Parameter addon: The add-on that owns the images. Others may import an image of the same name concurrently.
     func bring(
         _ images: [ContainerImage], for addon: String = "all", to machine: String, state: ClusterState,
         progress: (String) -> Void = { _ in }
@@ -43,7 +44,7 @@ public struct ImageImport: Sendable {
         for (index, image) in images.enumerated() {
             progress("image \(image) (\(index + 1) of \(images.count))")
             let file = "\(addon)-\(image.repository.split(separator: "/").last ?? "")"
-            // One that was loaded may be loaded again under the same name.
+            // A user can load a different archive under the same image name.
             let archive = state.desired.spec.images?.first { $0.name == "\(image)" }?.sha256
             var isPublished = false
             if reachesOutside, archive == nil { isPublished = try await assets(machine, state).isPublished(image) }
@@ -54,13 +55,13 @@ public struct ImageImport: Sendable {
         if !images.isEmpty { try await release(on: machine, state: state) }
     }
 
-    /// Lets kubelet remove, when the disk fills up, what was brought once and is wanted no more.
+    /// Unpins imported images that are no longer wanted, so that kubelet can remove them when the disk fills up.
     func release(on machine: String, state: ClusterState) async throws {
         guard let role = state.machines[machine]?.role else { return }
         let spec = state.desired.spec
         let images = Set(spec.addonImages(on: role) + spec.addonImages(on: role, for: state.heldVersion))
         let wanted = [NodeImages.pause] + images.map { "\($0)" }.sorted()
-        // What fails here is done with the next image.
+        // A failure here is made up for on the next import.
         _ = try await login.hosts.run(Self.releaseScript(keeping: wanted), on: login.endpoint(machine, state: state), timeout: .seconds(60))
     }
 
@@ -75,7 +76,7 @@ public struct ImageImport: Sendable {
         """
     }
 
-    /// Has the machine get an image from its registry, or from a mirror that it knows. False when it cannot: then it is brought.
+    /// Pulls an image on the machine from its registry or a configured mirror. Returns false on failure, so that the caller uploads it.
     private func pull(_ name: String, on endpoint: HostEndpoint) async throws -> Bool {
         let script = """
             hosts=\(NodePaths.registries)
@@ -85,17 +86,18 @@ public struct ImageImport: Sendable {
         return try await RunContext.waiting { try await login.hosts.run(script, on: endpoint, timeout: .seconds(300)).exitStatus == 0 }
     }
 
-    /// Kubelet removes unused images when the disk fills up, and there may be no registry to bring them back.
+    /// Returns a command that pins an image. Kubelet removes unused images when the disk fills up, and there may be no registry to pull
+    /// from.
     private static func pin(_ name: String) -> String {
         "ctr --namespace k8s.io images label \(name) \(pinLabel)=pinned \(broughtLabel)=yes"
     }
 
     private static let pinLabel = "io.cri-containerd.pinned"
-    /// Tells what is pinned by Slipway from what others have pinned.
+    /// The label that distinguishes Slipway's pins from other pins.
     private static let broughtLabel = "slipway.dev/brought"
     private static let archiveLabel = "slipway.dev/archive"
 
-    /// - Parameter archive: digest of the one that it is to be from; nil for any.
+    /// - Parameter archive: The digest of the archive that the image must come from, or nil for any.
     private func bring(
         _ name: String, of archive: String? = nil, as fileName: String, to machine: String, state: ClusterState, isPublished: Bool = false,
         from file: @Sendable (any AssetSource) async throws -> AssetFile
@@ -103,7 +105,7 @@ public struct ImageImport: Sendable {
         let endpoint = try await login.endpoint(machine, state: state)
         let path = "/opt/slipway/\(fileName).tar"
         let filter = archive.map { " 'labels.\"\(Self.archiveLabel)\"==\($0)'" } ?? ""
-        // An upload may have been interrupted before somebody else brought the image.
+        // Also remove the file of an interrupted upload, in case the image has arrived by other means since.
         let there = try await login.hosts.run(
             "ctr --namespace k8s.io images ls -q\(filter) | grep -qxF \(name) && rm -f \(path) && \(Self.pin(name)) >/dev/null",
             on: endpoint, timeout: .seconds(60))
@@ -122,7 +124,7 @@ public struct ImageImport: Sendable {
                 + "&& \(Self.pin(name))"
                 + (archive.map { " \(Self.archiveLabel)=\($0)" } ?? ""), on: machine, state: state,
             doing: "importing the image \(name)",
-            // An image of the user's own can have gigabytes: a mebibyte a second is slow for any disk.
+            // A user's image can be gigabytes in size. Allow one second per mebibyte, which any disk manages.
             timeout: .seconds(120 + file.size >> 20))
     }
 }

@@ -1,7 +1,7 @@
 import ClusterModel
 import PKI
 
-/// The cloud's steps for the issuer of a cluster's tokens.
+/// The cloud steps that publish and withdraw a cluster's token issuer.
 struct IssuerSteps {
     let cloud: any Cloud
     let context: StepContext
@@ -9,12 +9,13 @@ struct IssuerSteps {
     func publish(_ secrets: ClusterSecrets) async throws -> StepOutcome {
         let state = await context.state()
         guard let request = IssuerRequest(state.identity, spec: state.desired.spec, keys: try secrets.tokenKeys()) else {
-            throw SlipwayError(.bug, doing: "publishing the issuer of its tokens", cause: "the stored spec names none")
+            throw SlipwayError(.bug, doing: "publishing the issuer of its tokens", cause: "the stored spec has no issuer")
         }
-        // The intent is durable first: a delete finds it also after a kill, and when the spec has changed since.
+        // Record the intent first, so that a delete finds the issuer even after a crash or a spec change.
         let note = state.issuerNote.publishing(request.issuer)
         if note != state.issuers {
-            // Whoever may not look creates nothing, and their delete could never confirm that what is noted is gone.
+            // Fail early without read permission: the caller could create nothing, and a delete could never confirm that the recorded
+            // issuer is gone.
             _ = try await cloud.issuerService?.lack(ofIssuer: request)
             try await context.record(.issuers(note))
         }

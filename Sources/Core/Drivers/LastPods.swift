@@ -1,20 +1,20 @@
 import ClusterModel
 import Foundation
 
-/// Delays the eviction of an application's last pod. If all of its replicas are on one node and it has no budget, a drain would end them
-/// all at once.
+/// Delays the eviction of an application's last pod. If all replicas are on one node and there is no disruption budget, a drain would
+/// terminate them all at once.
 struct LastPods {
-    /// By uid: one pod of each ReplicaSet whose ready pods are all on the node.
+    /// One pod of each ReplicaSet whose ready pods are all on the node, by UID.
     private var held: [String: PodObservation] = [:]
     private let start: Date
     private let timeout: TimeInterval
 
-    /// How long a replacement may take to get a node.
+    /// The timeout for a replacement to be scheduled.
     private static let schedulingTimeout: TimeInterval = 5
 
     /// - Parameters:
-    ///   - moved: the controllers of the node's pods, with their ready pods in the whole cluster.
-    ///   - pods: those on the node.
+    ///   - moved: The controllers of the node's pods, with their ready pods in the whole cluster.
+    ///   - pods: The pods on the node.
     init(moved: [MovedPods], pods: [PodObservation], drainTimeout: Seconds, start: Date) {
         self.start = start
         timeout = min(120, Double(drainTimeout.value) / 2)

@@ -4,7 +4,7 @@ import Foundation
 import Planning
 
 extension MachineDriver {
-    /// Brings the next release while the current one still runs, so that a problem with it costs no downtime.
+    /// Stages the next release while the current one is still running, so that a problem with it causes no downtime.
     func stageBinaries(_ version: KubernetesVersion, on machine: String, state: ClusterState, context: StepContext) async throws
         -> StepOutcome
     {
@@ -24,7 +24,7 @@ extension MachineDriver {
         let present = try await checkedNote(before: binaries, on: machine, state: state)
         let beginsUpgrade = entry?.version.map { $0 != version } == true
         if !beginsUpgrade, present == binaries.note.split(separator: "\n") {
-            // A local machine gets its binaries with its disk, so they have never run.
+            // A local machine's binaries come preinstalled on its disk, so they have never been run.
             if entry?.isNew == true { try await check(version, staged: [], on: machine, state: state) }
             return .unchanged
         }
@@ -33,22 +33,22 @@ extension MachineDriver {
         try await check(version, staged: staged, on: machine, state: state)
         if beginsUpgrade {
             try await login.run(
-                NodeBinaries.retirementScript(for: role), on: machine, state: state, doing: "stopping the earlier release",
+                NodeBinaries.retirementScript(for: role), on: machine, state: state, doing: "stopping the previous release",
                 timeout: .seconds(120))
             try await context.record(.machineUpgrading(name: machine))
         }
         if !staged.isEmpty {
             try await login.run(NodeBinaries.activationScript(for: staged), on: machine, state: state, doing: "replacing the binaries")
         }
-        // Last: it says that all of them are there.
+        // Write the version file last, because it marks the installation as complete.
         try await login.hosts.upload(
             .bytes(Array(binaries.note.utf8)), to: NodePaths.binariesVersion, mode: 0o644, on: login.endpoint(machine, state: state),
             timeout: .seconds(60))
         return .changed
     }
 
-    /// Returns the lines of the machine's note, and refuses a change that its data wouldn't survive. The planner checks the same, but the
-    /// machine may have been stopped or unreachable then.
+    /// Returns the lines of the machine's version file, and refuses a change that its data wouldn't survive. The planner runs the same
+    /// checks, but the machine may have been stopped or unreachable then.
     private func checkedNote(before binaries: NodeBinaries, on machine: String, state: ClusterState) async throws -> [Substring] {
         let lines = try await login.run(
             "cat \(NodePaths.binariesVersion) 2>/dev/null || true", on: machine, state: state, doing: "reading the versions of the binaries"
@@ -60,9 +60,9 @@ extension MachineDriver {
         return lines
     }
 
-    /// Brings the binaries that the machine lacks.
-    /// - Parameter staging: whether they go beside the running ones instead of replacing them.
-    /// - Returns: the binaries that are staged and still have to be moved into place.
+    /// Transfers the binaries that the machine is missing.
+    /// - Parameter staging: Whether to put them next to the running binaries instead of replacing those.
+    /// - Returns: The staged binaries, which still have to be moved into place.
     private func bring(
         _ binaries: NodeBinaries, staging: Bool, to machine: String, state: ClusterState, context: StepContext
     ) async throws -> [NodeBinary] {
@@ -86,7 +86,7 @@ extension MachineDriver {
         return staged
     }
 
-    /// A binary, and where it goes on the machine.
+    /// A binary and its destination on the machine.
     private struct Placement {
         var binary: NodeBinary
         var path: String
@@ -124,7 +124,7 @@ extension MachineDriver {
         throw error
     }
 
-    /// Has the machine fetch what it can. Gives the binaries that have to be brought to it.
+    /// Downloads binaries directly on the machine where possible. Returns those that have to be uploaded.
     private func fetch(
         _ placements: [Placement], there: [String: String], from source: any AssetSource, on machine: String, state: ClusterState,
         context: StepContext
@@ -151,7 +151,7 @@ extension MachineDriver {
             let script = BinaryFetch.script(file.map { ($0.origin, $0.placement.path) })
             let result = try await RunContext.waiting { try await login.hosts.run(script, on: endpoint, timeout: Self.fetchPatience) }
             if result.exitStatus == BinaryFetch.isOutOfReach {
-                // What one upstream's server does not give, the others' may not either: nobody waits for each of them.
+                // If one upstream is unreachable, the others probably are too. Don't wait for each to time out.
                 context.progress("the machine cannot reach \(origin.url): uploading its binaries from this host")
                 return files[index...].joined().map(\.placement) + others
             }
@@ -160,16 +160,16 @@ extension MachineDriver {
                     .failed, at: Address(.host, machine), doing: "fetching \(origin.url)",
                     cause: result.errorText.split(separator: "\n").last.map(String.init)
                         ?? "the command ended with status \(result.exitStatus)",
-                    hint: "run the same again, or use another source with --assets", retry: .transient)
+                    hint: "run the same command again, or use another source with --assets", retry: .transient)
             }
         }
         return others
     }
 
-    /// How long a machine may take to fetch one file.
+    /// The timeout for a machine to download one file.
     private static let fetchPatience: Duration = .seconds(900)
 
-    /// The spec's source, with binaries for the machine's own processors.
+    /// Returns the spec's asset source for the machine's architecture.
     func assets(for machine: String, state: ClusterState) async throws -> any AssetSource {
         var architecture = Architecture.host
         if let cloud, let type = state.machines[machine]?.instanceType { architecture = try await cloud.architecture(of: type) }
@@ -178,7 +178,8 @@ extension MachineDriver {
 
     private func digests(_ paths: [String], on machine: String, state: ClusterState) async throws -> [String: String] {
         let result = try await login.run(
-            FileDigests.script(paths), on: machine, state: state, doing: "reading what is there", timeout: .seconds(120))
+            FileDigests.script(paths), on: machine, state: state, doing: "reading the digests of the installed binaries",
+            timeout: .seconds(120))
         return FileDigests.parse(result.text)
     }
 }

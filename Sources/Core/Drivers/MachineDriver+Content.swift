@@ -5,8 +5,8 @@ import PKI
 import Planning
 
 extension MachineDriver {
-    /// Delivers files, certificates and units in one archive, applies the effects of what changed, and writes last that
-    /// the machine has all of it.
+    /// Delivers files, certificates and units in one archive and applies the changes. Writes the manifest last, to mark the delivery as
+    /// complete.
     func installContent(on machine: String, state: ClusterState, context: StepContext) async throws -> StepOutcome {
         let secrets = try await secretsCache.secrets()
         let input = try NodeContents.input(machine, state: state, secretsVersion: secrets.versionID)
@@ -18,11 +18,11 @@ extension MachineDriver {
             facts.certificatesUntil, authorityUntil: secrets.caExpiry, now: context.run.now())
         if facts.specDigest == content.specDigest, facts.damagedFiles.isEmpty, !isDue, facts.certificatesFrom == nil { return .unchanged }
         let answered = context.run.now()
-        // Nobody may have been able to look at it when this was planned.
+        // Repeat the planner's checks, because the machine may have been unreachable during planning.
         try StepsBack.check(secrets.mark, on: machine, facts, cluster: state.name)
         try StepsBack.checkRelease(of: facts, on: machine)
         try StepsBack.checkIssuers(of: machine, facts, state: state)
-        // A first delivery restarts nothing.
+        // The first delivery restarts nothing.
         if facts.specDigest != nil { try await ControlPlaneTurn(login: login, machine: machine, state: state).begin(context) }
 
         let kept = try await keptCertificates(
@@ -34,7 +34,7 @@ extension MachineDriver {
         let missing = content.certificates.filter { !keptNames.contains($0.name) }
         if !missing.isEmpty || facts.certificatesFrom != nil {
             let doing = "issuing its certificates"
-            // A machine that is ahead accepts them, and its clock must not keep it from being repaired.
+            // A machine whose clock is ahead accepts the certificates, so that must not block its repair.
             if let time = facts.time, Double(time) < answered.timeIntervalSince1970 {
                 try ClockCheck.requireAgreement(with: machine, facts, asked: (asked, answered), doing: doing)
             }
@@ -45,7 +45,7 @@ extension MachineDriver {
             }
         }
         for certificate in missing {
-            // A cluster that nobody updates has to live on, and nothing on a machine could sign what all of it needs.
+            // Certificates that can't renew themselves are long-lived, because the cluster must keep working even if it is never updated.
             let lifetime = certificate.renewsItself ? CertificateAuthority.leafLifetime : CertificateAuthority.lifetime
             let created = try secrets.issue(certificate.request, now: context.run.now(), lifetime: lifetime)
             if !certificate.renewsItself { expiries.append(created.notAfter) }
@@ -67,14 +67,14 @@ extension MachineDriver {
             NodeDelivery.script(), on: machine, state: state, doing: "delivering its content", input: archive, timeout: .seconds(120))
         let changed = NodeDelivery.changedFiles(in: delivered.text)
         var effects = content.effects(ofChanged: changed)
-        // Nothing runs on a new machine, and asking systemd about each unit would delay its start by seconds.
+        // Nothing is running on a new machine, and querying systemd for each unit would delay its start by seconds.
         if facts.specDigest == nil, facts.services.values.allSatisfy({ $0 == "inactive" }) { (effects.restart, effects.reload) = ([], []) }
         if let endpoint = try await endpointToLeave(restarting: effects.restart, on: machine, facts: facts, state: state) {
             try await outside(endpoint, machine: machine, state: state, context: context) {
                 try await execute(effects, on: machine, state: state, context: context)
             }
         } else {
-            // The plan starts etcd after this step. Until then an API server that runs cannot get healthy.
+            // The plan starts etcd after this step, and a running API server can't become healthy until then.
             let lacksEtcd: Bool = ["inactive", "failed"].contains(facts.services[.etcd] ?? "")
             let hasAPIServer: Bool = ["active", "activating"].contains(facts.services[.apiserver] ?? "")
             try await execute(effects, waits: !(lacksEtcd && hasAPIServer), on: machine, state: state, context: context)
@@ -84,11 +84,11 @@ extension MachineDriver {
             secrets: secrets.mark)
         try await login.run(
             manifest.finishScript, on: machine, state: state,
-            doing: "noting what was delivered")
+            doing: "recording the delivered files")
         return .changed
     }
 
-    /// Restarts only what runs.
+    /// Applies the effects of changed files. Only running services are restarted.
     private func execute(
         _ effects: ContentEffects, waits: Bool = true, on machine: String, state: ClusterState, context: StepContext
     ) async throws {
@@ -96,7 +96,7 @@ extension MachineDriver {
         var lines: [String] = ["set -eu"] + effects.removals
         if effects.reloadsUnits { lines.append("systemctl daemon-reload") }
         for service in effects.reload { lines.append("systemctl try-reload-or-restart \(service.unit)") }
-        // All at once, and systemd keeps their order: an API server ends only when those that watch it do.
+        // Restart them together and let systemd order them: an API server doesn't stop until the clients that watch it do.
         if !effects.restart.isEmpty { lines.append("\(restart) \(effects.restart.map(\.unit).joined(separator: " "))") }
         for unit in effects.starts { lines.append("systemctl restart \(unit)") }
         guard lines.count > 1 else { return }
@@ -104,11 +104,11 @@ extension MachineDriver {
         try await login.run(
             lines.joined(separator: "\n"), on: machine, state: state, doing: "applying what changed", timeout: .seconds(300))
         guard waits, !effects.restart.isEmpty else { return }
-        // Whoever waits for this machine's turn to be over relies on it.
+        // The next machine's change relies on this one being healthy.
         try await serviceStart.waitUntilHealthy(effects.restart, running: true, on: machine, state: state, context: context)
     }
 
-    /// Those certificates of the machine that still serve: they are not issued again, so nothing that uses them restarts.
+    /// Returns the machine's certificates that are still usable. Keeping them avoids restarting the services that use them.
     private func keptCertificates(
         _ content: NodeContent, facts: HostFacts, secrets: ClusterSecrets, on machine: String, state: ClusterState, context: StepContext
     ) async throws -> [PresentCertificate] {
@@ -125,7 +125,7 @@ extension MachineDriver {
     }
 }
 
-/// Decides whether a certificate that a machine has still serves.
+/// Decides whether a machine's existing certificate can be kept.
 enum CertificateReuse {
     static func serves(_ pem: String, for request: CertificateRequest, secrets: ClusterSecrets, now: Date) -> Bool {
         guard let notAfter = try? CertificateDates.notAfter(pem: pem) else { return false }

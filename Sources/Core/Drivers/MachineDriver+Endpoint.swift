@@ -1,9 +1,10 @@
 import Bootstrap
 import ClusterModel
 
-/// A control plane node leaves the API's endpoint before its API server stops: a load balancer only notices when requests fail.
+/// Removes a control plane node from the API endpoint before its API server stops. Otherwise the load balancer only notices when requests
+/// fail.
 extension MachineDriver {
-    /// Returns when nobody is led to the machine any more.
+    /// Deregisters the machine and waits until no traffic is routed to it.
     func leave(_ endpoint: any LoadBalancerService, machine: String, state: ClusterState, context: StepContext) async throws {
         context.progress("leaving the API's endpoint")
         try await endpoint.leaveEndpoint(state.identity, machine: machine)
@@ -12,12 +13,12 @@ extension MachineDriver {
         try await wait.untilGone(machine, state: state, context: context)
     }
 
-    /// The endpoint that the machine has to leave while these services restart. Nil where that would spare nobody a failure: the API
-    /// goes on, or does not run here, or no other machine could take the requests.
+    /// Returns the endpoint that the machine must leave while these services restart. Returns nil if leaving wouldn't prevent failed
+    /// requests: the API is unaffected or isn't running here, or no other machine could take over.
     func endpointToLeave(
         restarting services: [NodeService], on machine: String, facts: HostFacts, state: ClusterState
     ) async throws -> (any LoadBalancerService)? {
-        // An API server talks to the etcd of its own machine alone.
+        // An API server only uses the etcd member on its own machine.
         let serving: [NodeService] = [.etcd, .apiserver]
         guard let endpoint, services.contains(where: { serving.contains($0) }),
             serving.allSatisfy({ facts.services[$0] == "active" })
@@ -27,38 +28,38 @@ extension MachineDriver {
             do {
                 if try await endpoint.endpointRoutes(state.identity, to: other) { return endpoint }
             } catch let error as SlipwayError where error.code == .notFound {
-                // Its cloud has lost it.
+                // The cloud no longer has this machine.
                 continue
             }
         }
         return nil
     }
 
-    /// Does `restart` while nobody is led to the machine, and returns when the endpoint routes to it again. After a kill in between, the
-    /// next plan sees that the endpoint lacks the machine.
+    /// Runs `restart` with the machine deregistered, then waits until the endpoint routes to it again. After a crash in between, the next
+    /// plan sees that the machine is missing from the endpoint.
     func outside(
         _ endpoint: any LoadBalancerService, machine: String, state: ClusterState, context: StepContext, restart: () async throws -> Void
     ) async throws {
         do {
             try await leave(endpoint, machine: machine, state: state, context: context)
-            // That may have taken minutes.
+            // Check again, because deregistering can take minutes.
             try await ControlPlaneTurn(login: login, machine: machine, state: state).begin(context)
             try await restart()
             try await waitForReadiness(of: machine, state: state, context: context)
             try await serviceStart.join(endpoint, machine: machine, state: state, context: context)
         } catch {
-            // The others may need it. If it is broken, the endpoint finds that out by itself.
+            // Rejoin, because the endpoint may need this machine. Its health checks will notice if the machine is broken.
             let joined: Void? = try? await endpoint.joinEndpoint(state.identity, machine: machine)
             guard joined == nil, var failure = error as? SlipwayError, failure.retry == .transient else { throw error }
-            // Another try of the step may see no reason to leave, and so none to join. The next machine would then leave, too.
+            // A retry might see no reason to leave, and so never rejoin. The next machine would then leave as well.
             failure.retry = .permanent
             failure.hint = "the machine may still be outside of the API's endpoint: run the same command again"
             throw failure
         }
     }
 
-    /// An endpoint only sees the open port, and an API server refuses everybody until it has read the roles. One that does not get ready
-    /// stops nothing: it may lack what the rest of the plan brings.
+    /// Waits until the API server is ready. The endpoint only checks the port, but an API server rejects all requests until it has loaded
+    /// the roles. A timeout is not an error, because the rest of the plan may fix the cause.
     private func waitForReadiness(of machine: String, state: ClusterState, context: StepContext) async throws {
         let host = try await login.endpoint(machine, state: state)
         let lines = ProgressOnChange(context.progress)

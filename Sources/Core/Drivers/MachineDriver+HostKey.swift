@@ -2,31 +2,30 @@ import Bootstrap
 import ClusterModel
 import PKI
 
-/// On a cloud where others can read what a machine is made with, the host key among it is good for one thing: to know the
-/// machine by at the first login. There it gets a key of its own, and the first one is good for nothing any more.
+/// Replaces the initial host key on clouds where others can read a machine's launch data. That key only authenticates the first login,
+/// during which the machine generates its own.
 extension MachineDriver {
-    /// How long the first boot may take to end, once it lets anybody in.
+    /// The timeout for the first boot to finish once SSH is up.
     private static let firstBootPatience: Duration = .seconds(900)
-    /// How long sshd may take to serve another key.
+    /// The timeout for sshd to serve the new key.
     private static let reloadPatience: Duration = .seconds(60)
 
-    /// Whether it is still known by the key that it was made with.
+    /// Returns whether the pinned key is still the one that the machine was created with.
     func needsOwnHostKey(_ machine: String, state: ClusterState) async throws -> Bool {
         guard cloud?.hostKeysAreSeeds == true, let known = state.machines[machine]?.hostKeyFingerprint else { return false }
         return known == (try await secretsCache.secrets().hostKey(for: machine).fingerprint)
     }
 
-    /// Makes the key, notes it, activates it, proves it, and only then knows the machine by it alone. Interrupted anywhere and run
-    /// again it comes to the same end.
+    /// Generates, records, activates and verifies a new key, and only then pins it. Safe to rerun after an interruption at any point.
     func giveOwnHostKey(_ machine: String, context: StepContext) async throws {
         guard let cloud else { return }
-        context.progress("giving it a host key of its own")
+        context.progress("replacing its initial host key")
         var key = await context.state().machines[machine]?.hostKey
         if key == nil { key = try await stageHostKey(machine, context: context) }
         guard var key else { return }
         var result = try await activate(key, on: machine, context: context)
         if result.exitStatus == HostKeyRenewal.isMissing {
-            // As when its disk was lost before the key was on it.
+            // The staged key can be missing if the machine lost its disk before the key was written.
             key = try await stageHostKey(machine, context: context)
             result = try await activate(key, on: machine, context: context)
         }
@@ -37,25 +36,25 @@ extension MachineDriver {
         }
         let state = await context.state()
         let fingerprint = try await prove(key, on: machine, state: state, context: context)
-        // The tag first: a state that is rebuilt from it then still knows the machine.
+        // Update the tag first, so that a state rebuilt from tags still has the right key.
         try await cloud.tagMachine(state.identity, name: machine, tags: [Tag.hostKey: fingerprint])
         try await context.record(.hostKeyPinned(name: machine, fingerprint: fingerprint))
     }
 
-    /// A state that was rebuilt from tags knows the fingerprint of its key and not the key itself.
+    /// Records the machine's host key if the state only has its fingerprint, as after a rebuild from tags.
     func noteOwnHostKey(_ machine: String, context: StepContext) async throws {
         let state = await context.state()
         guard cloud?.hostKeysAreSeeds == true, let entry = state.machines[machine], entry.hostKey == nil else { return }
         let said = try await login.run(HostKeyRenewal.readScript, on: machine, state: state, doing: "reading its host key")
         guard let key = HostKeyRenewal.key(in: said.text), HostKeyRenewal.fingerprint(of: key) == entry.hostKeyFingerprint else {
-            throw failure(machine, doing: "reading its host key", "the one that it says it has is not the one that it is known by")
+            throw failure(machine, doing: "reading its host key", "the key that the machine reports does not match the pinned fingerprint")
         }
         try await context.record(.hostKeyStaged(name: machine, key: key))
     }
 
     private func stageHostKey(_ machine: String, context: StepContext) async throws -> String {
         let state = await context.state()
-        // It waits for the end of the first boot before it makes anything.
+        // The script waits for the first boot to finish before it generates the key.
         let result = try await RunContext.waiting {
             try await login.run(
                 HostKeyRenewal.stageScript(), on: machine, state: state, doing: "creating its host key", timeout: Self.firstBootPatience)
@@ -67,17 +66,17 @@ extension MachineDriver {
         return key
     }
 
-    /// Both keys are accepted: what an earlier run did is not known.
+    /// Activates the key over a connection that accepts both keys, because an earlier run may have switched already.
     private func activate(_ key: String, on machine: String, context: StepContext) async throws -> HostResult {
         let endpoint = try await login.endpoint(machine, state: await context.state())
         return try await login.hosts.run(HostKeyRenewal.activateScript(key), on: endpoint, timeout: .seconds(120))
     }
 
-    /// Over a connection that accepts the new key alone.
-    /// - Returns: its fingerprint.
+    /// Verifies the new key over a connection that accepts no other.
+    /// - Returns: The key's fingerprint.
     private func prove(_ key: String, on machine: String, state: ClusterState, context: StepContext) async throws -> String {
         guard let fingerprint = HostKeyRenewal.fingerprint(of: key) else {
-            throw SlipwayError(.bug, at: Address(.host, machine), doing: "proving its host key", cause: "'\(key)' is not valid")
+            throw SlipwayError(.bug, at: Address(.host, machine), doing: "verifying its host key", cause: "'\(key)' is not valid")
         }
         var endpoint = try await login.endpoint(machine, state: state)
         endpoint.acceptedFingerprints = [fingerprint]
@@ -88,19 +87,19 @@ extension MachineDriver {
             do {
                 return try await login.hosts.run(HostKeyRenewal.proofScript(), on: endpoint, timeout: .seconds(20))
             } catch let error as SlipwayError where error.code == .refused {
-                // The old one is served until sshd has read its configuration again.
+                // sshd serves the old key until it has reloaded its configuration.
                 lines.say(error.cause)
                 return nil
             }
         }
         guard let result else {
             throw failure(
-                machine, doing: "proving its host key",
+                machine, doing: "verifying its host key",
                 "the machine did not serve the new key within \(Self.reloadPatience)" + (lines.last.map { ": \($0)" } ?? ""))
         }
         guard result.exitStatus == 0, HostKeyRenewal.key(in: result.text) == key else {
             throw failure(
-                machine, doing: "proving its host key", "the new one is not its only one",
+                machine, doing: "verifying its host key", "the new key is not the machine's only host key",
                 log: result.errorText.split(separator: "\n").suffix(5).map(String.init))
         }
         return fingerprint

@@ -2,12 +2,12 @@ import Bootstrap
 import ClusterModel
 
 extension MachineDriver {
-    /// For the whole installation, pauses between its tries included.
+    /// The timeout for the whole installation, including pauses between retries.
     private static let installPatience: Duration = .seconds(900)
 
-    /// Has the machine install what the check found missing, where it has the means: at its first boot an archive may have been
-    /// out of reach.
-    /// - Throws: `.failed`, naming what is missing all the same.
+    /// Installs the packages that the check found missing, if the machine has an installer. The package repository may have been
+    /// unreachable during the first boot.
+    /// - Throws: `.failed` with the programs that are still missing.
     func installMissing(_ checked: HostResult, check: String, on machine: String, context: StepContext) async throws {
         var checked = checked
         var log: [String] = []
@@ -24,10 +24,10 @@ extension MachineDriver {
         guard checked.exitStatus != 0 else { return }
         let missing = RequiredTools.missing(in: checked.text).map { "\($0.program) (package \($0.package))" }
         throw SlipwayError(
-            .failed, doing: "checking what the machine's system has",
+            .failed, doing: "checking for required programs",
             cause: missing.isEmpty ? "the check ended with status \(checked.exitStatus)" : "missing: \(missing.joined(separator: ", "))",
             hint: log.isEmpty
-                ? "use an image that has them" : "let the machine reach its archive of packages, or use an image that has them",
+                ? "use an image that has them" : "let the machine reach its package repository, or use an image that has them",
             log: log)
     }
 }

@@ -2,7 +2,7 @@ public import Bootstrap
 public import ClusterModel
 import Foundation
 
-/// Applies what is done on machines over SSH.
+/// Performs the steps that run on machines over SSH.
 public struct MachineDriver: Driver {
     let login: MachineLogin
     let assets: @Sendable (String, Architecture) throws -> any AssetSource
@@ -13,18 +13,18 @@ public struct MachineDriver: Driver {
     /// The load balancer in front of the API servers, if there is one.
     var endpoint: (any LoadBalancerService)? { sharesAPIAddress ? nil : cloud?.loadBalancerService }
     let digests: NodeDigests
-    /// Knows sooner than a login's patience that a machine will never answer.
+    /// Detects that a machine has died before the login times out.
     private let watch: BootWatch?
 
-    /// How long a machine may take from its start to its first login.
+    /// Returns the timeout from a machine's start to its first login.
     static func bootPatience(_ instanceType: String?) -> Duration { .seconds(instanceType?.contains("metal") == true ? 1200 : 180) }
-    /// How long a file of so many bytes may take to a machine.
+    /// Returns the timeout for uploading a file of `size` bytes.
     static func uploadPatience(_ size: Int) -> Duration { .seconds(120) + SlowLine.time(for: size) }
 
     /// - Parameters:
-    ///   - cloud: of the machines; nil for one that has no endpoint, keeps host keys to itself and is never asked.
-    ///   - watchesBoots: whether it is asked about machines that do not answer.
-    ///   - digests: those that are known already.
+    ///   - cloud: The machines' cloud. Nil acts like a cloud that has no endpoint, keeps host keys private and is never queried.
+    ///   - watchesBoots: Whether to query the cloud about unreachable machines.
+    ///   - digests: The cache of content digests.
     public init(
         login: MachineLogin, assets: @escaping @Sendable (String, Architecture) throws -> any AssetSource, secretsCache: SecretsCache,
         cloud: (any Cloud)? = nil,
@@ -35,7 +35,7 @@ public struct MachineDriver: Driver {
         self.secretsCache = secretsCache
         self.cloud = cloud
         self.digests = digests
-        // A host has nobody to tell of it but itself.
+        // No cloud API reports the status of an existing host.
         watch = watchesBoots && cloud?.provider.traits.borrowsHosts != true ? cloud.map { BootWatch($0) } : nil
     }
 
@@ -58,17 +58,17 @@ public struct MachineDriver: Driver {
         }
     }
 
-    /// Brings images to the machines that it works on.
+    /// The image importer for this driver's machines.
     public var images: ImageImport {
         ImageImport(login: login, reachesOutside: reachesOutside, assets: { try await assets(for: $0, state: $1) })
     }
 
-    /// Whether machines can fetch what they need.
+    /// Whether machines can download from the internet.
     var reachesOutside: Bool { cloud?.provider.traits.alwaysHasEgress == true }
 
     var serviceStart: ServiceStart { ServiceStart(login: login, images: images, sharesAPIAddress: sharesAPIAddress, endpoint: endpoint) }
 
-    /// - Parameter turn: asks the others first, where they have to go on without it.
+    /// - Parameter turn: Checks first that the other nodes can carry on without this one.
     private func stopServices(
         _ services: [NodeService], on machine: String, _ turn: ControlPlaneTurn?, state: ClusterState, context: StepContext
     ) async throws -> StepOutcome {
@@ -76,14 +76,14 @@ public struct MachineDriver: Driver {
         try await turn?.checkRest()
         if !sharesAPIAddress, services.contains(.apiAddress) {
             services.removeAll { $0 == .apiAddress }
-            // First of all: nobody is to be led to what has stopped.
+            // Deregister first, so that no traffic reaches a stopped service.
             if let endpoint { try await leave(endpoint, machine: machine, state: state, context: context) }
-            // That may have taken minutes.
+            // Check again, because deregistering can take minutes.
             if !services.isEmpty { try await turn?.checkRest() }
         }
         guard !services.isEmpty else { return .changed }
         let units = services.map(\.unit).joined(separator: " ")
-        // One that has failed before would else count as sick and not as stopped.
+        // Without the reset, a unit that failed earlier would count as unhealthy instead of stopped.
         try await login.run(
             "systemctl stop \(units) && { systemctl reset-failed \(units) 2>/dev/null || true; }", on: machine, state: state,
             doing: "stopping \(units)", timeout: .seconds(120))
@@ -94,12 +94,12 @@ public struct MachineDriver: Driver {
 
     private func connect(_ machine: String, state: ClusterState, context: StepContext) async throws -> StepOutcome {
         let role = state.machines[machine]?.role ?? .worker
-        // Nothing runs on a bastion that the system does not bring.
+        // A bastion needs no programs beyond the base system.
         let version = state.machines[machine]?.version ?? state.desired.spec.kubernetesVersion
         let check = role.isOfNodes ? RequiredTools.check(for: role, version: version, sharesAPIAddress: sharesAPIAddress) : "true"
         let result: HostResult
         if try await needsOwnHostKey(machine, state: state) {
-            // Programs may come with the end of the first boot, which the new key waits for.
+            // Check for programs afterwards: the first boot may still install some, and the new key waits for it to finish.
             _ = try await firstLogin("true", on: machine, state: state, context: context)
             try await giveOwnHostKey(machine, context: context)
             let endpoint = try await login.endpoint(machine, state: await context.state())
@@ -112,14 +112,14 @@ public struct MachineDriver: Driver {
         return .changed
     }
 
-    /// Runs the script as soon as the machine lets us in.
+    /// Runs the script as soon as the machine accepts a login.
     private func firstLogin(
         _ script: String, on machine: String, state: ClusterState, context: StepContext
     ) async throws -> HostResult {
         let endpoint = try await login.endpoint(machine, state: state)
         let lines = ProgressOnChange(context.progress)
         let patience = MachineDriver.bootPatience(state.machines[machine]?.instanceType)
-        // That it runs now is worth knowing when it does not any more.
+        // Record that the machine is running now, so that a later stop is recognized quickly.
         _ = try await RunContext.waiting { await hasEnded(machine, state: state, context: context) }
         let result = try await context.run.poll(
             every: .milliseconds(200), for: patience,
@@ -127,7 +127,7 @@ public struct MachineDriver: Driver {
                 lines.say(error.cause)
                 guard await hasEnded(machine, state: state, context: context) else { return }
                 throw SlipwayError(
-                    .failed, doing: "logging in", cause: "the machine ended before anybody could log in",
+                    .failed, doing: "logging in", cause: "the machine stopped before Slipway could log in",
                     hint: "fix the problem in its console log, then run the same command again to start the machine",
                     log: await watch?.lastWords(machine, of: state.identity) ?? [])
             }
@@ -137,13 +137,14 @@ public struct MachineDriver: Driver {
         guard let result else {
             throw SlipwayError(
                 .unreachable, doing: "logging in", cause: "no login at \(endpoint.address) within \(patience)",
-                hint: "does the machine run? slipway get machines \(state.name)",
+                hint: "is the machine running? slipway get machines \(state.name)",
                 log: await watch?.lastWords(machine, of: state.identity) ?? [])
         }
         return result
     }
 
-    /// By its cloud's word. A login takes its time to fail: a suspicion is not left until the next one.
+    /// Returns whether the cloud reports the machine as down. Confirms a first report right away, because the next login takes a long time
+    /// to fail.
     private func hasEnded(_ machine: String, state: ClusterState, context: StepContext) async -> Bool {
         guard let watch else { return false }
         if await watch.hasEnded(machine, of: state.identity, now: context.run.now()) { return true }

@@ -2,11 +2,11 @@ import Bootstrap
 public import ClusterModel
 import PKI
 
-/// Logs in to the cluster's machines: finds address, pinned host key and identity in state and secrets.
+/// Logs in to the cluster's machines, using the address, pinned host key and identity from the state and secrets.
 public struct MachineLogin: Sendable {
     let hosts: any HostAccess
     let secretsCache: SecretsCache
-    /// Whether this process is in the cluster's network. Firewalls do not let it in at the machines' addresses outside.
+    /// Whether this process runs inside the cluster's network, where firewalls block the machines' external addresses.
     private let isInside: Bool
 
     public init(hosts: any HostAccess, secretsCache: SecretsCache, isInside: Bool = false) {
@@ -15,12 +15,12 @@ public struct MachineLogin: Sendable {
         self.secretsCache = secretsCache
     }
 
-    /// - Throws: `.failed` for a machine that the state does not know or that has no address yet.
+    /// - Throws: `.notFound` if the machine isn't in the state or has no address yet.
     public func endpoint(_ machine: String, state: ClusterState) async throws -> HostEndpoint {
         guard let entry = state.machines[machine], let address = entry.loginAddress, entry.hostKeyFingerprint != nil || entry.host != nil
         else {
             throw SlipwayError(
-                .notFound, at: Address(.machine, machine), doing: "logging in", cause: "the state knows no address of it",
+                .notFound, at: Address(.machine, machine), doing: "logging in", cause: "the state has no address for it",
                 hint: "list the machines: slipway get machines \(state.name)")
         }
         let identity = try await secretsCache.secrets().sshKey.privateKeyFile
@@ -35,10 +35,11 @@ public struct MachineLogin: Sendable {
         return endpoint
     }
 
-    /// Nil from outside, and for a host: its line in the spec says how it is reached.
+    /// Returns the private address to use from inside the network. Returns nil from outside, and for a host, whose address comes from the
+    /// spec.
     func insideAddress(of machine: MachineEntry) -> IPv4Address? { isInside && machine.host == nil ? machine.address : nil }
 
-    /// Runs a script and takes any status but zero for a failure.
+    /// Runs a script and throws on a nonzero exit status.
     @discardableResult
     func run(
         _ script: String, on machine: String, state: ClusterState, doing: String, input: [UInt8] = [],
@@ -49,12 +50,12 @@ public struct MachineLogin: Sendable {
             let said = (result.errorText + result.text).split(separator: "\n").suffix(15).map(String.init)
             throw SlipwayError(
                 .failed, at: Address(.host, machine), doing: doing, cause: "the command ended with status \(result.exitStatus)",
-                hint: "log in and look: slipway ssh \(state.name) \(machine)", log: said)
+                hint: "log in to investigate: slipway ssh \(state.name) \(machine)", log: said)
         }
         return result
     }
 
-    /// The last lines of a unit's log; empty when they cannot be had.
+    /// Returns the last lines of a unit's log, or an empty array if it is unavailable.
     func unitLog(_ service: NodeService, on machine: String?, state: ClusterState, lines: Int = 15) async -> [String] {
         guard let machine, let endpoint = try? await endpoint(machine, state: state) else { return [] }
         let script = UnitLog.script(for: service, lines: lines)
@@ -62,15 +63,15 @@ public struct MachineLogin: Sendable {
         return result?.text.split(separator: "\n").map(String.init) ?? []
     }
 
-    /// A cloud's routes may come late.
+    /// The timeout for a cloud route to take effect.
     private static let routePatience: Duration = .seconds(60)
 
-    /// Waits until packets from a control plane node to the machine's pods arrive: its pod bridge answers.
+    /// Waits until a control plane node can ping the machine's pod bridge.
     func waitUntilReachable(_ machine: String, podCIDR: IPv4CIDR, state: ClusterState, context: StepContext) async throws {
         guard let bridge = podCIDR.address(at: 1) else { return }
         let controlPlane = state.machines.controlPlane.map(\.name)
-        // Another control plane node than the machine itself, and the next one when that one cannot be asked. After a restore all others
-        // may be gone before the state says so: then it is asked itself, as where there is only one.
+        // Try the other control plane nodes in turn, then the machine itself: it may be the only one, or after a restore the others may be
+        // gone but still in the state.
         let observers = controlPlane.filter { $0 != machine } + controlPlane.filter { $0 == machine }
         let lines = ProgressOnChange(context.progress)
         let isReached = try await context.run.poll(every: .milliseconds(500), for: Self.routePatience) { () async throws -> Bool? in

@@ -1,7 +1,7 @@
 import Bootstrap
 import ClusterModel
 
-/// What `Bootstrap` renders, for the machines and the cluster that a state describes.
+/// Derives `Bootstrap`'s node content input and cluster manifests from a state.
 enum NodeContents {
     /// - Throws: `.failed` while the machine or the network does not exist.
     static func input(_ machine: String, state: ClusterState, secretsVersion: String) throws -> NodeContentInput {
@@ -13,7 +13,7 @@ enum NodeContents {
                 cause: "the machine or its network has not been created yet")
         }
         var late = LateValues(address: address, providerID: providerID, network: network)
-        // People reach the API of a host where they log in to it.
+        // Users reach a host's API at its login address.
         if entry.host != nil { late.accessAddress = entry.accessAddress?.description }
         var input = try NodeContentInput(
             cluster: state.identity, spec: state.desired.spec, machine: entry.design, secretsVersion: secretsVersion, late: late

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Strategic merge patches that bring a node to its design. Nil when there is nothing to change.
+/// Strategic merge patches for nodes. Each function returns nil if there is nothing to change.
 enum NodePatch {
     static func design(_ design: NodeDesign, on node: NodeObservation) -> JSONValue? {
         var metadata: [String: JSONValue] = [:]
@@ -21,17 +21,17 @@ enum NodePatch {
         missing += (design.kept?.taints ?? []).filter { kept in !(design.taints + node.taints).contains { $0.isSame(as: kept) } }
         let left = design.leftTaints(on: node)
         if !missing.isEmpty || !left.isEmpty {
-            // One that is wanted takes the place of the one that has its key and effect.
+            // A desired taint replaces the one with the same key and effect.
             spec["taints"] = taints(
                 node.taints.filter { taint in !left.contains(taint) && !missing.contains { $0.isSame(as: taint) } } + missing)
         }
         return patch(node, metadata: metadata, spec: spec)
     }
 
-    /// For pods to come: without the startup taint, and without what a roll that was cut off may have left.
+    /// Opens the node to pods by removing the startup taint and anything left by an interrupted rolling update.
     static func open(_ node: NodeObservation) -> JSONValue? { freed(node, of: [NodeDesign.startupTaint, NodeDesign.leavingTaint]) }
 
-    /// - Parameter moved: a note of the pods that its drain waits for. Who finds the taint on a node that stays takes both off.
+    /// - Parameter moved: The annotation value that lists the pods to wait for. It is removed with the taint if the node stays.
     static func leaving(_ node: NodeObservation, moved: String? = nil) -> JSONValue? {
         var metadata: [String: JSONValue] = [:]
         var spec: [String: JSONValue] = [:]
@@ -44,15 +44,15 @@ enum NodePatch {
         return patch(node, metadata: metadata, spec: spec)
     }
 
-    /// Sets or removes the note of the pods that are waited for after a change in place.
+    /// Sets or removes the annotation that lists the pods to wait for after an in-place change.
     static func returning(_ node: NodeObservation, pods note: String?) -> JSONValue? {
         guard node.annotations[MovedPods.returningAnnotation] != note else { return nil }
         return patch(
             node, metadata: ["annotations": .object([MovedPods.returningAnnotation: note.map { .string($0) } ?? .null])], spec: [:])
     }
 
-    /// A node that takes no pods anyway stays so: whoever cordoned it takes that back.
-    /// - Parameter isUnbalanced: whether load balancers are to lead to others from now on.
+    /// Cordons the node. An existing cordon isn't marked as Slipway's, so that Slipway never lifts it.
+    /// - Parameter isUnbalanced: Whether to also exclude the node from load balancers.
     static func cordoned(_ node: NodeObservation, run: String, isUnbalanced: Bool) -> JSONValue? {
         var metadata: [String: JSONValue] = [:]
         var spec: [String: JSONValue] = [:]
@@ -66,10 +66,10 @@ enum NodePatch {
         return patch(node, metadata: metadata, spec: spec)
     }
 
-    /// Takes back what a roll did, and nothing else.
+    /// Undoes only the changes that a rolling update made.
     static func released(_ node: NodeObservation) -> JSONValue? { freed(node, of: [NodeDesign.leavingTaint]) }
 
-    /// Takes Slipway's own cordon, these taints, and what kept load balancers off, away.
+    /// Removes Slipway's own cordon, the given taints and the load balancer exclusion.
     private static func freed(_ node: NodeObservation, of unwanted: [Taint]) -> JSONValue? {
         var metadata: [String: JSONValue] = [:]
         var spec: [String: JSONValue] = [:]
@@ -85,7 +85,7 @@ enum NodePatch {
     private static func patch(_ node: NodeObservation, metadata: [String: JSONValue], spec: [String: JSONValue]) -> JSONValue? {
         guard !metadata.isEmpty || !spec.isEmpty else { return nil }
         var metadata = metadata
-        // A list of taints is replaced whole: only on top of exactly what was read.
+        // The taint list is replaced as a whole, so the patch must only apply to the version that was read.
         if let version = node.resourceVersion { metadata["resourceVersion"] = .string(version) }
         var object: [String: JSONValue] = ["metadata": .object(metadata)]
         if !spec.isEmpty { object["spec"] = .object(spec) }

@@ -1,16 +1,15 @@
 import ClusterModel
 
-/// What a run knows about all nodes. It lists them once and then reads only their changes, so that the cost of a cordon doesn't grow
-/// with the cluster.
+/// A run's cache of all nodes. Lists them once and then reads only changes, so that the cost of a cordon doesn't grow with the cluster.
 actor NodeWatch {
     private var version: String?
-    /// By pool, the nodes that take pods.
+    /// The nodes that accept pods, by pool.
     private var available: [String: Set<String>] = [:]
     /// Ready nodes that load balancers may route to.
     private var balanced: Set<String> = []
     /// Nodes that this run has cordoned. A watch may lag behind the run's own changes.
     private var cordoned: Set<String> = []
-    /// Nodes that are back from a change in place, and whose evicted pods haven't been waited for.
+    /// Nodes that are back from an in-place change and whose evicted pods haven't been waited for.
     private(set) var returned: Set<String> = []
 
     /// Calls must not overlap.
@@ -34,7 +33,7 @@ actor NodeWatch {
         }
     }
 
-    /// How many other nodes of the pool take pods. Nil if this node takes none itself, so that nothing is lost with it.
+    /// Returns how many other nodes of the pool accept pods, or nil if this node accepts none, so that removing it costs no capacity.
     func availableNodes(in pool: String, besides name: String) -> Int? {
         guard let nodes = available[pool], nodes.contains(name), !cordoned.contains(name) else { return nil }
         return nodes.count - 1 - cordoned.count(where: nodes.contains)

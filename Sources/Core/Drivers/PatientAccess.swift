@@ -1,7 +1,7 @@
 import Addons
 import ClusterModel
 
-/// An add-on takes dozens of calls: one that fails for a moment is asked again, or on a bad day the step would begin again each time.
+/// Retries API calls that fail transiently. An add-on takes dozens of calls, so retrying only the whole step might never succeed.
 struct PatientAccess {
     let access: any ClusterAccess
     let run: RunContext

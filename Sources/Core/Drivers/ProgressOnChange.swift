@@ -1,11 +1,11 @@
 import Synchronization
 
-/// Passes on a line only when it differs from the one before, so that a poll does not repeat itself.
+/// Reports a progress line only if it differs from the previous one, so that polling doesn't repeat it.
 final class ProgressOnChange: Sendable {
     private let line = Mutex<String?>(nil)
     private let sink: @Sendable (String) -> Void
 
-    /// The last line; nil before there is one.
+    /// The most recent line, if any.
     var last: String? { line.withLock { $0 } }
 
     init(_ sink: @escaping @Sendable (String) -> Void) { self.sink = sink }

@@ -1,12 +1,12 @@
 public import ClusterModel
 
-/// Applies what concerns Slipway's own records: secrets, marks, the end of a cluster's state.
+/// Performs the steps that change Slipway's own records: secrets, marks and the removal of a cluster's state.
 public struct RecordDriver: Driver {
     private let cloud: any Cloud
     private let secretsCache: SecretsCache
     private let forget: @Sendable () async throws -> Void
 
-    /// `forget` removes state and secrets of the cluster from the store.
+    /// - Parameter forget: Removes the cluster's state and secrets from the store.
     public init(cloud: any Cloud, secretsCache: SecretsCache, forget: @escaping @Sendable () async throws -> Void) {
         self.cloud = cloud
         self.secretsCache = secretsCache
@@ -22,7 +22,7 @@ public struct RecordDriver: Driver {
         case .markEtcd(let mark):
             try refuseStepBack(from: state.etcd, to: mark)
             if state.etcd != mark { try await context.record(.etcd(mark)) }
-            // On the network too, so that the mark outlives a lost state.
+            // Also tag the network, so that the mark survives a lost state.
             if let tag = mark.tag { try await cloud.tagNetwork(state.identity, tags: [Tag.etcdMark: tag]) }
             return .changed
         case .useIssuer(let url):
@@ -37,11 +37,12 @@ public struct RecordDriver: Driver {
         }
     }
 
-    /// The state ignores a mark that is behind its own; the network's tag would take it, and allow a second formation.
+    /// Throws if the mark would move backwards. The state ignores such a mark, but the network's tag would accept it and allow etcd to be
+    /// formed again.
     private func refuseStepBack(from current: EtcdMark, to mark: EtcdMark) throws {
         guard mark.isBehind(current) else { return }
         throw SlipwayError(
-            .refused, doing: "marking etcd", cause: "the mark never goes back from '\(current.tag ?? "")' to '\(mark.tag ?? "none")'",
+            .refused, doing: "marking etcd", cause: "the etcd status cannot go back from '\(current.tag ?? "")' to '\(mark.tag ?? "none")'",
             hint: "run the same command again to get a new plan")
     }
 }

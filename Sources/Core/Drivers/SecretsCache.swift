@@ -2,7 +2,7 @@ public import ClusterModel
 import Foundation
 public import PKI
 
-/// The cluster's secrets during one run: read once, made once, kept in memory.
+/// Keeps the cluster's secrets in memory for one run, so that they are read or generated only once.
 public actor SecretsCache {
     private let load: @Sendable () async throws -> [String: Secret]?
     private let save: @Sendable ([String: Secret]) async throws -> Void
@@ -15,14 +15,14 @@ public actor SecretsCache {
         self.save = save
     }
 
-    /// Nil while they were never made.
+    /// Returns the secrets, or nil if they were never generated.
     public func existing() async throws -> ClusterSecrets? {
         if let cached { return cached }
         cached = try await load().map { try ClusterSecrets(decoding: $0) }
         return cached
     }
 
-    /// - Throws: `.failed` when they were never made.
+    /// - Throws: `.failed` if the secrets were never generated.
     public func secrets() async throws -> ClusterSecrets {
         guard let secrets = try await existing() else {
             throw SlipwayError(
@@ -32,10 +32,10 @@ public actor SecretsCache {
         return secrets
     }
 
-    /// Has these be the run's, without storing them: for a look at what they would change.
+    /// Uses these secrets for the run without storing them, to preview what they would change.
     public func assume(_ secrets: ClusterSecrets) { cached = secrets }
 
-    /// Makes them unless they exist. True when they were made now.
+    /// Generates the secrets unless they exist. Returns true if it generated them.
     func ensure(clusterName: String, now: Date) async throws -> Bool {
         guard try await existing() == nil else { return false }
         let created = try ClusterSecrets.generate(clusterName: clusterName, now: now)

@@ -9,9 +9,9 @@ struct ServiceStart {
     var sharesAPIAddress = true
     var endpoint: (any LoadBalancerService)?
 
-    /// How long a service may take to be healthy.
+    /// The timeout for a service to become healthy.
     static let patience: Duration = .seconds(180)
-    /// How long a cloud's endpoint may take until it leads to a machine.
+    /// The timeout for a cloud's endpoint to start routing to a machine.
     static let endpointPatience: Duration = .seconds(600)
 
     func start(_ services: [NodeService], on machine: String, state: ClusterState, context: StepContext) async throws -> StepOutcome {
@@ -20,13 +20,13 @@ struct ServiceStart {
             try await startUnits(services.filter { sharesAPIAddress || $0 != .apiAddress }, on: machine, state: state, context: context)
             return .changed
         }
-        // Before there is a healthy API server: the endpoint finds out by itself when that is so, and takes its time to.
+        // Register before the API server is healthy, because the endpoint's own health checks take a while.
         try await join(endpoint, machine: machine, starting: services.filter { $0 != .apiAddress }, state: state, context: context)
         return .changed
     }
 
-    /// Returns when the endpoint routes to the machine.
-    /// - Parameter services: start while the endpoint begins its checks.
+    /// Registers the machine and waits until the endpoint routes to it.
+    /// - Parameter services: The services to start while the endpoint begins its health checks.
     func join(
         _ endpoint: any LoadBalancerService, machine: String, starting services: [NodeService] = [], state: ClusterState,
         context: StepContext
@@ -49,8 +49,8 @@ struct ServiceStart {
     }
 
     private func startUnits(_ services: [NodeService], on machine: String, state: ClusterState, context: StepContext) async throws {
-        // Kubelet must find the images, so containerd comes first. Where containerd runs already, a run may have ended before it
-        // had them.
+        // Start containerd first, so that the images are there for kubelet. Import them even if containerd is already running, because an
+        // earlier run may have stopped in between.
         let early = services.contains(.containerd) ? services.prefix { $0 != .containerd } + [.containerd] : []
         try await startTogether(early, on: machine, state: state, context: context)
         if services.contains(.containerd) || services.contains(.kubelet) {
@@ -59,19 +59,19 @@ struct ServiceStart {
         try await startTogether(services.filter { !early.contains($0) }, on: machine, state: state, context: context)
     }
 
-    /// Enables units and starts them.
+    /// Returns a script that enables and starts units.
     ///
-    /// `--no-reload`: systemd has read the units when they were delivered, and reads all of them again each time. `--no-block`:
-    /// a unit that waits for its network must not hold the connection.
+    /// `--no-reload` skips rereading all units, which systemd did when they were delivered. `--no-block` keeps a unit that waits for the
+    /// network from holding the connection.
     static func startScript(_ units: String) -> String {
         "systemctl enable --no-reload --quiet \(units) && systemctl start --no-block \(units)"
     }
 
-    /// Joins a start for some seconds, before the first question after it: some units tell systemd when they are ready, and to wait
-    /// for that costs the machine less than to ask again and again.
+    /// Returns a script that waits briefly for the start to finish before the first health check. Some units notify systemd when they are
+    /// ready, and waiting for that is cheaper than polling.
     static func joinScript(_ units: String) -> String { "timeout 15 systemctl start \(units) >/dev/null 2>&1\n" }
 
-    /// Starts all at once (systemd knows their order) and asks in turns until each is healthy.
+    /// Starts the services together, letting systemd order them, and polls until all are healthy.
     private func startTogether(_ services: [NodeService], on machine: String, state: ClusterState, context: StepContext) async throws {
         guard !services.isEmpty else { return }
         let units = services.map(\.unit).joined(separator: " ")
@@ -83,8 +83,8 @@ struct ServiceStart {
     }
 
     /// - Parameters:
-    ///   - running: leave out those that were stopped or never started.
-    ///   - joining: goes before the first question.
+    ///   - running: Whether to skip services that were stopped or never started.
+    ///   - joining: A script to run before the first health check.
     func waitUntilHealthy(
         _ services: [NodeService], running: Bool = false, joining: String = "", on machine: String, state: ClusterState,
         context: StepContext
@@ -111,8 +111,8 @@ struct ServiceStart {
             log: await login.unitLog(first, on: machine, state: state))
     }
 
-    /// Starts etcd if its data is there, and waits until the members have a quorum. Alone it is never healthy, and one that has left the
-    /// others never runs again.
+    /// Starts etcd if it has data, and waits for any member to report a quorum. This member's own health won't do: it is never healthy
+    /// alone, and never runs again if it was removed.
     func startEtcd(on machine: String, state: ClusterState, context: StepContext) async throws -> StepOutcome {
         guard try await hasEtcdData(machine, state: state) else {
             context.progress("the machine has no etcd data: it joins once the members are known")
@@ -140,7 +140,7 @@ struct ServiceStart {
         throw SlipwayError(
             .refused, doing: "starting etcd", cause: "after \(Self.patience): \(lines.last ?? "no quorum yet")",
             hint:
-                "start the others, and look at: slipway ssh \(state.name) \(machine) -- journalctl -u etcd -n 50; if most of them are gone "
+                "start the other members, and check: slipway ssh \(state.name) \(machine) -- journalctl -u etcd -n 50; if most are lost "
                 + "for good: slipway restore cluster \(state.name)",
             log: await login.unitLog(.etcd, on: machine, state: state))
     }
@@ -151,22 +151,22 @@ struct ServiceStart {
         ).exitStatus == 0
     }
 
-    /// An etcd without its data is never started: its unit refuses, too.
+    /// Throws if etcd has no data, because it must never start empty. Its unit has the same check.
     private func refuseEmptyEtcd(on machine: String, state: ClusterState) async throws {
         guard try await !hasEtcdData(machine, state: state) else { return }
         throw SlipwayError(
             .refused, doing: "starting etcd", cause: "its data (\(NodePaths.etcdData)/member) is gone, and the cluster was initialised",
-            hint: "run the same command again: it plans by what is there now")
+            hint: "run the same command again to get a new plan")
     }
 }
 
-/// What goes before the first question of a poll alone.
+/// A script prefix that runs only in the first iteration of a poll.
 final class FirstOnly: Sendable {
     private let script: Mutex<String>
 
     init(_ script: String) { self.script = Mutex(script) }
 
-    /// Empty from the second time on.
+    /// Returns the script on the first call and an empty string afterwards.
     func take() -> String {
         script.withLock { script in
             defer { script = "" }
@@ -175,10 +175,10 @@ final class FirstOnly: Sendable {
     }
 }
 
-/// How to ask a service whether it works: a script that exits with 0 when it does.
+/// Health check scripts for services. A check exits with 0 if the service is healthy.
 enum ServiceHealth {
-    /// Prints those that are not healthy; a short wait on the machine saves asking too often over the network.
-    /// - Parameter running: leave out those that were stopped or never started.
+    /// Returns a script that prints the unhealthy services. It retries briefly on the machine to save network round trips.
+    /// - Parameter running: Whether to skip services that were stopped or never started.
     static func sickScript(_ services: [NodeService], running: Bool = false) -> String {
         let checks = services.map { service in
             let check = "{ \(script(service)); } >/dev/null 2>&1 || sick=\"$sick \(service.rawValue)\""
@@ -187,11 +187,11 @@ enum ServiceHealth {
         return "for turn in 1 2 3 4 5; do sick=\n\(checks.joined(separator: "\n"))\n[ -n \"$sick\" ] || break\nsleep 0.4\ndone\necho $sick"
     }
 
-    /// The port comes first: a machine that starts is asked many times, and each question to systemd takes processors from the start.
+    /// Returns the health check for one service. Checks the port first, because frequent systemd queries slow down a starting machine.
     static func script(_ service: NodeService) -> String {
         let active = "systemctl is-active --quiet \(service.unit)"
         return switch service {
-        // A line of its own would end the command that this is a part of.
+        // Drop the trailing newline, which would end the enclosing command.
         case .etcd: "\(active) && \(Etcdctl.healthScript.dropLast())"
         case .containerd: "\(active) && ctr version >/dev/null 2>&1"
         case .kubelet: "\(listens(NodePorts.kubeletHealth)) && \(active) && \(answers(NodePorts.kubeletHealth, path: "/healthz"))"

@@ -1,7 +1,7 @@
 import ClusterModel
 
 extension Step {
-    /// What a driver says to a step of another.
+    /// Returns the error for a step that was passed to the wrong driver.
     func foreign(to kind: Action.Kind) -> SlipwayError {
         SlipwayError(.bug, doing: action.name.rawValue, cause: "the driver '\(kind.rawValue)' has no such action")
     }

@@ -1,21 +1,21 @@
 import ClusterModel
 
-/// Waits for load balancers of a cloud: they take minutes to lead to a new machine, and to let go of one that leaves.
+/// Waits for a cloud's load balancers, which take minutes to start routing to a new machine and to deregister an old one.
 struct TargetWait {
     private let balancers: (any LoadBalancerService)?
 
     private static let interval: Duration = .seconds(3)
-    /// How long a new machine may take until it is led to.
+    /// The timeout for a new machine to receive traffic.
     private static let arrival: Duration = .seconds(300)
-    /// How long controllers may take to take a machine out. Where none runs nobody does.
+    /// The timeout for controllers to deregister a machine. That never happens if none is running.
     private static let removal: Duration = .seconds(120)
-    /// Whoever lets connections end for longer than this has them cut off.
+    /// The timeout for connection draining. Connections that last longer are cut off.
     private static let departure: Duration = .seconds(900)
 
     init(_ balancers: (any LoadBalancerService)?) { self.balancers = balancers }
 
-    /// Before a machine is taken out: those that have just been put in might be the only other ones.
-    /// - Parameter peers: nodes that controllers put into the same load balancers. They may not have come to it yet.
+    /// Waits until other machines receive traffic before one is removed, because they may have only just been registered.
+    /// - Parameter peers: The nodes that controllers will register with the same load balancers, if they haven't yet.
     func untilOthersServe(besides machine: String, peers: @Sendable () async -> [String], state: ClusterState, context: StepContext)
         async throws
     {
@@ -35,7 +35,8 @@ struct TargetWait {
         }
     }
 
-    /// Before a worker's pods go: a Service that routes to local pods alone drops what still comes to a node without any.
+    /// Waits for deregistration to begin before a worker's pods are evicted. A Service with local traffic policy drops requests on a node
+    /// that has none of its pods.
     func untilDraining(_ machine: String, state: ClusterState, context: StepContext) async throws {
         guard let balancers else { return }
         let lines = ProgressOnChange(context.progress)
@@ -48,13 +49,13 @@ struct TargetWait {
         if isDraining == nil { lines.say("nothing deregisters it from its load balancers: continuing") }
     }
 
-    /// While it is draining, new connections still come for minutes, and old ones go on.
+    /// Waits for deregistration to finish. A draining target still gets new connections for minutes, and existing ones continue.
     func untilGone(_ machine: String, state: ClusterState, context: StepContext) async throws {
         guard let balancers else { return }
         let lines = ProgressOnChange(context.progress)
         _ = try await context.run.poll(every: Self.interval, for: Self.departure, ridingOut: { lines.say($0.cause) }) { () -> Bool? in
             guard try await balancers.targets(state.identity)[machine] == .draining else { return true }
-            lines.say("waiting until load balancers have let go of it")
+            lines.say("waiting until load balancers have deregistered it")
             return nil
         }
     }

@@ -2,10 +2,10 @@ import Addons
 import ClusterModel
 
 extension AddonNote.Reference {
-    /// Whether it is a pod, or creates pods directly or through a ReplicaSet.
+    /// Whether the object is a pod, or creates pods directly or through a ReplicaSet.
     var isWorkload: Bool { !isCustom && ["Deployment", "ReplicaSet", "DaemonSet", "StatefulSet", "Job", "Pod"].contains(kind) }
 
-    /// Uses only names, so it still works once the workload has been deleted.
+    /// Returns whether the pod belongs to this workload. Compares only names, so it works after the workload is deleted.
     fileprivate func owns(_ pod: PodObservation) -> Bool {
         switch kind {
         case "Pod": pod.name == name
