@@ -1,20 +1,20 @@
 import Bootstrap
 import ClusterModel
 
-/// Which bastions a cluster keeps, gets and loses: one where its spec asks for it, two while that is replaced.
+/// The bastions to keep, create and delete. A cluster has one if its spec asks for it, and two during a replacement.
 struct BastionRoster: Equatable {
-    /// Machines that are there and stay for now, that of a swap included.
+    /// The existing bastions that stay for now, including the old one of a swap.
     private(set) var kept: [MachineSituation] = []
-    /// Machines that it lacks.
+    /// The bastions to create.
     private(set) var added: [MachineDesign] = []
-    /// Machines that go, and why: lost ones, and all where the spec asks for none.
+    /// The bastions to delete, with the reason: lost ones, or all of them if the spec asks for none.
     private(set) var leaving: [(entry: MachineEntry, reason: Reason)] = []
-    /// One whose successor is made or meant to be: it serves until all else is done, as logins lead through the older one.
+    /// A bastion whose replacement exists or is intended. It is deleted last, because logins use the older bastion.
     private(set) var replaced: (entry: MachineEntry, reason: Reason)?
-    /// One that goes once the other is there.
+    /// A bastion that is deleted once its replacement is up.
     private(set) var swap: (old: MachineEntry, reason: Reason, new: MachineDesign)?
-    /// Whether machines run that nobody can look at without a bastion, and there is none that runs: it comes first, and the rest
-    /// is planned when they can be.
+    /// Whether nodes are running but no working bastion leads to them. If so, only the bastion is planned, and the rest follows once the
+    /// nodes can be inspected.
     private(set) var comesFirst = false
 
     /// - Throws: `.invalidSpec` when the pod range is used up.
@@ -22,7 +22,7 @@ struct BastionRoster: Equatable {
         let spec = input.desired.spec
         let type = spec.cloud.settings.bastionType
         let entries = input.state.machines.values.filter { $0.role == .bastion }.sorted { $0.ordinal < $1.ordinal }
-        // None goes, whatever the spec says by now.
+        // A start never deletes a bastion, whatever the spec now says.
         defer { if scope == .start { (leaving, replaced) = ([], nil) } }
         var situations = entries.map { MachineSituation($0.design, input: input) }
         for lost in situations.filter(\.isLost).compactMap(\.entry) {
@@ -35,7 +35,7 @@ struct BastionRoster: Equatable {
             leaving += situations.compactMap(\.entry).map { ($0, Reason(field, old: "the spec asks for none")) }
             return
         }
-        // An earlier run meant to replace the first, and did not come to its end.
+        // An earlier run began to replace the first bastion and didn't finish.
         if situations.count > 1, let first = situations.first, let entry = first.entry {
             situations.removeFirst()
             if first.isServing { replaced = (entry, Self.replacement) } else { leaving.append((entry, Self.replacement)) }
@@ -71,16 +71,16 @@ struct BastionRoster: Equatable {
 }
 
 extension MachineSituation {
-    /// It was made, runs and lets us in.
+    /// Whether the machine exists, is running and accepts logins.
     fileprivate var isServing: Bool { !needsCreation && record?.status == .running && facts != nil }
 }
 
 extension Converge {
-    /// Adds what makes, starts and removes bastions. Logins to nodes come after.
+    /// Adds the steps that create, start and delete bastions. Logins to nodes depend on them.
     mutating func planBastions() {
         let roster = bastions
         for (entry, reason) in roster.leaving { removeMachine(entry, after: ground, reason: reason) }
-        // One that nobody can log in to is not waited for where it is to be replaced anyway.
+        // Don't wait for an unreachable bastion that is being replaced anyway.
         if roster.comesFirst, roster.swap != nil { return planBastionSwap() }
         for machine in roster.kept { planBastion(machine) }
         for design in roster.added { planBastion(MachineSituation(design, input: input)) }
@@ -100,9 +100,9 @@ extension Converge {
         deliverLogins(to: machine)
     }
 
-    /// Who may log in is all that a bastion is told. Nothing waits for it: whoever comes through it now may do so afterwards, too.
+    /// Delivers the authorized keys, which are a bastion's only content. No step waits for this, because current logins keep working.
     private mutating func deliverLogins(to machine: MachineSituation) {
-        // What is wrong with a spec is said where the nodes' content is planned.
+        // Spec errors are reported when the nodes' content is planned.
         guard let digest = try? input.content.specDigest(machine.design),
             machine.facts?.specDigest != digest || machine.facts?.damagedFiles.isEmpty == false
         else { return }
@@ -113,7 +113,7 @@ extension Converge {
             reason: Reason("logins", old: machine.facts?.specDigest.map(short), new: short(digest)))
     }
 
-    /// The old one serves until all else is done.
+    /// Replaces the bastion. The old one is deleted after all other steps.
     mutating func planBastionSwap() {
         let others = builder.steps.map(\.id)
         if let (entry, reason) = bastions.replaced { removeMachine(entry, after: others, reason: reason) }
@@ -134,7 +134,7 @@ extension Converge {
         builder.add(Address(.host, machine), .machine(.connect), after: after, reason: reason)
     }
 
-    /// A kill may have left it with the key that it was made with. There is nothing else about it that could be unfinished.
+    /// Returns whether the bastion's initial host key has been replaced. This is the only setup that a crash can leave unfinished.
     private func isKnownByItsOwnKey(_ machine: MachineSituation) -> Bool {
         guard input.desired.spec.cloud.provider.traits.hostKeysAreSeeds else { return true }
         guard let entry = machine.entry, let key = entry.hostKey else { return false }

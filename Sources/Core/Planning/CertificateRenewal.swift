@@ -1,28 +1,28 @@
 public import ClusterModel
 public import Foundation
 
-/// When certificates that Slipway issued are due, and the authorities that issued them.
+/// Decides when Slipway's certificates and certificate authorities are due for renewal.
 public enum CertificateRenewal {
-    /// Certificates with less left than this are issued again, and authorities exchanged.
+    /// The remaining lifetime below which certificates are reissued and authorities need rotating.
     public static let margin: Duration = .seconds(90 * 86_400)
-    /// What a new certificate has to last longer than the old one to be worth a restart.
+    /// The minimum extra lifetime that makes a new certificate worth a restart.
     private static let gain: Duration = .seconds(86_400)
 
-    /// Why a machine's certificates are due; nil when they are not, or when nothing is known of them.
-    /// - Parameter until: when the first of them expires, in seconds since 1970.
+    /// Returns why a machine's certificates are due, or nil if they aren't or their expiry is unknown.
+    /// - Parameter until: The earliest expiry, in seconds since 1970.
     public static func reason(_ until: Int?, now: Date) -> Reason? {
         guard let until, isNear(date(until), now) else { return nil }
         let days = days(date(until), now)
         return Reason("certificates", old: days < 0 ? "expired" : "\(days) days left", new: "renewed")
     }
 
-    /// The same for certificates that aren't valid yet, too.
+    /// Returns why a machine's certificates are due, including because they aren't valid yet.
     public static func reason(for facts: HostFacts?, now: Date) -> Reason? {
         guard let from = facts?.certificatesFrom else { return reason(facts?.certificatesUntil, now: now) }
         return Reason("certificates", old: "not valid before \(date(from).formatted(.iso8601))", new: "renewed")
     }
 
-    /// What is wrong with authorities that were made by a clock that was ahead, and the command that helps. Nil once they are valid.
+    /// Returns the problem and its fix if the authorities aren't valid yet because a clock was ahead. Returns nil once they are valid.
     public static func start(ofCAs from: Date?, of state: ClusterState, now: Date) -> (cause: String, command: String)? {
         guard let from, from > now else { return nil }
         return (
@@ -35,7 +35,8 @@ public enum CertificateRenewal {
 
     static func hasEnded(_ until: Int?, now: Date) -> Bool { until.map { date($0) <= now } ?? false }
 
-    /// Whether a certificate that ends then is to be issued again. None outlives its authority: a new one may end at the same time.
+    /// Returns whether to reissue a certificate that expires at `until`. No certificate outlives its authority, so a new one may gain
+    /// nothing.
     public static func isDue(_ until: Date, authorityUntil: Date, now: Date) -> Bool {
         until.timeIntervalSince(now) <= margin / .seconds(1) && authorityUntil.timeIntervalSince(until) > gain / .seconds(1)
     }
@@ -44,7 +45,7 @@ public enum CertificateRenewal {
         until.map { isDue(date($0), authorityUntil: authorityUntil, now: now) } ?? false
     }
 
-    /// What is to be said of authorities, and the command that helps; nil while they have time.
+    /// Returns the problem and its fix if the authorities have expired or will soon, and nil otherwise.
     public static func end(ofCAs until: Date?, of cluster: String, now: Date) -> (cause: String, command: String)? {
         guard let until, isNear(until, now) else { return nil }
         let days = days(until, now)
@@ -60,7 +61,7 @@ public enum CertificateRenewal {
 }
 
 extension Observation {
-    /// Without the dates of certificates that are near their end and would have no other if they were issued again.
+    /// Returns a copy without the expiry dates of certificates that expire soon but wouldn't last longer if reissued.
     public func withoutLastCertificates(caExpiry: Date, now: Date) -> Observation {
         var copy = self
         copy.hosts = hosts.mapValues { host in
@@ -75,7 +76,7 @@ extension Observation {
 }
 
 extension ValidationReport {
-    /// With the end of the cluster's authorities among its certificates.
+    /// Returns a copy that lists the authorities' expiry as a certificate problem.
     public func with(endOfCAs end: (cause: String, command: String)?) -> ValidationReport {
         guard let end, let index = conditions.firstIndex(where: { $0.name == "certificates" }) else { return self }
         var report = self

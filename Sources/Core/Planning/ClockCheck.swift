@@ -1,12 +1,12 @@
 public import ClusterModel
 public import Foundation
 
-/// Certificates are dated by this machine's clock, and checked by the clocks of the cluster's machines.
+/// Detects clock skew. Certificates are dated by the local clock but validated by the clocks of the cluster's machines.
 public enum ClockCheck {
-    /// In seconds. Certificates are backdated by five minutes, so a machine that is behind by less accepts them.
+    /// The allowed skew in seconds. Certificates are backdated by five minutes, so a machine that is behind by less accepts them.
     private static let limit = 240.0
 
-    /// - Parameter asked: this machine's time before and after the facts were read.
+    /// - Parameter asked: The local time before and after the facts were read.
     /// - Throws: `.refused` if the two clocks differ by more than the limit.
     public static func requireAgreement(with machine: String, _ facts: HostFacts?, asked: (from: Date, to: Date), doing: String) throws {
         guard let time = facts?.time.map({ Date(timeIntervalSince1970: Double($0)) }) else { return }

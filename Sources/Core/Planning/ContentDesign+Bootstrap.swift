@@ -3,10 +3,10 @@ public import Bootstrap
 public import ClusterModel
 
 extension ContentDesign {
-    /// What `Bootstrap` renders for the desired spec.
+    /// Creates the content that `Bootstrap` renders for the desired spec.
     /// - Parameters:
-    ///   - secretsVersion: nil while the cluster's secrets were never made; digests then compare equal to nothing.
-    ///   - digests: those that are known already.
+    ///   - secretsVersion: Nil if the secrets don't exist yet, in which case the digests match no machine.
+    ///   - digests: The cache of content digests.
     /// - Throws: `.bug` when the spec's Kubernetes version is not resolved.
     public init(desired: Cluster, state: ClusterState, secretsVersion: String?, digests: NodeDigests = NodeDigests()) throws {
         guard let version = desired.spec.kubernetesVersion else {
@@ -36,7 +36,7 @@ extension ContentDesign {
         let input = try AddonInput(desired, for: version)
         let addons = try desired.spec.wantedAddons.map { (name: $0.name, objects: try $0.objects(input)) }
         var needs = AddonOrder.needs(of: addons)
-        // Otherwise their pods' timeout would run while the images are still on their way.
+        // Manifests wait for the images. Otherwise their pods could time out during the upload.
         if desired.spec.images?.isEmpty == false {
             for manifest in desired.spec.manifests ?? [] { needs[manifest.name, default: []].insert(Addon.imagesName) }
         }

@@ -1,9 +1,9 @@
 public import ClusterModel
 
-/// What must be refused about etcd and the control plane, whatever else is to be done.
+/// Safety checks for etcd and the control plane that apply to every plan.
 enum ControlPlaneRules {
-    /// The mark that counts: the further one of the state's and the network's tag, so that a lost or old state never
-    /// makes an initialised cluster look new.
+    /// Returns the more advanced of the marks in the state and in the network's tag, so that a lost or stale state never makes an
+    /// initialised cluster look new.
     static func mark(_ input: PlanningInput) -> EtcdMark {
         let tag = taggedMark(input)
         return input.state.etcd.isBehind(tag) ? tag : input.state.etcd
@@ -15,25 +15,25 @@ enum ControlPlaneRules {
 
     static func isLost(_ entry: MachineEntry, _ input: PlanningInput) -> Bool { entry.isLost(seen: input.seen.machines[entry.name]) }
 
-    /// - Throws: `.refused` when quorum is lost for good, saying what is lost.
+    /// - Throws: `.refused` if quorum is permanently lost, naming the lost machines or data.
     static func check(_ input: PlanningInput, mark: EtcdMark) throws {
         guard case .initialised = mark else { return }
         let cluster = input.state.name
         let members = memberNames(input)
-        // One that is no member (any more, or yet) takes nothing with it.
+        // Machines that haven't joined etcd or have left it don't affect the quorum.
         let controlPlane = input.state.machines.values.filter {
             $0.role == .controlPlane && $0.providerID != nil && members?.contains($0.name) ?? true
         }.sorted { $0.name < $1.name }
         let lost = controlPlane.filter { isLost($0, input) }.map(\.name)
-        // A machine that answers and has no data lost it, unless it never was a member (then its etcd was never started); one
-        // that does not answer may still have it.
+        // A reachable machine without data has lost it, unless it was never a member and its etcd never started. An unreachable machine may
+        // still have its data.
         let empty = controlPlane.filter { controlPlaneNode in
             guard let facts = input.observation.hosts[controlPlaneNode.name]?.facts, !facts.hasEtcdData else { return false }
             return members != nil || controlPlane.count == 1 || facts.services[.etcd] != "inactive"
         }.map(\.name)
         let gone = Set(lost + empty)
         let count = max(controlPlane.count, 1)
-        // A state that knows no control plane node has none that could have the data.
+        // If the state has no control plane node, no machine can have the data.
         let left = controlPlane.isEmpty ? 0 : controlPlane.count - gone.count
         guard left < count / 2 + 1 else { return }
         var parts: [String] = []
@@ -49,16 +49,16 @@ enum ControlPlaneRules {
             hint: restoreHint(input.state) + "; Slipway never starts an empty etcd for a cluster that was initialised")
     }
 
-    /// What helps where a quorum of etcd's members is gone for good.
+    /// Returns the hint for a permanently lost quorum.
     static func restoreHint(_ state: ClusterState) -> String {
         let restore = "slipway restore cluster \(state.name)"
         return state.restoring?.isInPlace == false
-            ? "a restore was begun: \(restore) --yes ends it"
+            ? "a restore is unfinished: \(restore) --yes completes it"
             : "put the data back where it was, and run the same command again; or restore a backup: \(restore)"
     }
 
-    /// Machines whose etcd does not run and may have data, while nobody knows who the members are. Empty also where there is only one
-    /// machine: that one is the member.
+    /// Returns the machines whose etcd is stopped but may have data, when the membership is unknown. Returns none for a single machine,
+    /// which must be the member.
     static func asleep(_ input: PlanningInput) -> [String] {
         let created = input.state.machines.values.filter { $0.role == .controlPlane && $0.providerID != nil }
         guard mark(input).isInitialised, created.count > 1, members(input) == nil else { return [] }
@@ -69,7 +69,7 @@ enum ControlPlaneRules {
         }.map(\.name).sorted()
     }
 
-    /// Members as those see them that know a leader; nil when nobody could be asked. One that was added and never started
+    /// Returns the members as reported by one that has a leader, or nil if none could be queried. A member that was added but never started
     /// has no name.
     static func members(_ input: PlanningInput) -> [EtcdFacts.Member]? { members(input.observation) }
 
@@ -78,9 +78,9 @@ enum ControlPlaneRules {
     static func memberNames(_ input: PlanningInput) -> Set<String>? { members(input).map { Set($0.map(\.name)) } }
 }
 
-/// Etcd's members by their own word.
+/// The membership that etcd itself reports.
 public enum ControlPlaneMembers {
-    /// As those see them that know a leader; nil when nobody could be asked.
+    /// Returns the members as reported by one that has a leader, or nil if none could be queried.
     public static func known(_ observation: Observation) -> [EtcdFacts.Member]? {
         let views = observation.hosts.sorted { $0.key < $1.key }.compactMap(\.value.facts?.etcd)
         return views.first(where: \.knowsMembers)?.members

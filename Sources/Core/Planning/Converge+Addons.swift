@@ -3,7 +3,7 @@ import ClusterModel
 
 /// Installs, updates and removes add-ons.
 extension Converge {
-    /// Add-ons come last of all that makes a cluster: pods need nodes.
+    /// The steps that add-ons wait for. They come last, because their pods need nodes.
     var readyForAddons: [String] {
         // Add-ons don't wait for a machine that may never work again.
         let silent = Set(all.filter { $0.isBroken || isSilent($0) }.map(\.design.name))
@@ -11,7 +11,7 @@ extension Converge {
         return apiReady + [manifests].compactMap { $0 } + nodes
     }
 
-    /// Installs those that are not there as they should be, and returns the steps.
+    /// Adds steps for add-ons that are missing, outdated or incomplete, and returns their IDs.
     @discardableResult
     mutating func planAddons(_ addons: [AddonDesign], after: [String]) -> [String] {
         let there = input.observation.cluster.addons ?? [:]
@@ -29,17 +29,17 @@ extension Converge {
         return steps.values.sorted()
     }
 
-    /// What the spec no longer wants is removed; what only a newer Slipway knows stays as it is.
+    /// Removes add-ons that the spec no longer wants. Add-ons that only a newer Slipway knows are left alone.
     mutating func planAddonRemovals(after: [String]) {
         let there = input.observation.cluster.addons ?? [:]
-        // The cluster's own manifests are always there: where they were not seen, add-ons may be there unseen, too.
+        // The cluster's own manifests always exist. If they weren't observed, installed add-ons may have been missed too.
         let isUnread = input.state.etcd.isInitialised && input.observation.cluster.manifestsDigest == nil
         let known = isUnread ? Addon.all(on: input.desired.spec.cloud.provider, with: version).map(\.name) : there.keys.sorted()
         let why = isUnread ? "if it is installed: not in the spec" : "not in the spec"
         planRemovals(of: known.filter(input.desired.spec.refuses), why: why, after: after)
     }
 
-    /// Whoever needs another one goes before it: a controller that is gone tidies up after nobody.
+    /// Removes dependents before their dependencies, because a deleted controller can't clean up after them.
     private mutating func planRemovals(of names: [String], why: String, after: [String]) {
         let needs = input.observation.cluster.addonNeeds ?? [:]
         func users(of name: String) -> [String] { names.filter { needs[$0]?.contains(name) == true } }
@@ -51,7 +51,7 @@ extension Converge {
         }
     }
 
-    /// Each behind those that it waits for. Where each of several waits for another the first one goes first.
+    /// Sorts items so that each follows its dependencies. A cycle is broken at the first remaining item.
     private static func inOrder<Item: Equatable>(_ items: [Item], behind others: (Item) -> [Item]) -> [Item] {
         var (waiting, order) = (items, [Item]())
         while !waiting.isEmpty {

@@ -9,11 +9,11 @@ extension Converge {
         switch mark {
         case .none, .initialising:
             let token = "\(name)-\(input.state.uid)"
-            // An earlier run may have formed etcd with more machines. Those go first, so that none of them keeps that etcd alive.
+            // An earlier run may have formed etcd with more machines. Delete those first, so that they don't keep that etcd alive.
             let surplus = (control.dead + control.leaving).map { Step.id(Address(.machine, $0.entry.name), .deleteMachine) }
             var before = controlPlaneSteps + ground + surplus
             let forming = EtcdMark.initialising(token: token, members: members)
-            // Written in two places; a kill in between leaves one of them behind.
+            // The mark is written in two places, and a crash in between leaves one stale.
             if input.state.etcd != forming || taggedMark != forming {
                 before.append(
                     builder.add(
@@ -43,7 +43,7 @@ extension Converge {
         }
     }
 
-    /// Not a member yet, or not with a vote.
+    /// Returns whether the machine is not yet a voting member.
     func isJoining(_ machine: MachineSituation) -> Bool {
         guard let members = ControlPlaneRules.members(input) else { return machine.entry?.providerID == nil }
         let own = members.first { $0.name == machine.design.name }
@@ -54,7 +54,7 @@ extension Converge {
         let name = machine.design.name
         let address = Address(.etcd, name)
         if machine.facts?.hasEtcdData == false, ControlPlaneRules.memberNames(input)?.contains(name) == true {
-            // It lost its data while the others have theirs: it comes back as another member.
+            // This member lost its data while the others kept theirs, so it has to rejoin as a new member.
             membership = [
                 builder.add(
                     address, .etcd(.leaveEtcd), after: membership + ground, tokens: [.etcdMembership], guards: [.etcdQuorum],
@@ -74,7 +74,7 @@ extension Converge {
         for machine in controlPlane {
             start([.apiAddress, .apiserver], part: "api", on: machine, after: prepared[machine.design.name] ?? [])
         }
-        // One that runs and does not answer holds up those that are changed after it, and nobody else: the others serve.
+        // An unreachable node only blocks the nodes that are changed after it, because the others still serve the API.
         let isHeldUp = controlPlane.contains(where: isSilent)
         // Workers need the API, not all of its servers. While a majority serves, they don't wait for the others to be repaired or replaced.
         let serving = controlPlane.count(where: isServing)
@@ -90,12 +90,12 @@ extension Converge {
         }
         for machine in controlPlane {
             let after = (prepared[machine.design.name] ?? []) + apiReady
-            // Nodes register without them, so nothing waits for them.
+            // Nodes can register without these services, so no step waits for them.
             start([.controllerManager, .scheduler, .etcdBackup], part: "controllers", on: machine, after: after, holdsUpOthers: false)
         }
     }
 
-    /// It runs by its cloud's word and answers nobody, while another control plane node does.
+    /// Returns whether the machine is running but unreachable while a control plane node is reachable.
     func isSilent(_ machine: MachineSituation) -> Bool {
         machine.unreachable != nil && controlPlane.contains { $0.facts != nil }
     }

@@ -1,25 +1,25 @@
 import ClusterModel
 
-/// What only hosts that people already have need of a plan.
+/// Planning that only applies to existing hosts that the user provides.
 extension Converge {
     static func warning(onSilent machine: MachineSituation) -> String {
-        "\(machine.design.name) does not answer and is left as it is (\(machine.unreachable ?? "nobody asked it")); "
+        "\(machine.design.name) does not answer and is left as it is (\(machine.unreachable ?? "not checked")); "
             + "if \(machine.design.host.map { "\($0.address)" } ?? "it") is gone for good, remove its line from the spec"
     }
 
-    /// Hosts that were removed while they were silent, and are listed again. They still say that they are machines of the cluster.
+    /// Hosts that were removed while unreachable and are listed again. They still identify as machines of the cluster.
     private var returnedHosts: [MachineRecord] {
         guard input.borrowsHosts else { return [] }
         let members = ControlPlaneRules.memberNames(input)
         return input.observation.cloud.machines.filter { machine in
-            // Whatever the state says, nothing is wiped that etcd may count on.
+            // Never wipe a host that etcd may depend on, whatever the state says.
             let mayVote = members?.contains(machine.name) ?? machine.name.hasPrefix("\(name)-\(MachineRole.controlPlanePool)-")
             return input.state.machines[machine.name] == nil && !mayVote
         }
     }
 
-    /// They are cleaned before anything else, as a new machine may be about to get the same host.
-    /// - Returns: the steps.
+    /// Cleans returned hosts before anything else, because a new machine may be about to use the same host.
+    /// - Returns: The IDs of the steps.
     mutating func planReturnedHosts() -> [String] {
         returnedHosts.map { machine in
             builder.add(
@@ -28,7 +28,7 @@ extension Converge {
         }
     }
 
-    /// Their kubelets have registered again.
+    /// Deletes the Node objects that the kubelets of returned hosts registered again.
     mutating func planNodesOfReturnedHosts() {
         for machine in returnedHosts where input.seen.nodes[machine.name] != nil {
             builder.add(
@@ -42,13 +42,13 @@ extension Converge {
 extension PlanningInput {
     var borrowsHosts: Bool { desired.spec.cloud.provider.traits.borrowsHosts }
 
-    /// The addresses of hosts that are machines, or about to be.
+    /// The addresses of hosts that are in use as machines, or about to be.
     var takenHosts: Set<IPv4Address> {
         Set(state.machines.values.filter { !$0.isLost(seen: seen.machines[$0.name]) }.compactMap { $0.host?.address })
     }
 
-    /// Whether its host is to be given back, and it does not serve: it never came so far, or a run has begun to remove it. A plan that
-    /// removes nothing leaves such a machine out. It would claim a host that is no longer listed, or install on one that is half clean.
+    /// Returns whether the machine's host is due for release and isn't in service, because setup never finished or removal has begun. Plans
+    /// that remove nothing skip such a machine, to avoid claiming an unlisted host or installing on a half-cleaned one.
     func isAbandoned(_ entry: MachineEntry) -> Bool {
         guard entry.host != nil else { return false }
         guard entry.providerID == nil || knowsWorkload && seen.nodes[entry.name] == nil else { return false }
@@ -58,7 +58,7 @@ extension PlanningInput {
 }
 
 extension Reason {
-    /// Why a machine goes whose host its pool does not list any more.
+    /// Returns the reason for deleting a machine whose host its pool no longer lists.
     static func unlisted(_ machine: MachineEntry) -> Reason {
         Reason("hosts", old: "\(machine.host.map { "\($0.address)" } ?? "its host") is no longer listed as it was")
     }

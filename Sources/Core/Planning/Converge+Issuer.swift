@@ -1,19 +1,19 @@
 import ClusterModel
 
-/// What was found out about the issuer of a cluster's tokens.
+/// The observed state of a cluster's token issuer.
 public struct IssuerFacts: Sendable {
-    /// How what is published differs from the spec's issuer with the cluster's keys; nil where it does not.
+    /// The difference between the published documents and the spec's issuer with the cluster's keys, or nil if they match.
     public var lack: String?
-    /// Whether the key that earlier issuers have published is being given up.
+    /// Whether the key that earlier issuers published is being retired.
     public var endsOldKey = false
 
     public init() {}
 }
 
 extension Converge {
-    /// Adds to a plan that is otherwise whole.
-    /// - Parameter switches: whether the plan brings files to every API server, so that another issuer may sign after it.
-    /// - Returns: whether one does: the next plan brings that to the API servers.
+    /// Adds the issuer steps to an otherwise complete plan.
+    /// - Parameter switches: Whether the plan delivers files to every API server, which allows switching the signing issuer afterwards.
+    /// - Returns: Whether the issuer is switched. The next plan delivers that change to the API servers.
     mutating func planIssuer(switches: Bool) -> Bool {
         let wanted = TokenIssuer(input.desired.spec, uid: input.state.uid)
         if let wanted { planPublication(of: wanted) }
@@ -22,12 +22,12 @@ extension Converge {
             return false
         }
         guard switches else { return false }
-        // After all else: by then the issuer is published, and every API server that is left accepts it.
+        // Switch last, when the issuer is published and every remaining API server accepts it.
         let all = builder.steps.map(\.id)
         builder.add(
             Address(.state, "issuer"), .record(.useIssuer(url: next)), after: all,
             reason: Reason("issuer of tokens", old: input.state.issuerNote.accepted.first, new: next))
-        warnings.append("API servers sign as the new issuer once all of them accept it: update then restarts them, one at a time")
+        warnings.append("API servers switch to the new issuer once all of them accept it: update then restarts them, one at a time")
         return true
     }
 
@@ -47,22 +47,22 @@ extension Converge {
         let published = builder.add(
             Address(.cluster, name), .cloud(.publishIssuer(url: issuer.url)), after: secrets,
             reason: Reason("issuer of tokens", old: lack, new: "published"))
-        // A new cluster signs as it from the start, and a bucket that is no use shows before anything costs money. In a cluster that
-        // serves, it holds up no repair.
+        // For a new cluster, publish first: it signs as this issuer from the start, and an unusable bucket fails before anything costs
+        // money. In a running cluster, publishing must not block repairs.
         guard !mark.isInitialised else { return }
         for id in first { builder.amend(id) { $0.after.append(published) } }
         builder.sort()
     }
 
-    /// Earlier issuers still publish the old key: whoever has stolen it could go on taking the roles that trust them.
+    /// Withdraws earlier issuers. They still publish the old key, so a stolen copy could assume the roles that trust them.
     private mutating func planWithdrawal(keeping issuer: TokenIssuer?) {
         let note = input.state.issuerNote
         let providers = note.providers.filter { $0 != issuer?.url }
-        // Whoever serves the documents may do so from a folder that was the store.
+        // A user who hosts the documents may be serving them from a former store.
         let isUsers: Bool = issuer != nil && issuer?.store == nil
         let stores: [String] = isUsers ? [] : note.stores.filter { $0 != issuer?.store?.url }
         guard !providers.isEmpty || !stores.isEmpty else { return }
-        // Both steps write the state's note.
+        // Both steps write the issuer record in the state, so they must run in order.
         let published = builder.steps.filter { $0.action.name == .publishIssuer }.map(\.id)
         builder.add(
             Address(.cluster, name), .cloud(.withdrawIssuers(providers: providers, stores: stores)), after: published,
@@ -71,7 +71,7 @@ extension Converge {
 }
 
 extension Planner {
-    /// - Throws: `.refused` for another issuer where API servers cannot accept the old one besides.
+    /// - Throws: `.refused` if the issuer changes and the API servers can't accept both the old and the new one.
     static func checkIssuer(_ state: ClusterState, desired: Cluster) throws {
         guard state.etcd.isInitialised, let next = state.nextIssuer(for: desired.spec),
             let version = state.heldVersion ?? desired.spec.kubernetesVersion, !TokenIssuer.areSeveralAccepted(by: version)
@@ -79,14 +79,15 @@ extension Planner {
         let now = state.issuerNote.accepted.first ?? TokenIssuer.inCluster
         throw SlipwayError(
             .refused, at: Address(.cluster, state.name), doing: "planning",
-            cause: "Kubernetes \(version) accepts only one issuer, so another one would end the tokens in use (\(now) -> \(next))",
-            hint: "set spec.cloud.aws.issuerStore and issuerURL back: with this release they are chosen at create")
+            cause: "Kubernetes \(version) accepts only one issuer, so changing it would invalidate the tokens in use (\(now) -> \(next))",
+            hint: "set spec.cloud.aws.issuerStore and issuerURL back: with this release they can only be set at creation")
     }
 
-    /// What a delete withdraws; nil for a cluster that never had an issuer.
+    /// Returns the action that withdraws the issuers on delete, or nil if the cluster never had one.
     static func withdrawal(of state: ClusterState) -> CloudAction? {
         var note = state.issuerNote
-        // A state that was rebuilt has not noted where it is published. One that API servers do not accept may only have been set.
+        // A rebuilt state has no record of where the issuer is published. An issuer that API servers don't accept may exist only in the
+        // spec.
         if state.network != nil, let issuer = TokenIssuer(state.desired.spec, uid: state.uid), note.accepted.contains(issuer.url) {
             note = note.publishing(issuer)
         }

@@ -56,8 +56,8 @@ extension Converge {
         prepared[name] = delivered
     }
 
-    /// One after the other, each once the one before is healthy again: what breaks one of them must not get to the next. Those that lack
-    /// something and those that join come before.
+    /// Updates serving control plane nodes one at a time, each after the previous one is healthy, so that a bad change doesn't spread.
+    /// Nodes that need repair or are joining go first.
     mutating func planServingControlPlaneNodes() throws {
         var turn = membership + controlPlane.filter { !isServing($0) }.flatMap { prepared[$0.design.name] ?? [] }
         for machine in controlPlane where isServing(machine) {
@@ -70,14 +70,14 @@ extension Converge {
         }
     }
 
-    /// It is a control plane node that others rely on.
+    /// Returns whether the machine is a control plane node that is in service.
     func isServing(_ machine: MachineSituation) -> Bool {
         mark.isInitialised && machine.design.role == .controlPlane && machine.isActive(.etcd) && machine.isActive(.apiserver)
             && !isJoining(machine)
     }
 
-    /// Brings binaries, files and certificates where they differ; nil when nothing does.
-    /// - Parameter turn: what has to be done before anything is restarted for it.
+    /// Adds steps for binaries, files and certificates that differ. Returns nil if none do.
+    /// - Parameter turn: The steps that must finish before anything restarts on this machine.
     mutating func deliver(_ machine: MachineSituation, after: [String], turn: [String] = []) throws -> [String]? {
         let name = machine.design.name
         let host = Address(.host, name)
@@ -90,13 +90,13 @@ extension Converge {
         let damaged = facts?.damagedFiles ?? []
         let renewal = CertificateRenewal.reason(for: facts, now: input.now)
         guard needsBinaries || differs || !damaged.isEmpty || renewal != nil else { return nil }
-        // A machine that was just started or does not answer is looked at again by the steps themselves.
+        // If the machine is just starting or is unreachable, the steps inspect it again when they run.
         let unseen = machine.isOpaque && machine.entry?.providerID != nil
         let connected = builder.add(
             host, .machine(.connect), after: after + bastionSteps,
             reason: machine.unreachable.map { Reason("login", old: $0, new: "verified") } ?? Reason("login", new: "verified"))
         var done = [connected]
-        // Where nothing runs yet, files and binaries need not wait for each other.
+        // On a new machine, files and binaries can be installed in parallel.
         let isNew = machine.needsCreation || facts.map { $0.binaries == nil && $0.specDigest == nil } ?? false
         if needsBinaries {
             done.append(
@@ -116,15 +116,15 @@ extension Converge {
             done.append(
                 builder.add(
                     host, .machine(.installContent(specDigest: digest)), after: (isNew ? [connected] : done) + turn,
-                    // What runs is restarted for it: one control plane node after the other, so that the API goes on.
+                    // This restarts services, so only one control plane node changes at a time and the API stays up.
                     tokens: mark.isInitialised && machine.design.role == .controlPlane ? [.unavailable(pool: machine.design.pool)] : [],
                     reason: reason))
         }
         return done
     }
 
-    /// Containers can be run before there is an API. In a cluster that had one, kubelet may be held back until it is there again,
-    /// so this is for new ones only.
+    /// Starts the container runtime before the API is up. Only for new clusters, because in an existing one kubelet may be held back until
+    /// the API returns.
     mutating func planRuntime(_ machine: MachineSituation) {
         let name = machine.design.name
         guard !mark.isInitialised, !changedInPlace.contains(name) else { return }
@@ -135,7 +135,7 @@ extension Converge {
 }
 
 extension Reason {
-    /// Names only the components whose versions differ.
+    /// Creates a reason that names only the components whose versions differ.
     fileprivate init(binaries old: [String], changingTo new: [String]) {
         let (removed, added) = (old.filter { !new.contains($0) }, new.filter { !old.contains($0) })
         self.init(

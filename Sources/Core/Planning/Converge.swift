@@ -1,13 +1,13 @@
 import Bootstrap
 import ClusterModel
 
-/// Builds the plan of a create or an update, part by part: secrets, network, machines, etcd, control plane, nodes.
+/// Builds the plan for a create or update in phases: secrets, network, machines, etcd, control plane and nodes.
 struct Converge {
     let input: PlanningInput
     let version: KubernetesVersion
     let controlPlane: [MachineSituation]
     let workers: [MachineSituation]
-    /// All of them by name.
+    /// The control plane machines and workers, by name.
     let situations: [String: MachineSituation]
     let control: ControlPlaneRoster
     let mark: EtcdMark
@@ -17,27 +17,27 @@ struct Converge {
     var builder = PlanBuilder()
     var grants: [TokenGrant] = []
     var warnings: [String] = []
-    /// As `Plan.networkSummary`.
+    /// The value for `Plan.networkSummary`.
     private(set) var networkSummary: String?
 
-    /// The last step that prepares the ground (secrets, network); nil when both are there.
+    /// The prerequisite steps for everything else, such as secrets and network. Empty if they already exist.
     private(set) var ground: [String] = []
-    /// What logins to nodes come after; empty where the way to them is open.
+    /// The steps that logins to nodes wait for. Empty if the nodes are already reachable.
     var bastionSteps: [String] = []
-    /// Per machine, the steps that a start of its services comes after.
+    /// The steps that must finish before a machine's services start, by machine.
     var prepared: [String: [String]] = [:]
     var routes: [String: String] = [:]
-    /// Per machine of a cluster that is just made, what kubelet's start comes after: it does not wait for the API.
+    /// The steps that kubelet's start waits for in a new cluster, by machine. Kubelet doesn't wait for the API there.
     var runtimes: [String: [String]] = [:]
-    /// The note that etcd has formed; nil when it had before.
+    /// The step that records that etcd has formed, or nil if it already had.
     var formed: String?
     var apiReady: [String] = []
     var manifests: String?
-    /// The last change of etcd's members; the next one comes after it.
+    /// The latest etcd membership change, which the next one waits for.
     var membership: [String] = []
-    /// The last step of the last control plane machine that left; empty while none does.
+    /// The last step of the most recently removed control plane machine. Empty if none is removed.
     var controlPlaneChanged: [String] = []
-    /// What brings add-ons to a new release between the control plane and the workers.
+    /// The steps that upgrade add-ons, after the control plane and before the workers.
     private(set) var addonsUpgraded: [String] = []
 
     init(_ input: PlanningInput, fleet: Fleet) throws {
@@ -63,9 +63,9 @@ struct Converge {
     var all: [MachineSituation] { controlPlane + workers }
 
     /// - Parameters:
-    ///   - keepsKits: whether what control plane machines keep for recovery is brought up to date.
-    ///   - forgetsNodes: whether nodes go that a backup has brought back, and whose machines are gone.
-    ///   - removesAddons: whether add-ons go that the spec no longer has.
+    ///   - keepsKits: Whether to update the recovery bundles on control plane machines.
+    ///   - forgetsNodes: Whether to delete nodes that a backup restored and whose machines no longer exist.
+    ///   - removesAddons: Whether to remove add-ons that are no longer in the spec.
     mutating func build(keepsKits: Bool, forgetsNodes: Bool, removesAddons: Bool) throws {
         try ControlPlaneRules.check(input, mark: mark)
         try refuseUnknown()
@@ -74,7 +74,7 @@ struct Converge {
         try planNetwork()
         planBastions()
         guard !bastions.comesFirst else {
-            warnings.append("nobody can look at the machines without their bastion: what else there is to do is planned once it is there")
+            warnings.append("the machines are unreachable without the bastion: the remaining changes are planned once it is up")
             builder.sort()
             return
         }
@@ -88,7 +88,7 @@ struct Converge {
         planControlPlane()
         planManifests()
         for machine in all { planNode(machine) }
-        // An earlier run may have ended between the control plane and the add-ons.
+        // An earlier run may have stopped after upgrading the control plane but before the add-ons.
         let upgradesWorkers = rosters.flatMap { $0.swaps.map(\.old) + $0.changes.map(\.machine) }.contains { $0.entry.version != nil }
         let nextAddons = control.isUpgraded ? input.content.nextAddons ?? (upgradesWorkers ? input.content.addons : nil) : nil
         let ready = readyForAddons
@@ -102,7 +102,7 @@ struct Converge {
         planLeavingControlPlane()
         try planControlPlaneSwaps()
         try planControlPlaneChanges()
-        // Before workers are replaced: new ones get the images that these need.
+        // Upgrade add-ons before replacing workers, so that new workers get the right images.
         if let nextAddons {
             let successors = Set(rosters.flatMap(\.swaps).map { Step.id(Address(.node, $0.new.name), .admitNode) })
             addonsUpgraded = planAddons(nextAddons, after: controlPlaneSettled + ready.filter { !successors.contains($0) })
@@ -113,8 +113,8 @@ struct Converge {
         builder.sort()
     }
 
-    /// Starts what there is, and etcd wherever it may have data: who its members are only they can say. The state may have machines that
-    /// never joined it, and lack the note that one has left.
+    /// Plans a start of the existing machines, and of etcd wherever it may have data. Only etcd knows its members: the state may list
+    /// machines that never joined, or may not record that one has left.
     mutating func buildStart(ofEtcdOn machines: [String]) throws {
         try refuseUnknown()
         try planSecrets()
@@ -130,7 +130,7 @@ struct Converge {
                 after: prepared[machine.design.name] ?? ground + bastionSteps,
                 reason: Reason("etcd", old: "inactive", new: "says who its members are"))
         }
-        warnings.append("only etcd knows its members: what else there is to do is planned once it runs")
+        warnings.append("only etcd knows its members: the remaining changes are planned once it is running")
         builder.sort()
     }
 
@@ -139,14 +139,14 @@ struct Converge {
         try input.observation.cloud.machines.filter { names.contains($0.name) }.refuseUnknown()
     }
 
-    // MARK: The ground
+    // MARK: Secrets and network
 
     mutating func planSecrets() throws {
         guard !input.hasSecrets else { return }
         if mark != .none || input.state.machines.values.contains(where: { $0.providerID != nil }) {
             throw SlipwayError(
                 .refused, at: Address(.secrets, name), doing: "planning",
-                cause: "the cluster's secrets are gone from the store, and its machines live by them",
+                cause: "the cluster's secrets are missing from the store, and its machines depend on them",
                 hint: "put secrets.enc back from a copy of the store; or have them read from its control plane, with a key of "
                     + "access.sshPublicKeys: slipway update cluster \(name) --recover --ssh-key FILE; where the store has a backup of the "
                     + "cluster, --recover alone is enough")
@@ -179,12 +179,12 @@ struct Converge {
 
     func short(_ digest: String) -> String { String(digest.prefix(12)) }
 
-    /// Adds the start of those services that do not run, and makes later steps of the machine wait for it unless told not to.
+    /// Adds a step that starts the inactive services. By default, the machine's later steps wait for it.
     @discardableResult
     mutating func start(
         _ services: [NodeService], part: String, on machine: MachineSituation, after: [String], holdsUpOthers: Bool = true
     ) -> String? {
-        // It is stopped from outside anyway, and all its services are started after that.
+        // This machine is stopped through the cloud anyway, and all its services are started afterwards.
         guard machine.unreachable == nil || !changedInPlace.contains(machine.design.name) else { return nil }
         let missing = machine.needsStart || machine.isOpaque ? services : services.filter { !machine.isActive($0) }
         guard !missing.isEmpty else { return nil }
@@ -195,7 +195,7 @@ struct Converge {
         return id
     }
 
-    /// One word for all when they are alike, as they mostly are.
+    /// Returns the services' statuses, collapsed to one word if they are all the same.
     private func statuses(_ services: [NodeService], _ facts: HostFacts) -> String {
         let each = services.map { facts.services[$0] ?? "absent" }
         return Set(each).count == 1 ? each[0] : each.joined(separator: ", ")
@@ -211,8 +211,8 @@ struct Converge {
         let started: Bool
         if let runtime = runtimes[design.name] {
             let count = builder.steps.count
-            // Kubelet starts while the API servers do and then looks for them: in some releases its first five seconds go into
-            // looking for Docker. The proxy does not wait for it: after a reboot it is kubelet that waits for the proxy.
+            // Start kubelet in parallel with the API servers, because some releases spend their first five seconds searching for Docker.
+            // The proxy doesn't wait for kubelet, because after a reboot kubelet waits for the proxy.
             start([.kubelet], part: "kubelet", on: machine, after: runtime + [route, formed].compactMap { $0 })
             start([.proxy], part: "proxy", on: machine, after: before + runtime)
             started = builder.steps.count > count
@@ -225,7 +225,7 @@ struct Converge {
             let problem = node.map({ NodeDifference.first(wanted, $0, providerID: machine.entry?.providerID) })
                 ?? Reason("node", new: "admitted")
         else {
-            // Nothing about this machine changes, whatever is done to others.
+            // Skip the node if nothing changes on this machine, whatever happens to others.
             guard started || !(prepared[design.name] ?? []).isEmpty || routes[design.name] != nil else { return }
             admit(design, wanted, after: before, reason: Reason("node", new: "verified again"))
             return

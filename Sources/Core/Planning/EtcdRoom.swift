@@ -1,16 +1,16 @@
 import Bootstrap
 import ClusterModel
 
-/// The remedy for an etcd that is full, or soon will be. Its log says nothing of it.
+/// The remedy for an etcd database that is full or nearly full, which etcd's log doesn't mention.
 enum EtcdRoom {
-    /// - Parameter leader: the machine whose member leads: it does it for all.
-    /// - Returns: nil for other complaints of etcd.
+    /// - Parameter leader: The machine with the etcd leader, which runs the command for all members.
+    /// - Returns: Nil for any other etcd error.
     static func remedy(_ error: String, _ state: ClusterState, _ leader: String) -> String? {
         guard error.contains("NOSPACE") || error.contains(ObservationScript.etcdGetsFull) else { return nil }
         let command = "slipway ssh \(state.name) \(leader) -- \(Etcdctl.defragmentScript)"
-        // What was deleted takes room until then. Before it is full, that is seen to with each copy of its data.
+        // Deleted objects take up space until a defragmentation. Each backup takes care of that as long as etcd isn't full.
         return error.contains("NOSPACE")
-            ? "run this, and only if it is full again soon, delete objects that nobody needs, and run it again: \(command)"
-            : "delete objects that nobody needs, then run: \(command)"
+            ? "run this command; if etcd soon fills up again, delete unneeded objects and rerun it: \(command)"
+            : "delete unneeded objects, then run: \(command)"
     }
 }

@@ -1,12 +1,12 @@
 import Bootstrap
 public import ClusterModel
 
-/// The changes of etcd's version that its data survives. A pin, another mirror or a Kubernetes upgrade can each change that version.
+/// The etcd version changes that preserve its data. A pin, a different mirror or a Kubernetes upgrade can each change the version.
 public enum EtcdUpgradeRules {
     /// Members that were promoted from learners become learners again under 3.6 if they come from an older release than this.
     private static let oldestBefore36 = ComponentVersion(major: 3, minor: 5, patch: 26)
 
-    /// - Throws: `.refused` for an older minor release, or for a newer one that etcd can't go to directly.
+    /// - Throws: `.refused` for an older minor release, or for a newer one that etcd can't upgrade to directly.
     public static func check(from running: ComponentVersion, to wanted: ComponentVersion, on machine: String, of cluster: String) throws {
         let problem: (cause: String, pin: String)
         if (wanted.major, wanted.minor) < (running.major, running.minor) {
@@ -23,7 +23,8 @@ public enum EtcdUpgradeRules {
             hint: "slipway set cluster \(cluster) components.etcd.version=\(problem.pin), then slipway update cluster \(cluster) --yes")
     }
 
-    /// Checks each member against the version for its own Kubernetes release, and that against the version for the spec's.
+    /// Checks each member's path from its running version to the one for its own Kubernetes release, and from there to the one for the
+    /// spec's.
     static func check(_ input: PlanningInput) throws {
         let spec = input.desired.spec
         for entry in input.state.machines.values.filter({ $0.role == .controlPlane }).sorted(by: { $0.name < $1.name }) {

@@ -1,9 +1,9 @@
 import ClusterModel
 
-/// The machines that the cluster should have, but for the replacements of control plane machines, which come one after another.
+/// The machines that the cluster should have, except for control plane replacements, which are created one at a time.
 struct Fleet: Equatable {
     var machines: [MachineDesign]
-    /// The worker pools, those that are to go included.
+    /// The changes to each worker pool, including pools that are being removed.
     var rosters: [PoolRoster]
     var controlPlaneRoster: ControlPlaneRoster
     var bastions: BastionRoster
@@ -11,10 +11,10 @@ struct Fleet: Equatable {
     var controlPlane: [MachineDesign] { machines.filter { $0.role == .controlPlane } }
     var workers: [MachineDesign] { machines.filter { $0.role == .worker } }
 
-    /// Whether machines go, or stop for a while, that are there.
+    /// Whether any existing machine is deleted or temporarily stopped.
     var takesAway: Bool {
         !controlPlaneRoster.leaving.isEmpty || !controlPlaneRoster.swaps.isEmpty || !controlPlaneRoster.changes.isEmpty
-            // It may only not have answered this time.
+            // This machine may only be temporarily unreachable.
             || controlPlaneRoster.dead.contains { $0.condition != .dead }
             || rosters.contains { !$0.leaving.isEmpty || !$0.swaps.isEmpty || !$0.changes.isEmpty }
     }
@@ -25,12 +25,12 @@ struct Fleet: Equatable {
         return Deferral.allCases.filter(reasons.contains)
     }
 
-    /// Whether machines stay that only a rolling update changes or removes.
+    /// Whether any machines remain that only a rolling update can change or remove.
     var needsRoll: Bool {
         !controlPlaneRoster.outdated.isEmpty || rosters.contains { !$0.outdated.isEmpty || !$0.waiting.isEmpty }
     }
 
-    /// - Throws: `.invalidSpec` when the pod range is used up; what a pool's roster throws.
+    /// - Throws: `.invalidSpec` if the pod range is exhausted, or any error from `PoolRoster`.
     init(_ input: PlanningInput, scope: RosterScope) throws {
         do {
             self = try Fleet(input, scope: scope, savesRanges: false)
@@ -47,7 +47,7 @@ struct Fleet: Equatable {
         controlPlaneRoster = try ControlPlaneRoster(input, scope: scope, ranges: &ranges)
         bastions = try BastionRoster(input, scope: scope, ranges: &ranges)
         rosters = []
-        // Workers are rolled after the control plane, also where that has to wait for the next plan: none may be ahead of an API server.
+        // Roll workers after the control plane, even if that is deferred, because a worker must never be newer than an API server.
         var scope = scope
         if case .roll = scope, controlPlaneRoster.deferral != nil { scope = .grow }
         for pool in desired.spec.pools {
@@ -62,7 +62,7 @@ struct Fleet: Equatable {
 }
 
 extension PlanningInput {
-    /// Those of the state, and, as that may be an older copy, those that machines and routes of the cloud have.
+    /// The pod ranges in the state, plus those of the cloud's machines and routes, in case the state is an older copy.
     var takenPodRanges: Set<IPv4CIDR> {
         Set(state.machines.values.map(\.podCIDR) + taggedPodRanges + observation.cloud.routes.keys.compactMap { IPv4CIDR($0) })
     }
@@ -71,15 +71,15 @@ extension PlanningInput {
         observation.cloud.machines.filter { $0.status != .terminated }.compactMap { $0.tags[Tag.podCIDR].flatMap { IPv4CIDR($0) } }
     }
 
-    /// Those of machines that are gone, but for what another one has by now.
+    /// The pod ranges of lost machines that no other machine has taken over.
     fileprivate var leftPodRanges: Set<IPv4CIDR> {
         let machines = Dictionary(grouping: state.machines.values) { $0.isLost(seen: seen.machines[$0.name]) }
         let gone = (machines[true] ?? []).filter { otherMachine(at: $0.podCIDR, than: $0.name) == nil }
         return Set(gone.map(\.podCIDR)).subtracting((machines[false] ?? []).map(\.podCIDR) + taggedPodRanges)
     }
 
-    /// The machine that a pod range leads to, when it is there and is another one. Nil for one that is only planned: whoever has its range
-    /// goes before it comes.
+    /// Returns the other existing machine that a pod range is routed to. Returns nil if `name` is only planned, because the range's current
+    /// owner is deleted before it is created.
     func otherMachine(at range: IPv4CIDR, than name: String) -> String? {
         guard state.machines[name] != nil, let machine = observation.cloud.routes["\(range)"], machine != name,
             let status = seen.machines[machine]?.status, status != .terminated
@@ -88,20 +88,20 @@ extension PlanningInput {
     }
 }
 
-/// Hands out each machine's share of the pod range, lowest first. Where none is free, a new machine gets that of one that goes before it
-/// comes: `Converge.planHandedOnRanges` has it wait.
+/// Allocates a pod subnet to each machine, lowest first. If none is free, a new machine reuses the subnet of one that is deleted before it.
+/// `Converge.planHandedOnRanges` orders those steps.
 struct PodRanges {
-    /// Whom a new machine may wait for.
+    /// The machines whose deletion a new machine may wait for.
     enum Predecessors {
         case nobody
-        /// Machines of which nothing is left but a note.
+        /// Machines that only exist in the state.
         case lost
-        /// Also those that are replaced before it.
+        /// Lost machines, and those that are replaced before this one.
         case replaced
     }
 
-    /// Whether a replacement waits for another machine's range even while some are free. That is slower, and leaves those to machines of
-    /// later pools that have nobody to wait for.
+    /// Whether a replacement waits for another machine's range even if some are free. That is slower, but saves the free ranges for later
+    /// pools that have no machine to wait for.
     var savesFreeOnes = false
     private let range: IPv4CIDR
     private var taken: Set<IPv4CIDR>
@@ -110,14 +110,14 @@ struct PodRanges {
     private var left: [IPv4CIDR]
     private var handedOn: [IPv4CIDR] = []
 
-    /// - Parameter left: those of machines that are gone.
+    /// - Parameter left: The ranges of lost machines.
     init(range: IPv4CIDR, taken: Set<IPv4CIDR>, left: Set<IPv4CIDR> = []) {
         self.range = range
         self.taken = taken
         self.left = left.sorted { $0.base.rawValue < $1.base.rawValue }
     }
 
-    /// - Parameter remedy: for a user who finds none left.
+    /// - Parameter remedy: The hint for the error if no range is left.
     mutating func take(after predecessors: Predecessors = .nobody, remedy: String? = nil) throws -> IPv4CIDR {
         let waits = savesFreeOnes && predecessors == .replaced && !handedOn.isEmpty
         guard let share = waits ? handedOn.removeFirst() : free() ?? freed(by: predecessors) else {
@@ -125,18 +125,18 @@ struct PodRanges {
             throw SlipwayError(
                 .invalidSpec, doing: "giving each machine its pod range",
                 cause: "\(range) has "
-                    + (given == 0 ? "no free \(size) left" : "a free \(size) for \(given) of the new machines only"), hint: remedy)
+                    + (given == 0 ? "no free \(size) left" : "a free \(size) for only \(given) of the new machines"), hint: remedy)
         }
         given += 1
         return share
     }
 
-    /// Those that are planned from now on may have it.
+    /// Makes a range available to machines that are planned after this call.
     mutating func handOn(_ share: IPv4CIDR, by predecessor: Predecessors) {
         if predecessor == .lost { left.append(share) } else { handedOn.append(share) }
     }
 
-    /// The next one that is planned has it where none is free: its place is empty until then.
+    /// Offers a range to the very next machine that finds none free, because the pool is one machine short until then.
     mutating func handOnNext(_ share: IPv4CIDR) { handedOn.insert(share, at: 0) }
 
     private mutating func free() -> IPv4CIDR? {

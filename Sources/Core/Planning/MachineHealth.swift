@@ -1,18 +1,18 @@
 public import ClusterModel
 
-/// The condition of one machine, from its cloud, its login and its node.
+/// The health of one machine, derived from its cloud status, login and node.
 enum MachineHealth {
-    /// It was never created, or its cloud no longer has it.
+    /// The machine was never created, or the cloud no longer has it.
     case absent
     case stopped
-    /// It accepts logins, and its node hasn't been admitted or can't be read.
+    /// Logins work, but the node hasn't been admitted or can't be read.
     case joining
     case healthy
-    /// It accepts logins, but its node isn't ready, or its etcd or API server doesn't run.
+    /// Logins work, but the node isn't ready, or etcd or the API server isn't running.
     case failing
-    /// Its node is ready, but logins fail.
+    /// The node is ready, but logins fail.
     case unreachable
-    /// Logins fail, and its node doesn't serve.
+    /// Logins fail, and the node isn't in service.
     case hung
 
     init(role: MachineRole, record: MachineRecord?, host: HostObservation?, node: NodeObservation?) {
@@ -32,12 +32,12 @@ enum MachineHealth {
             }
     }
 
-    /// Whether the machine has served before and doesn't fully work now. Its repair may never succeed, so no other machine waits for it.
+    /// Returns whether the machine was in service and is now degraded. Its repair may never succeed, so no other machine waits for it.
     func isBroken(node: NodeObservation?) -> Bool { node?.isAdmitted == true && [.failing, .unreachable, .hung].contains(self) }
 }
 
 extension Observation {
-    /// The machines that have served before and don't fully work now.
+    /// Returns the machines that were in service and are now degraded.
     public func brokenMachines(of state: ClusterState) -> Set<String> {
         let seen = ObservationIndex(self)
         let broken = state.machines.filter { name, machine in

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// One machine of the fleet beside what was observed of it.
+/// A desired machine together with its recorded and observed state.
 struct MachineSituation {
     var design: MachineDesign
     var entry: MachineEntry?
@@ -23,24 +23,24 @@ struct MachineSituation {
         }
     }
 
-    /// It was made once, and its cloud no longer has it.
+    /// Whether the machine was created but the cloud no longer has it.
     var isLost: Bool { entry?.isLost(seen: record) ?? false }
     var needsCreation: Bool { !isLost && (record == nil || record?.status == .terminated || entry?.providerID == nil) }
     var needsStart: Bool { record?.status == .stopped && !needsCreation }
-    /// Nothing about its inside is known: it is not running, or does not answer.
+    /// Whether the machine couldn't be inspected, because it is stopped or unreachable.
     var isOpaque: Bool { facts == nil }
 
     var isBroken: Bool { health.isBroken(node: node) }
 
-    /// A worker on a host that doesn't answer. Only its owner can replace it, and waiting for it would hold up everything else.
+    /// Whether this is a worker on an unreachable host. Only its owner can replace it, and waiting for it would block everything else.
     var isSilentHost: Bool { record?.isSilent == true && design.role == .worker && entry?.isNew != true }
 
-    /// Whether its node is ready and admitted.
+    /// Whether the node is ready and admitted.
     var isReady: Bool { node?.isServing == true }
 
     var takesPods: Bool { record?.status == .running && isReady && node?.unschedulable == false }
 
-    /// Whether it takes pods, or will once the cordon of an earlier run is removed.
+    /// Whether the node accepts pods, or will once an earlier run's cordon is removed.
     var willTakePods: Bool { takesPods || (record?.status == .running && isReady && isMarkedByRoll) }
 
     var isMarkedByRoll: Bool { node?.isMarkedByRoll == true }
@@ -49,18 +49,19 @@ struct MachineSituation {
 }
 
 extension MachineEntry {
-    /// It was made once, and its cloud no longer has it.
-    /// - Parameter record: what the cloud has under its name; nil for nothing.
+    /// Returns whether the machine was created but the cloud no longer has it.
+    /// - Parameter record: The cloud's machine with this name, if any.
     func isLost(seen record: MachineRecord?) -> Bool { self.providerID != nil && (record == nil || record?.status == .terminated) }
 }
 
 extension [MachineRecord] {
-    /// - Throws: `.unreachable` when the cloud cannot say of one of them whether it runs.
+    /// - Throws: `.unreachable` if the cloud can't report the status of one of the machines.
     func refuseUnknown() throws {
         if let unknown = first(where: { $0.status == .unknown }) {
             throw SlipwayError(
-                .unreachable, at: Address(.machine, unknown.name), doing: "observing", cause: "its cloud cannot say whether it runs",
-                hint: "nothing is done to a cluster with a machine in an unknown state; try again")
+                .unreachable, at: Address(.machine, unknown.name), doing: "observing",
+                cause: "the cloud cannot report whether it is running",
+                hint: "Slipway makes no changes while a machine's status is unknown; try again")
         }
     }
 }

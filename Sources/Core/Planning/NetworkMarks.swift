@@ -1,17 +1,17 @@
 public import ClusterModel
 
-/// Safety marks that the cluster's network carries as tags. They outlive the state, so a value that this version does not know is
-/// refused: read as "none" it would make an initialised cluster look new, and give names twice.
+/// Safety marks that are stored as tags on the cluster's network and outlive the state. Unknown values are rejected: reading them as "none"
+/// would make an initialised cluster look new and reuse machine names.
 public enum NetworkMarks {
-    /// - Throws: `.refused` for a value that is no mark.
+    /// - Throws: `.refused` if the tag's value is not a valid mark.
     public static func etcd(_ tags: [String: String], of cluster: String) throws -> EtcdMark {
         guard let tag = tags[Tag.etcdMark] else { return .none }
         guard let mark = EtcdMark(tag: tag) else { throw refusal(Tag.etcdMark, tag, cluster) }
         return mark
     }
 
-    /// The highest ordinal ever given out, by pool.
-    /// - Throws: `.refused` for a value that is no number.
+    /// Returns the highest ordinal ever assigned, by pool.
+    /// - Throws: `.refused` if a tag's value is not a number.
     public static func highWater(_ tags: [String: String], of cluster: String) throws -> [String: Int] {
         try tags.reduce(into: [:]) { ordinals, tag in
             guard tag.key.hasPrefix(Tag.highWaterPrefix) else { return }

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// The first thing about a node that is not as designed.
+/// Finds the first difference between a node and its desired state.
 enum NodeDifference {
     static func first(_ wanted: NodeDesign, _ node: NodeObservation, providerID: String?) -> Reason? {
         if let providerID, node.providerID != providerID {

@@ -1,8 +1,8 @@
 import ClusterModel
 
 extension PlanningInput {
-    /// What planning may look at, and nothing else: every other field of what was observed is empty before the planner sees
-    /// it. So the fingerprint of a saved plan is over exactly what the plan was made from.
+    /// Returns the observation with every field that planning may not use cleared. A saved plan's fingerprint then covers exactly the
+    /// inputs of the plan.
     static func facts(of observation: Observation, state: ClusterState, content: ContentDesign) -> Observation {
         var facts = observation
         facts.cloud.network?.tags = (observation.cloud.network?.tags ?? [:]).filter { key, _ in
@@ -10,7 +10,7 @@ extension PlanningInput {
         }
         facts.cloud.machines = observation.cloud.machines.sorted { $0.name < $1.name }
             .map { $0.considered(isKnown: state.machines[$0.name] != nil) }
-        // What it says of each machine is among the machine's services.
+        // Endpoint membership is already reflected in each machine's services.
         facts.cloud.endpointMachines = nil
         facts.hosts = observation.hosts.mapValues(\.considered)
         keepOneViewOfMembers(&facts.hosts)
@@ -30,7 +30,7 @@ extension PlanningInput {
         return facts
     }
 
-    /// Of all members' views of etcd one counts: the first with a leader.
+    /// Keeps only one member's view of etcd: the first that has a leader.
     private static func keepOneViewOfMembers(_ hosts: inout [String: HostObservation]) {
         let counting = hosts.keys.sorted().first { name in
             hosts[name]?.facts?.etcd?.knowsMembers == true
@@ -44,7 +44,7 @@ extension PlanningInput {
 }
 
 extension MachineRecord {
-    /// - Parameter isKnown: whether the state says all else about it.
+    /// - Parameter isKnown: Whether the machine is in the state, which has its other details.
     fileprivate func considered(isKnown: Bool) -> MachineRecord {
         var record = MachineRecord(
             name: name, providerID: "", zone: "", role: .worker, instanceType: "", address: IPv4Address(rawValue: 0), status: status,
@@ -59,7 +59,7 @@ extension HostObservation {
         guard case .reached(var facts) = self else { return self }
         facts.bootID = ""
         facts.time = nil
-        // `StepsBack` has looked at these.
+        // `StepsBack` has already checked these.
         facts.secrets = nil
         facts.release = nil
         facts.issuers = nil
@@ -76,7 +76,7 @@ extension HostObservation {
 }
 
 extension NodeObservation {
-    /// - Parameter wanted: how it should be; nil for a node that no machine of the state has.
+    /// - Parameter wanted: The desired node, or nil if its machine isn't in the state.
     fileprivate func considered(wanted: NodeDesign?) -> NodeObservation {
         let noted = [NodeDesign.labelsAnnotation, NodeDesign.taintsAnnotation]
         let byHand = wanted.map { marksByHand(besides: $0) } ?? NodeMarks()
@@ -89,7 +89,7 @@ extension NodeObservation {
             annotations: annotations.filter { noted.contains($0.key) }, taints: taints.filter { ownTaints.contains($0.description) },
             unschedulable: unschedulable,
             conditions: conditions.filter { $0.type == "Ready" }.prefix(1).map { .init(type: $0.type, status: $0.status) })
-        // Whose it is nobody asks.
+        // Planning doesn't care which run cordoned the node.
         if annotations[NodeDesign.cordonAnnotation] != nil { facts.annotations[NodeDesign.cordonAnnotation] = "" }
         if isUnbalanced { facts.labels[NodeDesign.unbalancedLabel] = NodeDesign.leavingValue }
         return facts

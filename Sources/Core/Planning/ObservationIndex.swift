@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// What was observed, by name: planning looks at each machine, and must not search all of them for it each time.
+/// An observation indexed by name, so that planning needs no linear search for each machine.
 struct ObservationIndex: Sendable {
     private(set) var machines: [String: MachineRecord]
     private(set) var nodes: [String: NodeObservation]

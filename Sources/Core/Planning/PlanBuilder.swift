@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Collects steps and remembers which step last touched what, so that later steps can name what they come after.
+/// Collects a plan's steps and indexes them by ID, so that later steps can depend on or amend them.
 struct PlanBuilder {
     private(set) var steps: [Step] = []
     private var index: [String: Int] = [:]
@@ -23,7 +23,7 @@ struct PlanBuilder {
 
     func contains(_ id: String) -> Bool { index[id] != nil }
 
-    /// Changes a step that is there.
+    /// Modifies an existing step.
     mutating func amend(_ id: String, _ change: (inout Step) -> Void) {
         guard let index = index[id] else { preconditionFailure("the plan has no step \(id)") }
         change(&steps[index])
@@ -31,12 +31,12 @@ struct PlanBuilder {
         steps[index].after.removeAll { !seen.insert($0).inserted }
     }
 
-    /// Brings the steps into an order that respects `after`, and keeps the order they have where it does.
+    /// Sorts the steps topologically by `after`, keeping their current order where possible.
     mutating func sort() {
         var sorted: [Step] = []
         var isPlaced = [Bool](repeating: false, count: steps.count)
         var isOpen = isPlaced
-        // Depth first: what a step comes after is placed right before it.
+        // Depth first, so that a step's dependencies are placed right before it.
         for start in steps.indices where !isPlaced[start] {
             var path = [start]
             while let top = path.last {

@@ -1,10 +1,10 @@
 public import ClusterModel
 
 extension Planner {
-    /// The plan that removes everything the cluster owns: what the cloud shows under its tags and what the state knows.
-    /// `state` is nil when it was lost; then the tags alone say what is owned.
-    /// - Parameter deletingVolumes: the cluster's own of `volumes` go, too; others stay in any case.
-    /// - Throws: `.refused` while the spec's deletion protection is on, or without a state the tag's.
+    /// Plans the deletion of everything the cluster owns, according to the cloud's tags and the state. If the state was lost, pass nil and
+    /// only the tags are used.
+    /// - Parameter deletingVolumes: Whether to delete the `volumes` that the cluster owns. Others are always kept.
+    /// - Throws: `.refused` if deletion protection is on in the spec or, without a state, in the network's tag.
     public static func delete(
         _ cluster: ClusterIdentity, state: ClusterState?, observation: CloudObservation, volumes: [VolumeRecord] = [],
         deletingVolumes: Bool = false, on provider: CloudProvider = .local
@@ -12,14 +12,14 @@ extension Planner {
         if let state, state.desired.spec.deletionProtection {
             throw SlipwayError(
                 .refused, at: Address(.cluster, cluster.name), doing: "planning the delete", cause: "spec.deletionProtection is true",
-                hint: "lift it first: slipway set cluster \(cluster.name) spec.deletionProtection=false")
+                hint: "turn it off first: slipway set cluster \(cluster.name) spec.deletionProtection=false")
         }
-        // Anything but a known no is a yes.
+        // Treat any value other than "false" as protected.
         if state == nil, let tag = observation.network?.tags[Tag.deletionProtection], tag != "false" {
             throw SlipwayError(
                 .refused, at: Address(.cluster, cluster.name), doing: "planning the delete",
                 cause: "its state is lost, and its network's tag \(Tag.deletionProtection) is \(tag)",
-                hint: "rebuild the state: slipway update cluster \(cluster.name) --recover; then lift the protection: "
+                hint: "rebuild the state: slipway update cluster \(cluster.name) --recover; then turn off the protection: "
                     + "slipway set cluster \(cluster.name) spec.deletionProtection=false")
         }
         var builder = PlanBuilder()
@@ -70,24 +70,25 @@ extension Planner {
             givesHostsBack: provider.traits.borrowsHosts)
     }
 
-    /// Which volumes stay, and why.
+    /// Returns warnings about the volumes that are kept.
     private static func remarks(on volumes: [VolumeRecord], deletingVolumes: Bool) -> [String] {
         func list(_ some: [VolumeRecord]) -> String { some.map { "\($0.id) (\($0.words))" }.joined(separator: ", ") }
         let kept = deletingVolumes ? [] : volumes.filter(\.isOwned)
         let others = volumes.filter { !$0.isOwned }
         var remarks: [String] = []
         if !kept.isEmpty {
-            let place = kept.first?.folder.map { "in \($0)" } ?? "and are paid for"
-            remarks.append("volumes stay with their data, \(place), unless you say --delete-volumes: \(list(kept))")
+            let place = kept.first?.folder.map { "in \($0)" } ?? "and are still billed"
+            remarks.append("volumes are kept with their data, \(place), unless you pass --delete-volumes: \(list(kept))")
         }
         if !others.isEmpty {
-            remarks.append("volumes stay that carry the cluster's name and not its uid, so they may be another's: \(list(others))")
+            remarks.append(
+                "keeping volumes that have the cluster's name but not its uid, and may belong to another cluster: \(list(others))")
         }
         return remarks
     }
 }
 
 extension VolumeRecord {
-    /// What it is, as `10 GiB for default/data-0`.
+    /// A short description, such as `10 GiB for default/data-0`.
     fileprivate var words: String { "\(gibibytes) GiB" + (claim.map { " for \($0)" } ?? "") }
 }

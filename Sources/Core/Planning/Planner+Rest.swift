@@ -1,8 +1,8 @@
 public import ClusterModel
 
 extension Planner {
-    /// The plan that stops etcd, and what needs it, where its members cannot reach each other: alone none is healthy after a restart, so all
-    /// get what they lack at rest, and start together. Empty where they have a leader, and where there is only one.
+    /// Plans stopping etcd and its dependents when the members can't reach each other. No member is healthy after restarting alone, so all
+    /// are updated while stopped and then start together. Empty if they have a leader or there is only one.
     public static func rest(_ input: PlanningInput) throws -> Plan {
         try refuseDeleting(input.state)
         let members = input.state.machines.values.filter { $0.role == .controlPlane && $0.providerID != nil }.map(\.name).sorted()
@@ -20,8 +20,8 @@ extension Planner {
         return Plan(intent: .update, cluster: input.state.identity, steps: builder.steps)
     }
 
-    /// The first part of a plan for a cluster whose etcd members no longer take each other's certificates: they have ended, as those that
-    /// earlier releases issued do after a year. Nil for any other.
+    /// Plans the first phase for a cluster whose etcd members reject each other's certificates, as when those from earlier releases expire
+    /// after a year. Returns nil for any other cluster.
     static func restForCertificates(_ input: PlanningInput, intent: Plan.Intent) throws -> Plan? {
         let members = input.state.machines.values.filter { $0.role == .controlPlane && $0.providerID != nil }
         let hasEnded = members.contains { machine in
@@ -35,7 +35,7 @@ extension Planner {
         return Plan(
             intent: intent, cluster: input.state.identity, steps: converge.builder.steps,
             tokens: [TokenGrant(.unavailable(pool: MachineRole.controlPlanePool), count: 1)],
-            warnings: ["etcd's certificates have ended: its members stop, get new ones, and start together"],
+            warnings: ["etcd's certificates have expired: its members stop, get new ones, and start together"],
             deferrals: [.certificatesExpired])
     }
 }

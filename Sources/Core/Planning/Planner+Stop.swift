@@ -1,9 +1,9 @@
 public import ClusterModel
 
 extension Planner {
-    /// The plan that stops every machine that runs: workers first, then what the control plane nodes run on top of etcd, then the
-    /// control plane nodes, so that etcd ends last. Disks, network, state and addresses stay.
-    /// - Throws: `.refused` when a delete was begun; `.unreachable` when the cloud cannot say whether a machine runs.
+    /// Plans stopping every running machine: workers, then the control plane services above etcd, then the control plane machines, so that
+    /// etcd stops last. Disks, network, state and addresses are kept.
+    /// - Throws: `.refused` if a delete is in progress, or `.unreachable` if the cloud can't report a machine's status.
     public static func stop(_ state: ClusterState, observation: Observation) throws -> Plan {
         try refuseDeleting(state)
         let machines = observation.cloud.machines.sorted { $0.name < $1.name }
@@ -20,7 +20,8 @@ extension Planner {
         let workers = running.filter { $0.role == .worker }.map { stop($0, after: []) }
         var quiet = workers
         for controlPlaneNode in controlPlane {
-            // One that does not answer ends all at once. A cloud's endpoint keeps its targets: none takes the place of another now.
+            // An unreachable node just stops with its machine. A cloud endpoint keeps its targets, because no node will take over for
+            // another.
             let services = activeAboveEtcd(on: controlPlaneNode.name, observation).filter {
                 $0 != .apiAddress || state.desired.spec.cloud.provider.traits.sharesAPIAddress
             }
@@ -32,20 +33,20 @@ extension Planner {
                     reason: Reason("services", old: "active", new: "inactive")))
         }
         let ended = controlPlane.map { stop($0, after: quiet) }
-        // Last: what is done on the others leads through it.
+        // Stop the bastion last, because logins to the other machines go through it.
         for bastion in running where bastion.role == .bastion { _ = stop(bastion, after: workers + ended) }
         return Plan(
             intent: .stop, cluster: state.identity, steps: builder.steps,
-            warnings: silent.map { "\($0.name) does not answer: what runs on it is not stopped" })
+            warnings: silent.map { "\($0.name) does not answer: its services are not stopped" })
     }
 
-    /// A spot instance is only ever ended, and who stops a cluster wants it back.
+    /// Throws if there are spot instances, which can only be terminated. A stopped cluster must be able to start again.
     private static func refuseStopping(_ machines: [MachineRecord], of cluster: String) throws {
         guard let first = machines.first else { return }
         let what = machines.count == 1 ? "is a spot instance, which" : "and \(machines.count - 1) more are spot instances, which"
         throw SlipwayError(
             .refused, at: Address(.machine, first.name), doing: "planning the stop", cause: "\(first.name) \(what) cannot be stopped",
-            hint: "take them away first: count 0 for their pool, and slipway update cluster \(cluster) --yes")
+            hint: "remove them first: set their pool's count to 0, then run slipway update cluster \(cluster) --yes")
     }
 
     private static func activeAboveEtcd(on machine: String, _ observation: Observation) -> [NodeService] {
@@ -56,7 +57,7 @@ extension Planner {
     static func refuseDeleting(_ state: ClusterState) throws {
         guard state.deleting else { return }
         throw SlipwayError(
-            .refused, at: Address(.cluster, state.name), doing: "planning", cause: "a delete of this cluster was begun",
+            .refused, at: Address(.cluster, state.name), doing: "planning", cause: "the cluster is partly deleted",
             hint: "finish it with: slipway delete cluster \(state.name) --yes")
     }
 }

@@ -1,40 +1,38 @@
 public import ClusterModel
 
-/// Pure functions from what is wanted and what is to a plan.
+/// Pure functions that compute a plan from the desired and the observed state.
 public enum Planner {
-    /// The plan that makes the cluster what the spec says; the same for a first create, its continuation and an update.
-    /// Empty when there is nothing to do.
-    /// - Throws: `SlipwayError`: `.refused` when quorum is lost or a change is not safe, `.invalidSpec`.
+    /// Plans the changes that make the cluster match the spec, for a create, a resumed create or an update. Empty if there is nothing to
+    /// do.
+    /// - Throws: `.refused` if quorum is lost or a change is unsafe, or `.invalidSpec`.
     public static func converge(_ input: PlanningInput, intent: Plan.Intent) throws -> Plan {
         try plan(input, intent: intent, scope: .update)
     }
 
-    /// The plan that replaces lost machines and starts stopped ones, and changes nothing in their number. Empty for a cluster whose etcd
-    /// has not formed: with the machines that it has by now it would form for good, or of none.
+    /// Plans replacing lost machines and starting stopped ones, without changing their number. Empty until etcd has formed, because it
+    /// would form permanently from the machines that happen to exist, or from none.
     public static func repair(_ input: PlanningInput) throws -> Plan {
         try checkMarks(input)
         guard ControlPlaneRules.mark(input).isInitialised else { return Plan(intent: .repair, cluster: input.state.identity, steps: []) }
         return try plan(input, intent: .repair, scope: .repair)
     }
 
-    /// The plan that starts the machines that there are, and what runs on them. None comes and none goes.
+    /// Plans starting the existing machines and their services. No machine is created or deleted.
     public static func start(_ input: PlanningInput) throws -> Plan { try plan(input, intent: .start, scope: .start) }
 
-    /// The plan that replaces machines, with all that an update would do.
-    /// - Throws: `.notFound` for a pool or a machine that is not there; what `converge` throws.
+    /// Plans a rolling update, including everything that an update would do.
+    /// - Throws: `.notFound` for an unknown pool or machine, or any error from `converge`.
     public static func roll(_ input: PlanningInput, _ selection: RollSelection) throws -> Plan {
         try check(selection, input)
         try UpgradeRules.check(selection, input)
-        // One that was interrupted continues with the machines that it began with.
+        // An interrupted rolling update continues with the machines it started with.
         let chosen = selection == .all ? RollSelection.upTo(input.state.rolling ?? input.state.highWater) : selection
         return try plan(input, intent: .roll, scope: .roll(chosen))
     }
 
-    /// The plan that puts a copy of etcd's data in the place of what the cluster has: on one machine of the control plane, a new one where
-    /// none is left. Whatever else there is to do, `converge` plans once that is done.
-    /// - Parameter holder: the machine that has the copy; nil where it is brought along.
-    /// - Throws: `.refused` for a cluster that was never formed, `.unreachable` while a machine of the control plane runs that does not
-    ///   answer.
+    /// Plans restoring an etcd snapshot onto one control plane machine, creating one if none is left. `converge` plans the rest afterwards.
+    /// - Parameter holder: The machine that has the snapshot, or nil if it is uploaded.
+    /// - Throws: `.refused` if etcd was never formed, or `.unreachable` if a running control plane machine doesn't respond.
     public static func restore(_ input: PlanningInput, backup: String, on holder: String?) throws -> Plan {
         try refuseDeleting(input.state)
         try checkMarks(input)
@@ -57,26 +55,26 @@ public enum Planner {
         if let resize = resizeWithoutAPI(input, scope: scope) { return resize }
         let asleep = ControlPlaneRules.asleep(input)
         var fleet = try Fleet(input, scope: asleep.isEmpty ? scope : .start)
-        // What nobody could look at may be in use.
+        // Don't remove machines whose workload is unknown, because they may be in use.
         let isHeldUp = !input.knowsWorkload && fleet.takesAway
         if isHeldUp { fleet = try Fleet(input, scope: .grow) }
-        // An update ends a restore that was interrupted, as the restore itself does. Which nodes a backup has brought back only the API says.
+        // An update also completes an interrupted restore. Only the API knows which nodes the backup brought back.
         let isRestoring = input.state.restoring != nil
         let isBlind = isRestoring && [.update, .restore, .roll].contains(intent) && !input.knowsWorkload
         var converge = try Converge(input, fleet: fleet)
         if asleep.isEmpty {
-            // A repair changes nothing but what was lost, and a start nothing at all.
+            // A repair only replaces what was lost, and a start changes nothing.
             let isWhole = [.create, .update, .roll, .restore].contains(intent)
             try converge.build(
                 keepsKits: isWhole,
-                // An older copy of the store does not know that there was a restore.
+                // Also without a recorded restore, because an older copy of the store doesn't know about it.
                 forgetsNodes: isWhole || isRestoring,
-                // The next part sees which ones there are.
+                // The next plan will see which add-ons are installed.
                 removesAddons: intent != .start && !isBlind)
         } else {
             try converge.buildStart(ofEtcdOn: asleep)
         }
-        if isHeldUp { converge.warnings.append("only the API knows what runs on machines: which of them go is planned once it answers") }
+        if isHeldUp { converge.warnings.append("the API is down, so workloads are unknown: removals are planned once it responds") }
         if !fleet.deferrals.isEmpty, input.borrowsHosts {
             let rest =
                 intent == .roll
@@ -95,10 +93,10 @@ public enum Planner {
         if isHeldUp { deferrals.append(.apiDown) }
         if isBlind { deferrals.append(.restore) }
         if intent != .repair, try leavesZone(fleet, input) { deferrals.append(.networkZones) }
-        // A publication that fails would keep a roll from beginning its replacements.
+        // A failed publication would block a rolling update's replacements.
         let publishes: Bool = [.create, .update, .restore].contains(intent) || (intent == .roll && !converge.mark.isInitialised)
         if asleep.isEmpty, publishes {
-            // A roll that was planned again might replace its machines twice.
+            // Switching needs a second plan, in which a rolling update might replace its machines again.
             if converge.planIssuer(switches: deferrals.isEmpty && [.create, .update].contains(intent)) { deferrals.append(.issuerSwitch) }
         }
         let forecast = RollForecast(fleet, input: input)
@@ -124,7 +122,7 @@ public enum Planner {
         return try input.state.networkSpec(spec).networkParts() != spec.networkParts()
     }
 
-    /// Everything after this reads the marks as if they were right.
+    /// Validates the network's marks, which all later code assumes to be valid.
     private static func checkMarks(_ input: PlanningInput) throws {
         let tags = input.observation.cloud.network?.tags ?? [:]
         _ = try NetworkMarks.etcd(tags, of: input.state.name)

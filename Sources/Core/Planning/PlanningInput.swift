@@ -2,29 +2,29 @@ public import ClusterModel
 
 public import struct Foundation.Date
 
-/// Everything a plan is made from. Identical inputs give byte-identical plans.
+/// All inputs of a plan. Identical inputs produce byte-identical plans.
 public struct PlanningInput: Sendable {
     public var desired: Cluster
     public var state: ClusterState
-    /// Of what was observed only what planning looks at, see `facts(of:state:content:)`.
+    /// The observation, reduced to the fields that planning uses. See `facts(of:state:content:)`.
     public let observation: Observation
     /// Whether the cluster's secrets exist in the store.
     public var hasSecrets: Bool
     public var content: ContentDesign
-    /// Decides which certificates are due.
+    /// The current time, which decides which certificates are due.
     public var now: Date
     public var drain = DrainOverrides()
-    /// By pool, the zones in which its cloud has just had no machine to spare.
+    /// The zones that just ran out of capacity, by pool.
     public var fullZones: [String: Set<String>] = [:]
     /// Spare hosts that have just failed their checks.
     public var unfitHosts: Set<IPv4Address> = []
-    /// Hosts that once passed their checks and did not join. They are the last choice, in this order.
+    /// Hosts that passed their checks but failed to join. They are tried last, in this order.
     public var failedHosts: [IPv4Address] = []
-    /// Workers that go, whichever would be chosen otherwise. Their pool's count is without them.
+    /// Workers to remove instead of the default choice. Their pool's count already excludes them.
     var unneeded: Set<String> = []
-    /// Lost workers whose place no new machine takes. Their pool's count is without them.
+    /// Lost workers that aren't replaced. Their pool's count already excludes them.
     var unreplaced: Set<String> = []
-    /// The observation by name.
+    /// The observation, indexed by name.
     private(set) var seen: ObservationIndex
 
     public init(
@@ -35,7 +35,7 @@ public struct PlanningInput: Sendable {
         self.desired = desired.spec.cloud.provider.traits.makesMachines ? sized : sized.changedInPlace
         var state = state.refreshed(by: observation.cloud)
         state.keepVersions(before: desired)
-        // A machine without a release of its own has this one from here on.
+        // From here on, a machine without its own version uses this one.
         state.desired.spec.kubernetesVersion = desired.spec.kubernetesVersion
         self.state = state.followingHosts(of: desired.spec)
         let facts = PlanningInput.facts(of: observation, state: state, content: content)
@@ -49,18 +49,18 @@ public struct PlanningInput: Sendable {
 }
 
 extension PlanningInput {
-    /// Whether it is known what runs on the machines, or nothing can yet. Only the API says so.
+    /// Whether the machines' workloads are known, which requires the API unless the cluster is too new to have any.
     var knowsWorkload: Bool { !ControlPlaneRules.mark(self).isInitialised || observation.cluster.api.status == .ready }
 
-    /// The hosts that new machines of a pool get, in this order; nil where the cloud makes machines.
+    /// Returns the hosts for a pool's new machines in order of preference, or nil if the cloud creates machines.
     func spares(of pool: String) -> [HostSpec]? {
         guard let free = PoolHosts(pool, of: desired.spec)?.free(besides: takenHosts.union(unfitHosts)) else { return nil }
         func rank(_ host: HostSpec) -> Int { failedHosts.firstIndex(of: host.address) ?? -1 }
         return free.sorted { rank($0) < rank($1) }
     }
 
-    /// With the labels that users gave the node whose place it takes, until it was admitted: then those are theirs to take off. A taint says
-    /// what is the matter with one machine, as that its disk is bad, and goes with it.
+    /// Returns the desired node. Until it is admitted, it inherits the labels that users added to the node it replaces; after that they may
+    /// remove them. Taints aren't inherited, because they describe one machine's problem, such as a bad disk.
     func nodeDesign(of machine: MachineDesign) -> NodeDesign {
         var design = content.node(machine)
         let isAdmitted = seen.nodes[machine.name]?.isAdmitted == true
@@ -70,7 +70,7 @@ extension PlanningInput {
         return design
     }
 
-    /// Nil when there are none.
+    /// Returns the labels and taints that users added to a node, or nil if there are none.
     func marksByHand(on name: String) -> NodeMarks? {
         guard let node = seen.nodes[name], let entry = state.machines[name] else { return nil }
         let marks = node.marksByHand(besides: content.node(entry.design))
@@ -79,7 +79,7 @@ extension PlanningInput {
 }
 
 extension Cluster {
-    /// With the sizes of pools that scale as their counts. Not to be stored.
+    /// Returns a copy in which each autoscaled pool's count is its current size. The copy must not be stored.
     public func sized(by state: ClusterState) -> Cluster {
         var copy = self
         for (index, pool) in spec.pools.enumerated() { copy.spec.pools[index].count = state.size(of: pool) }
@@ -89,7 +89,7 @@ extension Cluster {
     fileprivate var changedInPlace: Cluster {
         var copy = self
         copy.spec.controlPlane.update = ControlPlaneUpdateSpec(strategy: .inPlace)
-        // A pool with a spare can have what it asks for.
+        // A pool with a spare host can keep its configured strategy.
         for (index, pool) in spec.pools.enumerated() where pool.hosts?.count ?? 0 <= pool.count {
             copy.spec.pools[index].update.strategy = .inPlace
         }
@@ -97,16 +97,16 @@ extension Cluster {
     }
 }
 
-/// What machines and cluster should hold, as digests and node designs. Computed by `Bootstrap`.
+/// The desired content of the machines and the cluster, as digests and desired nodes. Computed by `Bootstrap`.
 public struct ContentDesign: Sendable {
     public var specDigest: @Sendable (MachineDesign) throws -> String
     public var node: @Sendable (MachineDesign) -> NodeDesign
     public var manifestsDigest: String
-    /// For the oldest release that the control plane has: newer ones may need what its API servers never serve.
+    /// The add-ons for the control plane's oldest release, because newer add-ons may need APIs that it doesn't serve.
     public var addons: [AddonDesign]
-    /// For the spec's release; nil where that is the same.
+    /// The add-ons for the spec's release, or nil if the control plane already runs it.
     public var nextAddons: [AddonDesign]?
-    /// Of what each control plane machine keeps for the day on which the state store is lost.
+    /// The digest of the recovery bundle that each control plane machine keeps in case the state store is lost.
     public var recoveryDigest: String
     public var issuer = IssuerFacts()
 
@@ -123,14 +123,14 @@ public struct ContentDesign: Sendable {
     }
 }
 
-/// An add-on as it should be.
+/// The desired state of an add-on.
 public struct AddonDesign: Sendable, Equatable {
     public var name: String
-    /// Over all its objects.
+    /// The digest of all of the add-on's objects.
     public var digest: String
-    /// Add-ons that have to serve before it is installed.
+    /// The add-ons that must be ready before this one is installed.
     public var needs: Set<String>
-    /// The release that it is made for; nil for the spec's.
+    /// The Kubernetes release that the add-on is rendered for, or nil for the spec's.
     public var version: KubernetesVersion?
 
     public init(name: String, digest: String, needs: Set<String> = [], version: KubernetesVersion? = nil) {

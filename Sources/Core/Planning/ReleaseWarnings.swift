@@ -1,7 +1,7 @@
 import ClusterModel
 import Foundation
 
-/// What a plan says about a Kubernetes release that is untested or out of support.
+/// Plan warnings about a Kubernetes release that is untested or out of support.
 enum ReleaseWarnings {
     static func all(for version: KubernetesVersion, isCreate: Bool, now: Date) -> [String] {
         let title = "Kubernetes \(version.major).\(version.minor)"

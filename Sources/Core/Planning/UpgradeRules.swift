@@ -1,12 +1,12 @@
 import ClusterModel
 
-/// From which releases of Kubernetes a cluster can go to which. Machines keep theirs until a roll renews them, control plane
-/// nodes first, so both serve side by side.
+/// The allowed Kubernetes upgrade paths. Machines keep their release until a rolling update changes it, control plane first, so two
+/// releases run side by side.
 enum UpgradeRules {
     /// Kubelets may be this many minor releases behind the API servers.
     private static let skew = 3
 
-    /// - Throws: `.refused` for a way back, and for one that leaves a minor release out.
+    /// - Throws: `.refused` for a downgrade, or for an upgrade that skips a minor release.
     static func check(_ state: ClusterState, desired: Cluster) throws {
         guard let wanted = desired.spec.kubernetesVersion else { return }
         let created = state.machines.values.filter { $0.isNode && $0.providerID != nil }
@@ -16,23 +16,23 @@ enum UpgradeRules {
         }
         if let (machine, newest) = created.max(by: { $0.1 < $1.1 }), newest > wanted {
             throw refuse(
-                "spec.kubernetesVersion is \(wanted), and \(machine.name) has \(newest) already: Kubernetes knows no way back",
+                "spec.kubernetesVersion is \(wanted), and \(machine.name) has \(newest) already: Kubernetes cannot be downgraded",
                 "set it to \(newest)")
         }
         for (machine, version) in created.sorted(by: { $0.0.name < $1.0.name }) where version != wanted {
             let most = machine.role == .controlPlane ? 1 : skew
             guard version.major != wanted.major || wanted.minor - version.minor > most else { continue }
             throw refuse(
-                "spec.kubernetesVersion is \(wanted), and \(machine.name) has \(version): minor releases cannot be left out",
+                "spec.kubernetesVersion is \(wanted), and \(machine.name) has \(version): minor releases cannot be skipped",
                 SupportedVersions.canUpgrade(from: version, to: wanted)
-                    ? "go through each: slipway upgrade cluster \(state.name)"
+                    ? "upgrade one at a time: slipway upgrade cluster \(state.name)"
                     : "slipway set cluster \(state.name) kubernetesVersion=\(version) reverts it; "
                         + "for \(wanted) create a new cluster and move your workloads"
             )
         }
     }
 
-    /// The workers of a control plane that comes first are not rolled before it.
+    /// Refuses to roll only workers while the control plane still has to be upgraded.
     static func check(_ selection: RollSelection, _ input: PlanningInput) throws {
         let behind = input.state.machines.values.filter { $0.role == .controlPlane && $0.version != nil }.map(\.name).min()
         let isAboutWorkers =
@@ -47,6 +47,6 @@ enum UpgradeRules {
             cause:
                 "the machine still has Kubernetes \(input.state.machines[behind]?.version.map { "\($0)" } ?? ""): "
                 + "no worker may be ahead of the control plane",
-            hint: "roll that first: slipway rolling-update cluster \(input.state.name) --yes")
+            hint: "roll the control plane first: slipway rolling-update cluster \(input.state.name) --yes")
     }
 }

@@ -4,9 +4,9 @@ public import ClusterModel
 
 public import struct Foundation.Date
 
-/// What a healthy cluster looks like: one condition a function, each pure over what was observed.
+/// The conditions of a healthy cluster. Each is a pure function of the observation.
 public enum Validation {
-    /// Where the cluster's own pods are: name service, network policies and the like, whoever brought them.
+    /// The namespace of system pods such as DNS and network policy, regardless of who installed them.
     public static let systemNamespace = "kube-system"
 
     public static func report(
@@ -30,7 +30,7 @@ public enum Validation {
         let observation: Observation
         let content: ContentDesign
         let now: Date
-        /// Whether etcd has lost its quorum for good: no update helps there.
+        /// Whether etcd has permanently lost its quorum, which an update can't fix.
         let isLost: Bool
 
         var update: String { "run: slipway update cluster \(state.name) --yes" }
@@ -46,14 +46,14 @@ public enum Validation {
             ValidationReport.Problem(address: "\(address)", cause: cause, remedy: remedy ?? update)
         }
 
-        /// For what a control plane node lacks that is gone.
+        /// The remedy for a lost control plane machine or lost etcd data.
         var replacement: String { isLost ? ControlPlaneRules.restoreHint(state) : update }
 
         func log(_ machine: String, _ service: NodeService) -> String {
-            "look at: slipway ssh \(state.name) \(machine) -- journalctl -u \(service.rawValue) -n 50; then \(update)"
+            "check the log: slipway ssh \(state.name) \(machine) -- journalctl -u \(service.rawValue) -n 50; then \(update)"
         }
 
-        /// Every machine that was made is stopped, as after `slipway stop` or a reboot of the host.
+        /// Whether every created machine is stopped, as after `slipway stop` or a host reboot.
         var isStopped: Bool {
             let created = entries.filter { $0.providerID != nil }
             return !created.isEmpty
@@ -62,8 +62,8 @@ public enum Validation {
                 }
         }
 
-        /// Of a stopped cluster nothing can be asked but its cloud: one problem and one remedy for all that does not hold. A reboot of the
-        /// host takes the network down, `slipway stop` does not.
+        /// Collapses a failed condition into one problem and remedy, because only the cloud can be queried about a stopped cluster. A host
+        /// reboot takes the network down, but `slipway stop` doesn't.
         func stopped(_ condition: ValidationReport.Condition) -> ValidationReport.Condition {
             guard !condition.passed else { return condition }
             var condition = condition
@@ -92,7 +92,7 @@ public enum Validation {
             return condition("network", "the machines' network is up", problems)
         }
 
-        /// A spec that was stored was checked: that it cannot be designed is no answer of a validation.
+        /// Returns how the network differs from the spec. Ignores spec errors, because a stored spec was already checked.
         func differences(_ network: CloudObservation.Network) -> [String] {
             guard let desired = try? state.networkSpec(desired.spec).networkParts() else { return [] }
             return NetworkDifference.reasons(on: self.desired.spec.cloud.provider, desired: desired, observed: network.parts ?? [:]).map {
@@ -117,7 +117,7 @@ public enum Validation {
                 let members = entries.filter { $0.pool == pool.name }
                 let size = state.size(of: pool)
                 if members.count != size {
-                    // Those that are too many stay until machines of the right size serve.
+                    // Surplus machines stay until machines of the right instance type are in service.
                     let isRolled = members.count > size && members.contains { !pool.instanceTypes.contains($0.instanceType) }
                     problems.append(
                         problem(
@@ -144,7 +144,7 @@ public enum Validation {
             }
             for machine in observation.cloud.machines where state.machines[machine.name] == nil && machine.status != .terminated {
                 problems.append(
-                    problem(Address(.machine, machine.name), "the cloud has it under this cluster's tags, and the state does not know it"))
+                    problem(Address(.machine, machine.name), "the cloud has it under this cluster's tags, but it is not in the state"))
             }
             return condition("machines", "\(entries.count) of \(entries.count) machines run", problems)
         }
@@ -161,7 +161,7 @@ public enum Validation {
             return condition("logins", "every machine answers with its own host key", problems)
         }
 
-        /// Nothing is said to be well that nobody could look at.
+        /// Returns the problem for a machine that couldn't be inspected, which is never reported as healthy.
         func unseen(_ address: Address) -> ValidationReport.Problem {
             problem(address, "not known: the machine does not run or does not answer")
         }
@@ -185,7 +185,7 @@ public enum Validation {
                             address, "the service is \(facts.services[service] ?? "not installed")", log(entry.name, service)))
                 }
             }
-            return condition("services", "every unit that should run does", problems)
+            return condition("services", "all required units are running", problems)
         }
 
         func etcd() -> ValidationReport.Condition {
@@ -199,14 +199,14 @@ public enum Validation {
                     continue
                 }
                 if initialised, !facts.hasEtcdData {
-                    // As long as the others can have a quorum it becomes a member again.
+                    // The machine can rejoin as long as the others can form a quorum.
                     problems.append(problem(address, "its data (/var/lib/etcd/member) is gone", replacement))
                 } else if facts.services[.etcd] != "active" {
                     problems.append(
                         problem(address, "the member is \(facts.services[.etcd] ?? "not installed")", log(controlPlaneNode.name, .etcd)))
                 }
             }
-            // One member that cannot be asked must not hide what the others say.
+            // One unreachable member must not hide what the others report.
             if initialised, problems.count <= 1 {
                 let known = problems.first?.address
                 problems += membership().filter { $0.address != known }
@@ -218,7 +218,7 @@ public enum Validation {
                 problems)
         }
 
-        /// One machine that copies the data is enough.
+        /// Checks that backups are recent. A snapshot on any one machine is enough.
         private func backups() -> [ValidationReport.Problem] {
             let ages = controlPlane.compactMap { controlPlaneNode in
                 observation.hosts[controlPlaneNode.name]?.facts?.backupAge.map { (controlPlaneNode.name, $0) }
@@ -228,7 +228,7 @@ public enum Validation {
             func problem(_ cause: String, on machine: String) -> ValidationReport.Problem {
                 self.problem(
                     Address(.etcd, state.name), cause,
-                    "look at: slipway ssh \(state.name) \(machine) -- journalctl -u slipway-etcd-backup -n 20")
+                    "check the log: slipway ssh \(state.name) \(machine) -- journalctl -u slipway-etcd-backup -n 20")
             }
             if let (name, age) = ages.min(by: { $0.1 < $1.1 }), age > late {
                 return [problem("the last snapshot of its data is \(age) old, and there should be one every \(backups.every)", on: name)]
@@ -240,7 +240,7 @@ public enum Validation {
             }
         }
 
-        /// What the members say of each other. Asked only of members that run.
+        /// Checks the membership that the running members report.
         private func membership() -> [ValidationReport.Problem] {
             var problems: [ValidationReport.Problem] = []
             let names = Set(controlPlane.map(\.name))
@@ -259,7 +259,7 @@ public enum Validation {
                     problems.append(problem(address, "etcd says: \(error)", EtcdRoom.remedy(error, state, leader) ?? log(name, .etcd)))
                 }
                 for learner in view.members where learner.isLearner {
-                    problems.append(problem(address, "the member \(learner.name) only learns yet and has no vote"))
+                    problems.append(problem(address, "the member \(learner.name) is still a learner and cannot vote"))
                 }
                 let listed = Set(view.members.map(\.name))
                 for missing in names.subtracting(listed).sorted() where !view.members.isEmpty {
@@ -298,7 +298,8 @@ public enum Validation {
                     problems.append(
                         problem(
                             address,
-                            "the machine has Kubernetes \(facts.binaries.map { "\($0)" } ?? "not at all") and should have \(version)"))
+                            "the machine has \(facts.binaries.map { "Kubernetes \($0)" } ?? "no Kubernetes binaries") and should have \(version)"
+                        ))
                 } else if let companions = try? NodeBinaries(for: entry.role, version, of: desired.spec).companions,
                     facts.companions ?? [] != companions
                 {
@@ -337,7 +338,7 @@ public enum Validation {
             }
             for controlPlaneNode in controlPlane {
                 let address = Address(.service, "\(controlPlaneNode.name)/\(NodeService.apiserver.rawValue)")
-                // While the cluster's own address says why nobody can be asked, that is enough.
+                // If the cluster's API address is already reported as down, don't repeat that for each node.
                 guard let own = observation.cluster.controlPlane[controlPlaneNode.name] else {
                     if health.status == .ready { problems.append(unseen(address)) }
                     continue
@@ -385,7 +386,7 @@ public enum Validation {
                 problems.append(
                     problem(
                         Address(.node, node.name), "no machine of this cluster has its providerID (\(node.providerID ?? "none"))",
-                        "if nobody needs it: \(state.kubectl) delete node \(node.name)"))
+                        "if it is not needed: \(state.kubectl) delete node \(node.name)"))
             }
             return condition("nodes", "\(nodeEntries.count) of \(nodeEntries.count) nodes are ready and admitted", problems)
         }
@@ -398,10 +399,10 @@ public enum Validation {
                 problems.append(
                     problem(address, "the node is not ready: \(ready?.message ?? "no condition was reported")", log(entry.name, .kubelet)))
             }
-            // Others only inform: newer releases report more of them.
+            // Other conditions are informational, and newer releases add more of them.
             let faults: Set = ["MemoryPressure", "DiskPressure", "PIDPressure", "NetworkUnavailable"]
             for condition in node.conditions where faults.contains(condition.type) && condition.status == "True" {
-                problems.append(problem(address, "\(condition.type): \(condition.message)", "free what it lacks"))
+                problems.append(problem(address, "\(condition.type): \(condition.message)", "free up the exhausted resource"))
             }
             if let difference = NodeDifference.first(content.node(entry.design), node, providerID: entry.providerID),
                 node.isReady
@@ -409,7 +410,8 @@ public enum Validation {
                 problems.append(problem(address, "\(difference)"))
             }
             if node.unschedulable {
-                problems.append(problem(address, "the node is cordoned", "when its work is done: \(state.kubectl) uncordon \(node.name)"))
+                problems.append(
+                    problem(address, "the node is cordoned", "when maintenance is finished: \(state.kubectl) uncordon \(node.name)"))
             }
             if let version = entry.version ?? desired.spec.kubernetesVersion, node.kubeletVersion != version.tag {
                 problems.append(problem(address, "its kubelet is \(node.kubeletVersion) and should be \(version.tag)"))
@@ -468,7 +470,7 @@ public enum Validation {
                         Address(.addon, AddonSpec.dns), (["no name can be looked up"] + names.details).joined(separator: ": "),
                         "\(state.kubectl) logs --namespace \(Validation.systemNamespace) --selector k8s-app=kube-dns"))
             }
-            return condition("addons", "all that the spec wants are installed", problems)
+            return condition("addons", "all add-ons in the spec are installed", problems)
         }
 
         func routes() -> ValidationReport.Condition {

@@ -3,12 +3,12 @@ public import ClusterModel
 /// A cluster's health as a list of named conditions.
 public struct ValidationReport: Codable, Sendable, Equatable {
     public struct Condition: Codable, Sendable, Equatable {
-        /// What was looked at, as `etcd` or `nodes-ready`.
+        /// The name of the check, such as `etcd` or `nodes-ready`.
         public var name: String
         public var passed: Bool
-        /// One sentence for a condition that holds.
+        /// The sentence to show if the condition passes.
         public var summary: String
-        /// What is wrong, each with its address, cause and remedy.
+        /// The problems that fail the condition.
         public var problems: [Problem]
 
         public init(name: String, summary: String, problems: [Problem]) {
@@ -25,7 +25,7 @@ public struct ValidationReport: Codable, Sendable, Equatable {
         public var remedy: String
     }
 
-    /// Something that needs attention although the cluster works.
+    /// An issue that needs attention although the cluster works.
     public struct Warning: Codable, Sendable, Equatable {
         /// A stable name for scripts, such as `pending-roll` or `unfinished`.
         public var name: String
@@ -48,7 +48,7 @@ extension ValidationReport.Problem {
 }
 
 extension ValidationReport {
-    /// Each problem once, although it may fail several conditions.
+    /// The problems without duplicates. One problem may fail several conditions.
     public var distinctProblems: [Problem] {
         var seen: Set<Problem> = []
         return conditions.flatMap(\.problems).filter { seen.insert($0).inserted }
@@ -69,7 +69,8 @@ extension ValidationReport {
         return report
     }
 
-    /// The report of a cluster that a command is changing. The usual remedies, such as uncordoning a node, would work against it.
+    /// Returns the report for a cluster that a command is changing. The usual remedies, such as uncordoning a node, would interfere with
+    /// it.
     public func during(_ command: String, startedBy user: String) -> ValidationReport {
         let remedy = "wait for the running command: slipway validate cluster \(cluster) --wait 10m"
         var report = replacingRemedies(with: remedy)

@@ -7,7 +7,7 @@ public import struct Foundation.Date
 public struct HealthWarnings: Sendable {
     private typealias Warning = ValidationReport.Warning
 
-    /// Facts from the store's secrets, notes and backups.
+    /// Facts from the secrets, records and backups in the store.
     public struct History: Sendable {
         public var isRotating = false
         public var upgradeTarget: KubernetesVersion?

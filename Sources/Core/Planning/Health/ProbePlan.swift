@@ -8,9 +8,9 @@ public enum ProbePlan {
 
     /// - Parameters:
     ///   - machines: the machines that accept logins.
-    ///   - serving: the names of those whose network should work. The others only report their clocks and disks.
-    ///   - pods: the pods that may be pinged or asked for names. Nil if they weren't read.
-    ///   - protectedNamespaces: those with network policies, which may drop pings.
+    ///   - serving: the names of the machines whose network should work. The others only report their clocks and disks.
+    ///   - pods: the pods that may be pinged or sent DNS queries. Nil if they weren't read.
+    ///   - protectedNamespaces: the namespaces with network policies, which may drop pings.
     public static func probes(
         for machines: [MachineEntry], serving: Set<String>, spec: ClusterSpec, pods: [PodObservation]? = nil,
         protectedNamespaces: Set<String> = []
@@ -45,7 +45,7 @@ public enum ProbePlan {
             }
         }
         guard let server = spec.dnsAddress else { return probes }
-        // Each DNS pod is asked from its own machine, so that a network fault isn't blamed on it.
+        // Query each DNS pod from its own machine, so that a network failure isn't blamed on it.
         let dnsPods = ready.filter(\.isDNS)
         for pod in dnsPods { probes[pod.node ?? ""]?.dnsServers += [pod.address].compactMap(\.self) }
         if spec.hasEgress, let node = dnsPods.first?.node {
@@ -61,7 +61,7 @@ extension PodObservation {
 }
 
 extension Observation {
-    /// The machines that the observation finds nothing wrong with. Testing the network of others would only repeat their problems.
+    /// Returns the machines with no observed problems. Testing the network of the others would only repeat their problems.
     public func servingMachines(of state: ClusterState) -> Set<String> {
         guard cluster.api.status == .ready else { return [] }
         let serving = cluster.nodes.filter { node in

@@ -2,14 +2,14 @@ import Bootstrap
 import ClusterModel
 
 extension ProbeRules {
-    /// Whether some node's pods or Services are cut off. Then a failed DNS lookup says nothing about DNS.
+    /// Whether any node's pods or Services are cut off, in which case a failed DNS lookup doesn't indicate a DNS problem.
     public var hasNetworkFault: Bool {
         probes.machines.values.contains { machine in
             !machine.result.forwards || !machine.result.reachesService || machine.result.peers.values.contains { $0 != .ok }
         }
     }
 
-    /// One fault makes several tests fail. Each is reported where it is, and the failures that follow from it are left out.
+    /// Returns the network problems. One problem fails several tests, so only root causes are reported.
     func traffic() -> [Problem] {
         var problems: [Problem] = []
         var faulty: Set<String> = []

@@ -17,7 +17,7 @@ public struct ProbeRules: Sendable {
         self.pods = pods
     }
 
-    /// A condition that couldn't be tested at all is left out, because another one already says why.
+    /// The tested conditions. One that couldn't be tested is omitted, because another condition already explains why.
     public var conditions: [ValidationReport.Condition] {
         var all: [(name: String, summary: String, problems: [Problem])] = []
         if probes.api != nil {
@@ -39,13 +39,13 @@ public struct ProbeRules: Sendable {
         return all.map { ValidationReport.Condition(name: $0.name, summary: $0.summary, problems: $0.problems) }
     }
 
-    /// Why pods wouldn't work on one machine.
+    /// Returns the problems that would keep pods from working on one machine.
     public func problems(of machine: String) -> [ValidationReport.Problem] {
         let addresses = [Address(.node, machine), Address(.host, machine)].map(\.description)
         return (traffic() + capacity() + clocks()).filter { addresses.contains($0.address) }
     }
 
-    /// Why evicted pods wouldn't be replaced. One failing scheduler among several is no reason.
+    /// The problems that would keep evicted pods from being replaced. One failing scheduler among several doesn't count.
     public var schedulingProblems: [ValidationReport.Problem] {
         let leaderless = Self.components.map(problems(of:)).filter { problems in
             problems.count >= state.machines.controlPlane.count || problems.first?.address == "\(Address(.cluster, state.name))"
@@ -178,7 +178,7 @@ public struct ProbeRules: Sendable {
         return problems + closedPools()
     }
 
-    /// Pools in which every node has a taint that isn't in the spec.
+    /// Returns a problem for each pool in which every node has a taint that isn't in the spec.
     private func closedPools() -> [Problem] {
         let members = Dictionary(grouping: nodes.filter(\.takesPods)) { state.machines[$0.name]?.pool ?? "" }
         return state.desired.spec.pools.compactMap { pool in
@@ -199,7 +199,7 @@ public struct ProbeRules: Sendable {
 
     // MARK: Clocks
 
-    /// In seconds. Tokens are valid from one minute before they are issued.
+    /// The allowed clock skew in seconds. Tokens are valid from one minute before they are issued.
     static let clockTolerance = 30.0
 
     private func clocks() -> [Problem] {
@@ -215,7 +215,7 @@ public struct ProbeRules: Sendable {
         }
     }
 
-    /// In whole minutes, so that the text doesn't change from one check to the next.
+    /// Formats a duration in whole minutes, so that the text doesn't change between checks.
     static func rounded(_ seconds: Double) -> String {
         "about \(TerminalText.counted(Int(min(1e9, max(1, (seconds / 60).rounded()))), "minute"))"
     }

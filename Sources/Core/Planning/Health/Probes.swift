@@ -7,7 +7,7 @@ public import struct Foundation.Date
 public struct Probes: Sendable {
     public struct Machine: Sendable {
         public var result: MachineProbe.Result
-        /// How many seconds its clock is ahead of this machine's. The range covers the round trip.
+        /// The number of seconds that the machine's clock is ahead of the local one. The range covers the round trip.
         public var clockOffset: ClosedRange<Double>?
 
         public init(_ result: MachineProbe.Result, sent: Date, received: Date) {
@@ -19,7 +19,7 @@ public struct Probes: Sendable {
     }
 
     public struct Webhook: Sendable {
-        /// As kubectl names it, for example `validatingwebhookconfiguration/policy`.
+        /// The webhook configuration's kubectl name, such as `validatingwebhookconfiguration/policy`.
         public var configuration: String
         public var name: String
         public var namespace: String
@@ -54,14 +54,14 @@ public struct Probes: Sendable {
     }
 
     public var machines: [String: Machine] = [:]
-    /// Nil if the API isn't ready.
+    /// The results of the API tests, or nil if the API isn't ready.
     public var api: API?
     /// Why a test couldn't run, by the address of its machine or cluster.
     public var failures: [Address: String] = [:]
 
     public init() {}
 
-    /// The clock offset of the control plane. Its median keeps one wrong clock from becoming the reference.
+    /// Returns the control plane's median clock offset, so that one wrong clock can't become the reference.
     func referenceOffset(in state: ClusterState) -> ClosedRange<Double>? {
         let offsets = state.machines.controlPlane.compactMap { machines[$0.name]?.clockOffset }.sorted { $0.lowerBound < $1.lowerBound }
         return offsets.isEmpty ? nil : offsets[offsets.count / 2]

@@ -1,7 +1,7 @@
 public import ClusterModel
 public import Foundation
 
-/// One piece of a keeper's work: machines of one pool that have the same fault, or a change of its size.
+/// One unit of keeper work: repairing machines of one pool that have the same problem, or resizing a pool.
 public struct KeeperRepair: Codable, Sendable, Equatable {
     public enum Kind: String, Codable, Sendable, CaseIterable {
         case gone, stopped, hung, grow, shrink
@@ -12,15 +12,15 @@ public struct KeeperRepair: Codable, Sendable, Equatable {
     public var kind: Kind
     public var pool: String
     public var machines: [String]
-    /// The machines that were planned in their place.
+    /// The machines that were planned as replacements.
     public var made: [String] = []
-    /// What a pool grows to.
+    /// The target size of a growing pool.
     public var size: Int?
 
-    /// Whether only one of the two can be under way. A removal that is stuck must not hold up other work on its pool.
+    /// Returns whether the two can't be in progress together. A stuck removal must not block other work on its pool.
     func excludes(_ other: KeeperRepair) -> Bool { pool == other.pool && (kind == .shrink) == (other.kind == .shrink) }
 
-    /// As `replace demo-nodes-a-1 (gone)`.
+    /// A short description, such as `replace demo-nodes-a-1 (gone)`.
     public var title: String {
         let names = machines.joined(separator: ", ")
         return switch kind {
@@ -32,7 +32,7 @@ public struct KeeperRepair: Codable, Sendable, Equatable {
     }
 }
 
-/// What keepers have done to a cluster lately. It is stored before they act, so limits and unfinished work outlast a restart.
+/// The recent actions of a cluster's keepers. Stored before each action, so that rate limits and unfinished work survive a restart.
 public struct KeeperHistory: Codable, Sendable, Equatable {
     struct Act: Codable, Sendable, Equatable {
         var time: Date
@@ -41,7 +41,7 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
         var machine: String
     }
 
-    /// Passes in a row that did not end well. One that is killed counts.
+    /// Consecutive failed passes, including ones that were killed.
     struct Tries: Codable, Sendable, Equatable {
         var kind: KeeperRepair.Kind
         var pool: String
@@ -51,25 +51,26 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
         var wasRefused = false
         var lacksCapacity: Bool?
 
-        var cause: String { failure ?? "the keeper ended in the middle of it" }
+        var cause: String { failure ?? "the keeper exited before it finished" }
     }
 
     var acts: [Act] = []
     var tries: [Tries] = []
     /// At most one replacement and one removal for each pool.
     var unfinished: [KeeperRepair] = []
-    /// Hosts whose last machine never served, the latest last. Nil when there are none.
+    /// The hosts whose last machine never became ready, most recent last. Nil instead of empty.
     public private(set) var failedHosts: [IPv4Address]?
 
-    /// Machines whose removal was begun.
+    /// The machines whose removal has started.
     public var leaving: Set<String> { Set(unfinished.filter { $0.kind == .shrink }.flatMap(\.machines)) }
 
-    /// The time that limits count over, in seconds.
+    /// The rate limit window, in seconds.
     static let window: TimeInterval = 3600
 
     public init() {}
 
-    /// Without what has resolved itself, or what a person has resolved: a later fault must not pass for its rest.
+    /// Returns a copy without repairs that resolved themselves or that an operator finished, so that a later failure isn't mistaken for one
+    /// of them.
     public func settled(by look: KeeperLook) -> KeeperHistory {
         guard look.blindness == nil else { return self }
         var history = self
@@ -78,13 +79,14 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
         return history
     }
 
-    /// A pass begins.
+    /// Records the start of a pass.
     public mutating func begin(_ repair: KeeperRepair, at now: Date) {
         let count = index(of: repair).map { tries.remove(at: $0).count } ?? 0
         tries.append(Tries(kind: repair.kind, pool: repair.pool, count: count + 1, time: now))
     }
 
-    /// Before each pass, as it may give back a host that has not joined, and the state then forgets that.
+    /// Records the hosts that haven't joined. Call before each pass, because the pass may release such a host and the state then forgets
+    /// it.
     public mutating func noteHosts(of state: ClusterState) {
         let machines: [MachineEntry] = state.machines.values.sorted { $0.design.name < $1.design.name }
         let claimed: [IPv4Address] = machines.compactMap { $0.design.host?.address }
@@ -93,11 +95,11 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
         failedHosts = hosts.isEmpty ? nil : hosts
     }
 
-    /// Its plan is about to be applied.
+    /// Records that the repair's plan is about to be applied.
     public mutating func apply(_ repair: KeeperRepair, at now: Date) {
         acts.removeAll { abs(now.timeIntervalSince($0.time)) >= Self.window }
         acts += repair.machines.map { Act(time: now, kind: repair.kind, pool: repair.pool, machine: $0) }
-        // A machine that was started brings up its node by itself. What a growing pool has left to do, its new machines say.
+        // These need no tracking: a started machine brings up its own node, and a growing pool's new machines show the remaining work.
         guard repair.kind != .stopped, repair.kind != .grow else { return }
         unfinished.removeAll { $0.excludes(repair) }
         unfinished.append(repair)
@@ -116,11 +118,11 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
         tries[index].time = now
     }
 
-    /// The pass gave way to somebody, which says nothing against the next one.
+    /// Undoes `begin` for a pass that yielded to another process, so that it doesn't count as a failure.
     public mutating func withdraw(_ repair: KeeperRepair) {
         guard let index = index(of: repair) else { return }
         tries[index].count -= 1
-        // It had waited its time already.
+        // The backoff for earlier failures has already elapsed.
         tries[index].time = Date(timeIntervalSince1970: 0)
         tries.removeAll { $0.count == 0 }
     }
@@ -132,7 +134,8 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
     }
 }
 
-/// Since when one keeper has seen each fault without a gap. It is not stored: nobody knows what happened while nobody looked.
+/// Tracks how long one keeper has continuously seen each machine unhealthy. Not stored, because anything may have happened while no keeper
+/// was watching.
 public struct KeeperWatch: Sendable, Equatable {
     private struct Fault: Sendable, Equatable {
         var condition: KeeperLook.Condition
@@ -153,7 +156,7 @@ public struct KeeperWatch: Sendable, Equatable {
         }
     }
 
-    /// In seconds.
+    /// Returns how many seconds the machine has been in its current condition.
     func age(of machine: KeeperLook.Machine, at now: Date) -> TimeInterval {
         guard let fault = faults[machine.name], fault.condition == machine.condition else { return 0 }
         return now.timeIntervalSince(fault.since)

@@ -1,12 +1,12 @@
 public import ClusterModel
 
-/// What a keeper has seen of a cluster, as far as it decides by it.
+/// The observed cluster state that a keeper bases its decisions on.
 public struct KeeperLook: Sendable, Equatable {
     public enum Condition: String, Sendable {
         case healthy, gone, stopped
-        /// It runs, its node is not ready, and nobody can log in.
+        /// The machine is running, but its node is not ready and logins fail.
         case hung
-        /// It runs and its node is not ready, but nothing says that it hangs.
+        /// The machine is running and its node is not ready, but there is no sign that it hangs.
         case notReady = "not ready"
         case unknown = "in an unknown state"
     }
@@ -16,34 +16,34 @@ public struct KeeperLook: Sendable, Equatable {
         public var pool: String
         public var role = MachineRole.worker
         public var condition = Condition.healthy
-        /// Its node was never opened to pods.
+        /// Whether the node has never been opened to pods.
         public var isNew = false
         public var isSpot = false
     }
 
     public var cluster: String
-    /// Those of the state, by name.
+    /// The machines in the state, sorted by name.
     public var machines: [Machine]
-    /// How many machines each pool of workers should have.
+    /// The desired size of each worker pool.
     public var counts: [String: Int]
-    /// What a person has begun and not finished, as `an upgrade`.
+    /// The unfinished operation that a user started, such as `an upgrade`.
     public var begun: String?
-    /// Why the look says nothing of nodes.
+    /// The reason that the state of the nodes is unknown, if it is.
     public var blindness: String?
-    /// False when the control plane was last given another spec than the stored one.
+    /// Whether the spec last applied to the control plane is the stored one.
     public var isSpecApplied = true
     /// Whether the last run was a `stop`.
     public var wasStopped = false
     public var makesMachines = true
-    /// The `max` of each pool that scales.
+    /// The `max` of each autoscaled pool.
     public var maxima: [String: Int] = [:]
-    /// What cluster-autoscaler is waiting for.
+    /// The pending scale requests from cluster-autoscaler.
     public var wishes: [KeeperRepair] = []
 
-    /// Whether there is nothing to look into.
+    /// Whether all machines are healthy and no pool has work pending.
     public var isWhole: Bool { pools.allSatisfy { isWhole($0) } && machines.allSatisfy { $0.condition == .healthy } }
 
-    /// Those of workers, in the spec or in the state.
+    /// The worker pools in the spec or the state.
     var pools: [String] { Set(machines.filter { $0.role == .worker }.map(\.pool)).union(counts.keys).sorted() }
 
     var leaving: Set<String> { Set(wishes.flatMap(\.machines)) }
@@ -56,7 +56,7 @@ public struct KeeperLook: Sendable, Equatable {
             && !wishes.contains { $0.pool == pool }
     }
 
-    /// Whether a replacement has left something half done.
+    /// Returns whether a repair is still unfinished.
     func isOpen(_ repair: KeeperRepair) -> Bool {
         if repair.kind == .shrink { return !leaving.isDisjoint(with: repair.machines) }
         return surplus(of: repair.pool) != 0 || machines.contains { $0.isNew && repair.made.contains($0.name) }
@@ -65,9 +65,9 @@ public struct KeeperLook: Sendable, Equatable {
 
 extension KeeperLook {
     /// - Parameters:
-    ///   - seen: machines, nodes, and the facts of those machines that were logged in to.
-    ///   - recoveryDigest: of the stored spec and secrets. Only commands that apply a spec bring the control plane's recovery kits up to
-    ///     date, so these say which one was applied last.
+    ///   - seen: The machines and nodes, and the facts of the machines that were logged in to.
+    ///   - recoveryDigest: The digest of the stored spec and secrets. Only commands that apply a spec update the control plane's
+    ///     recovery bundles, so the bundles show which spec was applied last.
     public init(_ state: ClusterState, seen: Observation, isRotating: Bool, recoveryDigest: String, wishes: [KeeperRepair] = []) {
         let records = Dictionary(seen.cloud.machines.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
         let nodes = Dictionary(seen.cluster.nodes.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })

@@ -1,19 +1,19 @@
 import ClusterModel
 public import Foundation
 
-/// What a keeper does next. No text has a countdown in it: it is logged whenever it changes.
+/// A keeper's next action. The texts contain no countdowns, because every change is logged.
 public enum KeeperVerdict: Sendable, Equatable {
     case calm
-    /// Somebody has stopped the cluster.
+    /// The cluster was stopped on purpose.
     case stopped
-    /// It will act by itself if the fault stays.
+    /// The keeper will act if the problem persists.
     case waiting(String)
-    /// Acting could make things worse. It acts again when the reason is gone.
+    /// Acting could make things worse, so the keeper pauses until the cause is resolved.
     case held(String)
     case needsPerson(String)
     case repair(KeeperRepair)
 
-    /// Of several, the highest counts.
+    /// The priority among several verdicts. The highest wins.
     fileprivate var rank: Int {
         switch self {
         case .calm, .stopped: 0
@@ -25,15 +25,15 @@ public enum KeeperVerdict: Sendable, Equatable {
     }
 }
 
-/// From a look, the past and the time to a verdict.
+/// Derives a verdict from an observation, the history and the current time.
 public struct KeeperRules: Sendable {
-    /// Seconds between two looks. A machine is gone, or stopped, when two looks in a row say so.
+    /// The seconds between observations. A machine counts as gone or stopped after two consecutive observations agree.
     public static let interval: TimeInterval = 15
-    /// Seconds that a machine which runs has to come back by itself.
+    /// The seconds that a running machine gets to recover on its own.
     static let patience: TimeInterval = 600
-    /// Starts of one machine, and replacements of hung machines in the cluster.
+    /// The hourly limit for starts of one machine, and for replacements of hung machines across the cluster.
     static let mostAnHour = 3
-    /// After so many failed passes a person should look.
+    /// The number of failed passes after which an operator is needed.
     static let mostTries = 3
 
     private let look: KeeperLook
@@ -50,23 +50,25 @@ public struct KeeperRules: Sendable {
     private var update: String { "slipway update cluster \(look.cluster)" }
     private var validate: String { "slipway validate cluster \(look.cluster)" }
 
-    /// Whether workers can be judged at all, and need to be.
+    /// The verdict for the cluster as a whole, or nil if its workers can and need to be evaluated.
     private var ofCluster: KeeperVerdict? {
-        if let begun = look.begun { return .needsPerson("\(begun) was begun and is not finished; if it no longer runs, run it again") }
+        if let begun = look.begun {
+            return .needsPerson("\(begun) was started and has not finished; if it is no longer running, run it again")
+        }
         if look.machines.contains(where: { $0.condition == .stopped }) {
             if look.wasStopped || look.machines.allSatisfy({ $0.condition == .stopped || $0.condition == .gone }) { return .stopped }
         }
         let unknown = look.machines.filter { $0.condition == .unknown }
         if !unknown.isEmpty { return .held(text(unknown)) }
         let others = look.machines.filter { $0.role != .worker && $0.condition != .healthy }
-        // Without the API, only what the cloud says is known.
+        // Without the API, only the cloud's status is reliable.
         let known = others.filter { look.blindness == nil || $0.condition == .gone || $0.condition == .stopped }
         if !known.isEmpty { return .needsPerson("\(text(known)), and the keeper repairs only workers; see: \(validate)") }
         if let blindness = look.blindness { return .held(blindness) }
         return look.isWhole ? .calm : nil
     }
 
-    /// Whether a repair would do, or disturb, a person's work.
+    /// The verdict if a repair would take over or disturb an operator's work.
     private var ofPersons: KeeperVerdict? {
         guard look.isSpecApplied else { return .needsPerson("the stored spec was not applied; see: \(update)") }
         for pool in look.pools {
@@ -80,16 +82,16 @@ public struct KeeperRules: Sendable {
         return nil
     }
 
-    /// Workers that have served, and do not now.
+    /// The workers that were once in service and are now unhealthy.
     private var faulty: [KeeperLook.Machine] {
         let leaving = look.leaving
         return look.machines.filter { $0.role == .worker && $0.condition != .healthy && !$0.isNew && !leaving.contains($0.name) }
     }
 
-    /// Many faults at once have one cause, which new machines would meet as well.
+    /// The verdict for a mass failure, which has a common cause that would affect new machines too.
     private var ofStorm: KeeperVerdict? {
-        // A cloud takes spot machines back many at a time, and that says nothing against new ones.
-        // Machines that the autoscaler wants removed count until their removal has begun, or it could end a storm by deleting them.
+        // Clouds reclaim spot machines in bulk, which doesn't mean that new ones would fail. Machines that the autoscaler wants removed
+        // count until their removal starts, or it could hide a mass failure by deleting them.
         let begun = Set(history.unfinished.filter { $0.kind == .shrink }.flatMap(\.machines))
         let faulty = look.machines.filter { machine in
             machine.role == .worker && machine.condition != .healthy && !machine.isNew && !begun.contains(machine.name)
@@ -108,9 +110,9 @@ public struct KeeperRules: Sendable {
         return nil
     }
 
-    /// A replacement that was begun comes first, then what costs the least.
+    /// The verdict for the workers. Unfinished replacements come first, then the cheapest repairs.
     private var ofWorkers: KeeperVerdict {
-        // A removal that was begun is among the wishes.
+        // Unfinished removals are covered by the scale requests.
         let replacements = history.unfinished.filter { $0.kind != .shrink }
         let free = look.pools.filter { pool in !replacements.contains { $0.pool == pool } }
         let faulty = self.faulty.filter { free.contains($0.pool) }
@@ -126,12 +128,12 @@ public struct KeeperRules: Sendable {
         return Self.highest(of: verdicts)
     }
 
-    /// Their faults are their owner's. Pools scale all the same: the pods of a host that has failed may need a spare.
+    /// The verdict for existing hosts, which only their owner repairs. Pools still scale, because a failed host's pods may need a spare.
     private var ofHosts: KeeperVerdict {
         var verdicts: [KeeperVerdict] = []
         let leaving = look.leaving
         let failing: [KeeperLook.Machine] = faulty + look.machines.filter { leaving.contains($0.name) && look.isSilentHost($0) }
-        if !failing.isEmpty { verdicts.append(.needsPerson("\(text(failing)), and the keeper repairs no host; see: \(validate)")) }
+        if !failing.isEmpty { verdicts.append(.needsPerson("\(text(failing)), and the keeper does not repair hosts; see: \(validate)")) }
         if ofStorm == nil { verdicts += look.pools.flatMap { look.scaling(of: $0) }.map { afterBackOff($0) } }
         return Self.highest(of: verdicts)
     }
@@ -166,25 +168,25 @@ public struct KeeperRules: Sendable {
         return afterBackOff(KeeperRepair(kind: .hung, pool: machine.pool, machines: [machine.name]))
     }
 
-    /// Whoever can log in can find out why, and may be at work there.
+    /// Leaves a machine that accepts logins to an operator, who can diagnose it and may already be working on it.
     private func ofNotReady(_ machine: KeeperLook.Machine) -> KeeperVerdict {
         guard watch.age(of: machine, at: now) >= Self.patience else { return .waiting(text([machine])) }
         return .needsPerson("\(text([machine])), but answers logins; see: \(validate)")
     }
 
-    /// Within the last hour. A machine that is still there was not replaced, however often that was tried.
+    /// Counts the machines replaced in the last hour. A machine that still exists doesn't count, however many attempts were made.
     private func replaced(_ kind: KeeperRepair.Kind, in pool: String?) -> Int {
         let names = history.recent(kind, at: now).filter { pool == nil || $0.pool == pool }.map(\.machine)
         return Set(names).subtracting(look.machines.map(\.name)).count
     }
 
-    /// A minute after the first failure, then twice as long each time, up to an hour.
+    /// Applies a backoff of one minute after the first failure, doubling up to an hour.
     private func afterBackOff(_ repair: KeeperRepair) -> KeeperVerdict {
         guard let index = history.index(of: repair) else { return .repair(repair) }
         let tries = history.tries[index]
         let pause = min(KeeperHistory.window, TimeInterval(60 << min(tries.count - 1, 6)))
         guard abs(now.timeIntervalSince(tries.time)) < pause else { return .repair(repair) }
-        let text = "could not \(repair.title), and tries again later: \(tries.cause)"
+        let text = "could not \(repair.title), will retry later: \(tries.cause)"
         return tries.wasRefused || tries.count >= Self.mostTries ? .needsPerson(text) : .waiting(text)
     }
 

@@ -1,10 +1,11 @@
 import ClusterModel
 
 extension KeeperLook {
-    /// It cannot be given back, and only its owner may say that it is gone. The autoscaler names it once it has been down for a while.
+    /// Returns whether the machine is an unreachable host. It can't be released, and only its owner may declare it gone, although the
+    /// autoscaler asks to remove it after a while.
     func isSilentHost(_ machine: Machine) -> Bool { !makesMachines && machine.condition == .hung && !machine.isNew }
 
-    /// What is to be done about the size of a pool, removals first.
+    /// Returns the pending size changes for a pool, removals first.
     func scaling(of pool: String) -> [KeeperRepair] {
         guard scales(pool) else { return [] }
         let own = wishes.filter { $0.pool == pool }
@@ -14,7 +15,7 @@ extension KeeperLook {
         let going: [String] = own.flatMap(\.machines).filter { !silent.contains($0) }
         let removals: [KeeperRepair] = going.isEmpty ? [] : [KeeperRepair(kind: .shrink, pool: pool, machines: going)]
         let begun: [String] = members.filter { $0.isNew && !leaving.contains($0.name) }.map(\.name)
-        // The first new machine would take the place of one that is gone. On hosts no repair comes to wait for.
+        // Repair lost machines first, or the first new machine would just replace one. Hosts are never repaired, so don't wait for that.
         let awaitsRepair: Bool = makesMachines && members.contains { $0.condition == .gone && !$0.isNew }
         guard wished != nil || !begun.isEmpty, !awaitsRepair else { return removals }
         return removals + [KeeperRepair(kind: .grow, pool: pool, machines: [], made: begun, size: wished ?? counts[pool])]
@@ -22,10 +23,10 @@ extension KeeperLook {
 }
 
 extension Planner {
-    /// The autoscaler has drained the node already, and a pass that waits for pods does nothing else.
+    /// The drain timeout for scaling down. The autoscaler has already drained the node, and waiting for pods blocks all other keeper work.
     private static let longestDrain = Seconds(120)
 
-    /// An update in which a pool has another size.
+    /// Plans an update that resizes one pool.
     static func scale(_ input: PlanningInput, by change: KeeperRepair) throws -> Plan {
         var input = input
         guard let index = input.desired.spec.pools.firstIndex(where: { $0.name == change.pool }) else {
@@ -38,7 +39,7 @@ extension Planner {
         input.drain.timeout = min(longestDrain, input.desired.spec.pools[index].update.drainTimeout)
         var size: Int = max(present, change.size ?? 0) - unneeded.count
         if change.kind == .grow, !input.desired.spec.cloud.provider.traits.makesMachines {
-            // A host that has lost its receipt is its owner's: the pool grows beside it, and does not claim it again.
+            // A host that lost its claim file is left to its owner: the pool grows without claiming it again.
             let lost: [MachineDesign] = input.state.machines.values.filter { $0.isLost(seen: input.seen.machines[$0.design.name]) }
                 .map(\.design).filter { $0.pool == change.pool && !change.made.contains($0.name) }
             input.unreplaced = Set(lost.map(\.name))
@@ -48,15 +49,15 @@ extension Planner {
         if change.kind == .grow, let most = try mostHosts(for: change, input) { size = min(size, most) }
         input.desired.spec.pools[index].count = size
         var plan = try converge(input, intent: .repair)
-        // The autoscaler has moved the pods already: to wait for other nodes of the pool would protect nothing.
+        // The autoscaler has already moved the pods, so waiting for the pool's other nodes protects nothing.
         for index in plan.steps.indices {
             plan.steps[index].guards.removeAll { if case .poolAvailable = $0 { true } else { false } }
         }
         return plan
     }
 
-    /// How many hosts a pool that grows can have now; nil where the cloud makes machines.
-    /// - Throws: an error that `lacksCapacity` when it can get none, and has none to finish.
+    /// Returns the maximum number of hosts that a growing pool can have now, or nil if the cloud creates machines.
+    /// - Throws: An error with `lacksCapacity` set if there is no spare host and no unfinished one.
     private static func mostHosts(for growth: KeeperRepair, _ input: PlanningInput) throws -> Int? {
         guard let spares = input.spares(of: growth.pool) else { return nil }
         guard !spares.isEmpty || !growth.made.isEmpty else {

@@ -1,6 +1,6 @@
 public import ClusterModel
 
-/// A pool as cluster-autoscaler sees it: the machines of the state, with what it has asked for and not got yet.
+/// A pool as cluster-autoscaler sees it: the machines in the state plus its pending scale requests.
 public struct ScaledPool: Sendable {
     public struct Failure: Sendable, Equatable {
         public var cause: String
@@ -18,37 +18,37 @@ public struct ScaledPool: Sendable {
     }
 
     public struct Instance: Sendable, Equatable {
-        /// Its node's `spec.providerID`, or a made-up one until the cloud has given it one.
+        /// The node's `spec.providerID`, or a placeholder until the cloud assigns one.
         public var id: String
         public var status: Status
     }
 
     public private(set) var spec: PoolSpec
-    /// Why the keeper creates no machines now.
+    /// The reason that the keeper can't create machines right now.
     public var obstacle: String?
     private var members: [MachineEntry] = []
-    /// The size that was asked for; 0 once the state has so many.
+    /// The requested size, or 0 once the state has that many machines.
     private var wished = 0
     private var leaving: Set<String> = []
     private var failure: Failure?
-    /// Those that had not served when the pass failed. Later ones may be a rolling update's.
+    /// The machines that weren't in service when the pass failed. Later ones may belong to a rolling update.
     private var failed: Set<String> = []
-    /// Machines of replacements that have failed. They stay whatever the autoscaler says: the keeper tries again.
+    /// The new machines of failed replacements. The autoscaler can't remove them, because the keeper will retry.
     private var successors: Set<String> = []
-    /// Those of them that the autoscaler has given up. It hears of them again when they serve, and waits for none meanwhile.
+    /// The `successors` that the autoscaler gave up on. They are hidden until they are in service, so that it doesn't wait for them.
     private var hidden: Set<String> = []
 
     public init(_ spec: PoolSpec) { self.spec = spec }
 
-    /// With those that are coming, without those that are leaving.
+    /// The size including pending machines and excluding those being removed.
     public var size: Int { stayers(among: shown).count + pending }
 
-    /// The `min` that the autoscaler is told. While removals are stuck it must drain no more nodes: it never opens them again.
+    /// The `min` reported to the autoscaler. While removals are stuck it must not drain more nodes, because it never uncordons them.
     public var smallestSize: Int { obstacle == nil || leaving.isEmpty ? spec.count : size }
 
     private var shown: [MachineEntry] { members.filter { !hidden.contains($0.design.name) } }
     private var staying: [MachineEntry] { stayers(among: members) }
-    /// As `size`, with machines that are hidden.
+    /// The `size` including hidden machines.
     private var target: Int { max(wished, staying.count) }
     private var coming: Set<String> { Set(members.filter { isComing($0) }.map { $0.design.name }) }
 
@@ -57,7 +57,7 @@ public struct ScaledPool: Sendable {
         return machines.filter { !leaving.contains($0.design.name) && !replaced.contains($0.design.name) }
     }
 
-    /// Machines that were asked for and have no name yet.
+    /// The number of requested machines that have no name yet.
     private var pending: Int { target - staying.count }
     private var idPrefix: String { "slipway:///\(spec.name)/" }
 
@@ -73,17 +73,17 @@ public struct ScaledPool: Sendable {
             if let failure, failed.contains(machine.design.name) { status = .failed(failure) }
             return Instance(id: id(of: machine), status: leaving.contains(machine.design.name) ? .deleting : status)
         }
-        // The protocol has no other way to say that a wish has failed.
+        // Placeholder instances are the protocol's only way to report a failed scale request.
         let isFull: Bool = staying.count + leaving.count >= spec.largestSize
         guard let reason = failure ?? obstacle.map({ Failure($0, lacksCapacity: isFull) }) else { return named }
         return named + (0..<pending).map { Instance(id: "\(idPrefix)\($0 + 1)", status: .failed(reason)) }
     }
 
-    /// What the keeper has to do.
+    /// The scale requests for the keeper to carry out.
     public var wishes: [KeeperRepair] {
         var wishes: [KeeperRepair] = []
         if !leaving.isEmpty { wishes.append(KeeperRepair(kind: .shrink, pool: spec.name, machines: leaving.sorted())) }
-        // Machines count against `max` until they are gone.
+        // Machines count against `max` until they are deleted.
         let added = min(pending, spec.largestSize - staying.count - leaving.count)
         if added > 0 {
             wishes.append(KeeperRepair(kind: .grow, pool: spec.name, machines: [], size: staying.count + leaving.count + added))
@@ -91,14 +91,14 @@ public struct ScaledPool: Sendable {
         return wishes
     }
 
-    // MARK: What the keeper says
+    // MARK: Updates from the keeper
 
-    /// - Parameter begun: machines whose removal a keeper has begun.
+    /// - Parameter begun: The machines whose removal a keeper has started.
     public mutating func note(_ spec: PoolSpec, of state: ClusterState, leaving begun: Set<String> = []) {
         self.spec = spec
         members = state.machines.values.filter { $0.pool == spec.name }.sorted { $0.ordinal < $1.ordinal }
         leaving = leaving.union(begun).intersection(members.map { $0.design.name })
-        // Somebody has raised `min`.
+        // Cancel removals if `min` was raised.
         if staying.count < spec.count { leaving = [] }
         wished = min(wished, spec.largestSize)
         let coming = self.coming
@@ -108,7 +108,7 @@ public struct ScaledPool: Sendable {
         settle()
     }
 
-    /// - Parameter failure: nil when the keeper tries again.
+    /// - Parameter failure: The error, or nil when the keeper retries.
     public mutating func note(_ repair: KeeperRepair, failure: Failure?) {
         guard repair.kind != .stopped, repair.kind != .shrink else { return }
         self.failure = failure
@@ -116,7 +116,7 @@ public struct ScaledPool: Sendable {
         if repair.kind != .grow { successors.formUnion(failed.intersection(repair.made)) }
     }
 
-    /// What has failed under an earlier keeper, whose next try may be an hour away. A growth that was only killed has not failed.
+    /// Restores the failures of an earlier keeper, whose next attempt may be an hour away. An interrupted scale-up doesn't count as failed.
     public mutating func recall(_ history: KeeperHistory) {
         for tries in history.tries where tries.pool == spec.name {
             let names: Set<String>
@@ -139,7 +139,7 @@ public struct ScaledPool: Sendable {
         if pending == 0, failed.isSubset(of: leaving) { failure = nil }
     }
 
-    // MARK: What the autoscaler asks for
+    // MARK: Requests from the autoscaler
 
     public mutating func grow(by delta: Int) throws {
         guard delta > 0, delta <= spec.largestSize - target else {
@@ -148,13 +148,13 @@ public struct ScaledPool: Sendable {
         wished = target + delta
     }
 
-    /// Takes back wishes as far as there are any: an error would end every loop of the autoscaler.
+    /// Cancels up to `count` pending machines. Never throws, because an error would abort every autoscaler loop.
     public mutating func cancel(_ count: Int) {
         wished = target - min(max(count, 0), pending)
         settle()
     }
 
-    /// All of them or none. One that is leaving already is no error.
+    /// Removes either all of the machines or none. A machine that is already being removed is not an error.
     public mutating func remove(_ ids: [String]) throws {
         var names: Set<String> = []
         var givenUp: Set<String> = []

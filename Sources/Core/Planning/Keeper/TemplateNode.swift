@@ -1,12 +1,12 @@
 import Bootstrap
 public import ClusterModel
 
-/// The node that a new machine of a pool would be. Cluster-autoscaler plans with it while the pool has none.
+/// A model of the node that a pool's next machine would become. Cluster-autoscaler uses it while the pool is empty.
 public struct TemplateNode: Sendable, Equatable {
     public var name: String
     public var labels: [String: String]
     public var taints: [Taint]
-    /// Kubernetes' quantities by resource.
+    /// Kubernetes quantities by resource name.
     public var capacity: [String: String]
     public var allocatable: [String: String]
 
@@ -27,7 +27,7 @@ public struct TemplateNode: Sendable, Equatable {
         allocatable = quantities(type.allocatable(.worker, sharesHost: spec.cloud.provider.traits.sharesHost))
         guard let gibibytes = spec.cloud.settings.make?.volumeSize else { return }
         capacity["ephemeral-storage"] = "\(gibibytes)Gi"
-        // On the low side: a pod that fits only the template would bring machines that it cannot use.
+        // Underestimate, or a pod that only fits the template would trigger machines that it can't use.
         allocatable["ephemeral-storage"] = "\(gibibytes * 4 / 5)Gi"
     }
 }

@@ -1,11 +1,11 @@
 import ClusterModel
 
 extension Converge {
-    /// Each control plane machine keeps what a successor needs. Nothing waits for it, and nothing restarts for it.
+    /// Updates the recovery bundle on each control plane machine. No step waits for this, and it restarts nothing.
     mutating func planRecoveryKits() {
         for machine in controlPlane where machine.facts?.recoveryKit != input.content.recoveryDigest {
             let host = Address(.host, machine.design.name)
-            // As soon as somebody is logged in and all else is there.
+            // Run as soon as the login works and the other content is delivered.
             let last = [Action.Name.installContent, .connect].map { Step.id(host, $0) }.first { builder.contains($0) }
             let after = last.map { [$0] } ?? prepared[machine.design.name] ?? ground
             let unseen = machine.isOpaque && machine.entry?.providerID != nil

@@ -2,13 +2,13 @@ import Bootstrap
 import ClusterModel
 
 extension Converge {
-    /// All machines of the control plane have to be there to be stopped: a member that comes back later with its old data would
-    /// be a second cluster.
+    /// Builds the plan for a restore. Every control plane machine must be reachable so that it can be stopped: a member that came back
+    /// later with its old data would form a second cluster.
     mutating func buildRestore(of backup: String, on holder: String?) throws {
         guard mark.isInitialised else {
             throw SlipwayError(
                 .refused, at: Address(.etcd, name), doing: "planning the restore", cause: "the cluster's etcd was never formed",
-                hint: "finish its create first: slipway update cluster \(name) --yes")
+                hint: "finish creating it first: slipway update cluster \(name) --yes")
         }
         try refuseUnknown()
         try planSecrets()
@@ -18,21 +18,21 @@ extension Converge {
             builder.sort()
             return
         }
-        // One that was made and never recorded is there, too: what is planned for it takes it over.
+        // Include machines that were created but never recorded. Their planned steps adopt them.
         var members = input.state.machines.values.filter { $0.role == .controlPlane }.sorted { $0.name < $1.name }
             .map { MachineSituation($0.design, input: input) }.filter { $0.record.map { $0.status != .terminated } ?? false }
         if let silent = members.first(where: { $0.isOpaque && !$0.needsStart && !$0.needsCreation }) {
             throw SlipwayError(
                 .unreachable, at: Address(.machine, silent.design.name), doing: "planning the restore",
                 cause:
-                    "the machine is running but does not answer (\(silent.unreachable ?? "nobody asked it")): "
-                    + "it may still serve what the restore replaces",
+                    "the machine is running but does not answer (\(silent.unreachable ?? "not checked")): "
+                    + "it may still be serving the old data",
                 hint: silent.design.host.map {
                     "fix it; if it has another address now, change its line: slipway edit cluster \(name); "
                         + "or switch \($0.address) off for good, and list another host in its place"
                 }
-                    ?? "fix it, or stop it in its cloud, and run the same again, which starts it; if it never answers, remove it there: "
-                    + "another one takes its place")
+                    ?? "fix it, or stop it in its cloud, and run the same command again to start it; if it never answers, delete it there: "
+                    + "Slipway will replace it")
         }
         if members.isEmpty, let new = controlPlane.first(where: \.needsCreation) { members = [new] }
         guard let seat = seat(among: members, holder: holder) else {
@@ -53,8 +53,8 @@ extension Converge {
         builder.sort()
     }
 
-    /// The one with the oldest release, even if it has to be started first: it alone decides what the cluster's etcd is, and an older etcd
-    /// joins no newer one. Among equals the one that has the copy.
+    /// Returns the machine to restore onto: the one with the oldest release, even if it has to be started first, because an older etcd
+    /// can't join a newer one. Among equals, prefers the one that has the snapshot.
     private func seat(among members: [MachineSituation], holder: String?) -> MachineSituation? {
         func release(_ machine: MachineSituation) -> KubernetesVersion { machine.design.version ?? version }
         let lowest = members.filter { !$0.needsCreation }.map(release).min()
@@ -64,14 +64,14 @@ extension Converge {
         return candidates.first { $0.design.name == holder } ?? candidates.first
     }
 
-    /// Members of etcd get at rest what they lack to take each other's certificates. What does not answer is left for later.
+    /// Stops the etcd members and delivers what they need to accept each other's certificates. Unreachable members are left for later.
     mutating func buildRest() throws {
         for machine in controlPlane where machine.facts != nil { try planContentAtRest(machine) }
         builder.sort()
     }
 
-    /// Nobody is served without a quorum, and an etcd that is started again is not healthy before there is one: what would be restarted for
-    /// its new content is stopped first.
+    /// Stops the control plane services before delivering content. Without a quorum they serve no one, and a restarted etcd wouldn't become
+    /// healthy.
     private mutating func planContentAtRest(_ machine: MachineSituation) throws {
         let name = machine.design.name
         let services = [NodeService.apiserver, .controllerManager, .scheduler, .etcd].filter {
@@ -87,7 +87,7 @@ extension Converge {
         prepared[name] = delivered
     }
 
-    /// Kubelets and proxies would take what they are told for old news. Stopped, they are started with all else that does not run.
+    /// Stops kubelets and proxies, which would ignore the restored data as stale. They are started again with all other inactive services.
     private mutating func stopWatching() {
         for (machine, host) in input.observation.hosts.sorted(by: { $0.key < $1.key }) {
             let running = [NodeService.proxy, .kubelet].filter { host.facts?.services[$0] == "active" }
@@ -102,7 +102,7 @@ extension Converge {
                 + "went back")
     }
 
-    /// Of machines that are gone, as a backup brings them back. Nodes that others joined by hand are left alone.
+    /// Deletes nodes that a backup brought back and whose machines no longer exist. Manually joined nodes are left alone.
     mutating func planForgottenNodes() {
         for node in input.observation.cluster.nodes
         where node.annotations[NodeDesign.labelsAnnotation] != nil && input.state.machines[node.name] == nil

@@ -1,19 +1,17 @@
 import Bootstrap
 public import ClusterModel
 
-/// Rebuilds a lost state from what the cluster says of itself: the cloud's tags first, then its nodes and etcd's members.
-/// Pure, like all of planning.
+/// Rebuilds a lost state from the cluster itself: first from the cloud's tags, then from its nodes and etcd members. Does no I/O.
 public struct StateRebuild: Sendable {
     public private(set) var state: ClusterState
-    /// Machines that nobody has any more, though their nodes or members are still there: the next update replaces them.
+    /// Machines that no longer exist but still have a node or an etcd member. The next update replaces them.
     public private(set) var lost: [String] = []
-    /// What could not be read from anything.
+    /// Warnings about anything that couldn't be recovered.
     public private(set) var remarks: [String] = []
 
-    /// From tags alone.
-    /// - Parameters:
-    ///   - serial: higher than that of any state before.
-    /// - Throws: `.refused` for a machine whose tags do not say what it is, and for a mark on the network that is not known.
+    /// Creates a state from the cloud's tags alone.
+    /// - Parameter serial: A serial higher than that of any earlier state.
+    /// - Throws: `.refused` if a machine's tags are incomplete or the network has an unknown mark.
     public init(_ cluster: ClusterIdentity, lineage: String, serial: Int, desired: Cluster, cloud: CloudObservation) throws {
         state = ClusterState(lineage: lineage, uid: cluster.uid, desired: desired)
         state.serial = serial
@@ -27,7 +25,7 @@ public struct StateRebuild: Sendable {
             if !listed.isEmpty {
                 var host = listed[record.loginAddress] ?? desired.spec.withWholeLogin(HostSpec(address: record.loginAddress))
                 if host.zoneName != record.zone { host.zone = record.zone }
-                // The receipt knows the node's address. The spec may be older or newer than that.
+                // Trust the node address from the claim file, because the spec may be older or newer.
                 if desired.spec.cloud.provider.traits.listsHosts,
                     !host.keeps(clusterAddress: record.address, network: desired.spec.cloud.hosts?.network)
                 {
@@ -45,8 +43,8 @@ public struct StateRebuild: Sendable {
         else {
             throw SlipwayError(
                 .refused, at: Address(.machine, record.name), doing: "rebuilding the state from tags",
-                cause: "its tags do not say its pool and its pod range, or its name ends with no number",
-                hint: "nothing is guessed: if it does not belong to the cluster, take the cluster's tags off it")
+                cause: "its pool or pod range tag is missing, or its name does not end in a number",
+                hint: "if it does not belong to the cluster, remove the cluster's tags from it")
         }
         return MachineEntry(
             MachineDesign(
@@ -63,10 +61,10 @@ public struct StateRebuild: Sendable {
         state.highWater[entry.pool] = max(state.highWater[entry.pool] ?? 0, entry.ordinal)
     }
 
-    // MARK: What is left of machines that are gone
+    // MARK: Traces of lost machines
 
-    /// What nodes, machines and etcd's members say, in this order: a machine that is gone tells nothing of its release, and its node
-    /// says more of it than its member does.
+    /// Adds facts from nodes, machines and etcd members, in that order: lost machines must be known before releases are read, and a node
+    /// has more details than an etcd member.
     public mutating func add(_ seen: Observation) {
         add(seen.cluster.nodes)
         addReleases(seen.hosts, nodes: seen.cluster.nodes)
@@ -74,16 +72,16 @@ public struct StateRebuild: Sendable {
         if let members = ControlPlaneMembers.known(seen) { add(members) }
     }
 
-    /// Nodes whose machines their cloud no longer has.
+    /// Adds entries for nodes whose machines the cloud no longer has.
     mutating func add(_ nodes: [NodeObservation]) {
         let taken = Set(state.machines.values.compactMap(\.providerID))
         for node in nodes.sorted(by: { $0.name < $1.name }) where state.machines[node.name] == nil {
-            // Of somebody else, who joined it by hand.
+            // Skip nodes that were joined manually.
             guard let pool = node.labels[NodeDesigns.poolLabel] else { continue }
             guard let ordinal = Self.ordinal(node.name), let zone = node.labels[NodeDesigns.zoneLabel],
                 let podCIDR = node.podCIDR.flatMap({ IPv4CIDR($0) }), let providerID = node.providerID, !taken.contains(providerID)
             else {
-                remarks.append("node \(node.name) has no machine, and does not say enough of itself to be replaced; remove it by hand")
+                remarks.append("node \(node.name) has no machine, and lacks the details needed to replace it; remove it by hand")
                 continue
             }
             var entry = MachineEntry(
@@ -92,7 +90,7 @@ public struct StateRebuild: Sendable {
                     ordinal: ordinal, instanceType: node.labels[NodeDesigns.instanceTypeLabel] ?? "", podCIDR: podCIDR),
                 token: "\(state.uid)-\(node.name)", providerID: providerID,
                 address: node.addresses.lazy.compactMap { IPv4Address($0) }.first)
-            // A host that is only silent stays the machine that it was. Its line or `known_hosts` has its key.
+            // A host that is only unreachable keeps its identity. Its key is in the spec or in `known_hosts`.
             if let host = state.desired.spec.hosts(of: pool)?.first(where: { $0.clusterAddress ?? $0.address == entry.address }) {
                 entry.host = host
                 entry.hostKeyFingerprint = host.hostKey
@@ -104,26 +102,26 @@ public struct StateRebuild: Sendable {
         }
     }
 
-    /// What machines say of themselves: in the middle of an upgrade some have another release than the spec names.
-    /// - Parameter nodes: say it for those that are stopped or silent, which would get the spec's release out of turn.
+    /// Records each machine's installed release, which can differ from the spec's during an upgrade.
+    /// - Parameter nodes: The fallback for stopped or unreachable machines, which would otherwise be upgraded out of order.
     private mutating func addReleases(_ hosts: [String: HostObservation], nodes: [NodeObservation]) {
         var versions = hosts.compactMapValues { $0.facts?.binaries }
         for node in nodes where hosts[node.name]?.facts == nil && !lost.contains(node.name) {
             versions[node.name] = KubernetesVersion(node.kubeletVersion)
         }
-        // A spec from before an upgrade asks for a way back, and there is none.
+        // A spec from before an upgrade would ask for a downgrade, which isn't possible.
         let newest = versions.filter { state.machines[$0.key] != nil }.values.max()
         if let newest, let asked = state.desired.spec.kubernetesVersion, asked < newest {
             state.desired.spec.kubernetesVersion = newest
             remarks.append("machines have Kubernetes \(newest) already: the spec now names it instead of \(asked)")
         }
         for (name, version) in versions where version != state.desired.spec.kubernetesVersion { state.machines[name]?.version = version }
-        // A worker of which nothing is known is not ahead of the control plane.
+        // Assume that a worker with an unknown release isn't newer than the control plane.
         let held = state.heldVersion
         for (name, entry) in state.machines where entry.role == .worker && versions[name] == nil { state.machines[name]?.version = held }
     }
 
-    /// The spec names one issuer. API servers know the earlier ones, too, and how far a switch has come.
+    /// Recovers earlier issuers and the progress of a switch from the API servers, because the spec names only one issuer.
     private mutating func addIssuers(_ hosts: [String: HostObservation]) {
         let servers: [HostFacts] = hosts.keys.sorted().compactMap { hosts[$0]?.facts }.filter { $0.issuers != nil }
         guard let first = servers.first?.issuers else { return }
@@ -133,13 +131,13 @@ public struct StateRebuild: Sendable {
         var note = state.issuerNote
         note.accepted = []
         for url in all where !note.accepted.contains(url) { note.accepted.append(url) }
-        // The next plan notes where the spec's own is published.
+        // The next plan records where the spec's issuer is published.
         let own: String? = TokenIssuer(state.desired.spec, uid: state.uid)?.url
         note.providers = note.accepted.filter { $0 != TokenIssuer.inCluster && $0 != own }
         if note != state.issuerNote { state.issuers = note }
     }
 
-    /// Members of etcd whose machines, and nodes, are gone: they count against the quorum until they leave.
+    /// Adds entries for etcd members that have neither a machine nor a node. They count against the quorum until they are removed.
     mutating func add(_ members: [EtcdFacts.Member]) {
         for member in members.sorted(by: { $0.name < $1.name }) where !member.name.isEmpty && state.machines[member.name] == nil {
             let pool = MachineRole.controlPlanePool

@@ -1,14 +1,14 @@
 public import ClusterModel
 
-/// What a store that was put back from an older copy would take back from a cluster, and what an older program would. Keys, authorities,
-/// machines and the files of a later release only go forward.
+/// Keeps a stale copy of the store, or an older Slipway, from rolling a cluster back. Keys, authorities, machines and delivered files only
+/// move forward.
 public enum StepsBack {
     private static let doing = "comparing the store with the cluster"
 
-    /// - Parameter secrets: those of the store; nil where it has none.
-    /// - Throws: `.refused` when the cluster has later ones, or machines that were made after the state.
+    /// - Parameter secrets: The mark of the store's secrets, or nil if it has none.
+    /// - Throws: `.refused` if the cluster has newer secrets, or machines that were created after the state was written.
     public static func check(_ state: ClusterState, secrets: SecretsMark?, seen: Observation) throws {
-        // What is being deleted takes nothing in any more: that is to be ended, which needs nothing later.
+        // A cluster that is being deleted only needs the delete finished, which doesn't require a current state.
         guard !state.deleting else { return }
         let later = seen.cloud.machines.filter { $0.status != .terminated && isLater($0, than: state) }.map(\.name).sorted()
         guard later.isEmpty else {
@@ -33,7 +33,8 @@ public enum StepsBack {
         }
     }
 
-    /// An older copy does not list the hosts that came after it, so nobody has asked those. The control plane has counted them.
+    /// Compares the high-water marks on the control plane with the state's. A stale copy doesn't list newer hosts, so they were never
+    /// contacted.
     private static func checkHosts(_ state: ClusterState, seen: Observation) throws {
         guard state.desired.spec.cloud.provider.traits.borrowsHosts else { return }
         let counted = try NetworkMarks.highWater(seen.cloud.network?.tags ?? [:], of: state.name)
@@ -43,9 +44,9 @@ public enum StepsBack {
             cause: "the store has an older copy of the state: pool \(pool) got a machine after it", hint: recovery(of: state.name))
     }
 
-    /// An upgrade in place leaves no new machine to tell an older copy by. That copy would put an earlier etcd on a later one's data.
-    /// - Parameter there: the release of the machine's binaries.
-    /// - Throws: `.refused` when it is later than the state knows.
+    /// Detects a stale state after an in-place upgrade, which creates no new machine. That state would run an older etcd on newer data.
+    /// - Parameter there: The release of the machine's binaries.
+    /// - Throws: `.refused` if that release is newer than the one in the state.
     public static func checkUpgrade(of machine: String, to there: KubernetesVersion?, state: ClusterState) throws {
         guard !state.desired.spec.cloud.provider.traits.makesMachines, let there,
             let known = state.machines[machine].flatMap(state.version(of:)), known < there
@@ -56,10 +57,11 @@ public enum StepsBack {
             hint: recovery(of: state.name))
     }
 
-    /// A switch of the issuer leaves no new machine either. That copy would have API servers refuse the tokens that pods have.
-    /// - Throws: `.refused` when the machine's API server has settled on an issuer that the state does not know.
+    /// Detects a stale state after an issuer switch, which creates no new machine. That state would make API servers reject the pods'
+    /// tokens.
+    /// - Throws: `.refused` if the machine's API server has settled on an issuer that isn't in the state.
     public static func checkIssuers(of machine: String, _ facts: HostFacts?, state: ClusterState) throws {
-        // Until then there are no tokens, and a recovery reads no issuers.
+        // Before etcd is initialised there are no tokens, and a recovery reads no issuers.
         guard state.etcd.isInitialised else { return }
         let known: [String] = state.issuerNote.accepted
         guard let issuer = facts?.settledIssuers.first(where: { !known.contains($0) }) else { return }
@@ -69,7 +71,7 @@ public enum StepsBack {
             hint: recovery(of: state.name))
     }
 
-    /// A machine that is gone and still listed was known once: its number is not above the highest.
+    /// Returns whether the machine is newer than the state. A deleted machine that the cloud still lists isn't above the high-water mark.
     private static func isLater(_ machine: MachineRecord, than state: ClusterState) -> Bool {
         guard state.machines[machine.name] == nil, let pool = machine.tags[Tag.pool], let ordinal = StateRebuild.ordinal(machine.name)
         else {
@@ -78,7 +80,7 @@ public enum StepsBack {
         return ordinal > state.highWater[pool] ?? 0
     }
 
-    /// - Throws: `.refused` when the machine has later secrets than these. Without them nobody could read the cluster's Secrets any more.
+    /// - Throws: `.refused` if the machine has newer secrets. Overwriting them would make the cluster's Secrets unreadable.
     public static func check(_ secrets: SecretsMark, on machine: String, _ facts: HostFacts, cluster: String) throws {
         guard let there = facts.secrets, secrets.isBehind(there) else { return }
         throw olderSecrets(of: cluster, "\(machine) has the later ones", hint: recovery(of: cluster))
@@ -91,18 +93,18 @@ public enum StepsBack {
             hint: hint)
     }
 
-    /// - Parameter seen: nil where a machine has let the store's key in. After an exchange of that key none does.
+    /// - Parameter seen: The observation, or nil if a machine accepted the store's SSH key. None does after that key was rotated.
     private static func recovery(of cluster: String, _ seen: Observation? = nil) -> String {
         let command = "slipway update cluster \(cluster) --recover"
         guard let hosts = seen?.hosts, !hosts.isEmpty, hosts.values.allSatisfy({ $0.facts == nil }) else {
-            return "take what is newer from the cluster: \(command)"
+            return "recover the newer data from the cluster: \(command)"
         }
-        return "take what is newer from the cluster, with the private key of one of access.sshPublicKeys: \(command) --ssh-key FILE"
+        return "recover the newer data from the cluster, with the private key of one of access.sshPublicKeys: \(command) --ssh-key FILE"
     }
 
-    // MARK: The program
+    // MARK: Slipway releases
 
-    /// - Throws: `.refused` for a plan that delivers files, where a machine has those of a later release.
+    /// - Throws: `.refused` if the plan delivers files and a machine has files from a newer Slipway.
     public static func check(_ plan: Plan, seen: Observation) throws {
         guard plan.steps.contains(where: { $0.action.name == .installContent }) else { return }
         for (name, host) in seen.hosts.sorted(by: { $0.key < $1.key }) {
@@ -110,7 +112,7 @@ public enum StepsBack {
         }
     }
 
-    /// - Throws: `.refused` for a machine with files of a later release than this program's.
+    /// - Throws: `.refused` if the machine has files from a newer Slipway.
     public static func checkRelease(of facts: HostFacts, on machine: String) throws {
         guard let release = facts.release, SlipwayVersion.isOlder(than: release) else { return }
         throw SlipwayError(
@@ -121,7 +123,7 @@ public enum StepsBack {
 }
 
 extension HostFacts {
-    /// Those that the state had noted when the machine got them. The last of several may be of a switch that was given up.
+    /// The issuers that the state had recorded when the machine got them. The last of several may be from an abandoned switch.
     var settledIssuers: [String] {
         let all: [String] = issuers ?? []
         return all.count > 1 ? Array(all.dropLast()) : all
@@ -129,12 +131,12 @@ extension HostFacts {
 }
 
 extension CloudObservation {
-    /// Those that were exchanged last, by its network's tag; nil where none ever were.
+    /// The mark of the most recently rotated secrets, from the network's tag. Nil if they were never rotated.
     public var latestSecrets: SecretsMark? { network?.tags[Tag.secrets].flatMap(SecretsMark.init(text:)) }
 }
 
 extension ValidationReport {
-    /// With what is to be done before anything else: until then the other remedies do not help.
+    /// Returns a copy that lists this error first and uses its hint as every remedy, because no other remedy works until it is fixed.
     public func led(by error: SlipwayError) -> ValidationReport {
         let remedy = error.hint ?? ""
         let first = Problem(address: error.address.map { "\($0)" } ?? cluster, cause: error.cause, remedy: remedy)

@@ -1,7 +1,7 @@
 public import ClusterModel
 
 extension ClusterState {
-    /// Why a rolling update would replace or change each machine, by name. Machines that match the spec are left out.
+    /// The reason that a rolling update would replace or change each machine, by name. Omits machines that match the spec.
     public var rollReasons: [String: Reason] {
         let spec = desired.spec
         return machines.compactMapValues { entry -> Reason? in

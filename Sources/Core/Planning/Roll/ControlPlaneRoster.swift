@@ -1,38 +1,37 @@
 import ClusterModel
 
-/// Which control plane machines a cluster keeps, gets and loses, and in which order.
+/// The control plane machines to keep, create and delete, in order.
 struct ControlPlaneRoster: Equatable {
-    /// Machines that are there and stay for now, those of `swaps` that are to go included: until then they serve.
+    /// The existing machines that stay for now, including the old machines of `swaps`, which serve until they are replaced.
     private(set) var kept: [MachineDesign] = []
-    /// Machines that it lacks.
+    /// The machines to create.
     private(set) var added: [MachineDesign] = []
-    /// Machines that their cloud no longer has, and those that are to go and whose etcd does not run, whatever else runs there. They leave
-    /// before any other comes: etcd takes no new member while one of them is dead.
+    /// Lost machines, and machines to remove whose etcd isn't running. They are removed before any other joins, because etcd accepts no new
+    /// member while one is dead.
     private(set) var dead: [Retirement] = []
-    /// Machines that are too many. They leave once the others serve.
+    /// Surplus machines, which are removed once the others are in service.
     private(set) var leaving: [Retirement] = []
-    /// One after the other, in this order.
+    /// The replacements, which run one at a time in this order.
     private(set) var swaps: [Swap] = []
-    /// Machines of `kept` that are changed in place, one after the other.
+    /// The machines in `kept` that are changed in place, one at a time.
     private(set) var changes: [InPlaceChange] = []
-    /// Machines of `kept` that would have to be replaced or changed, and why.
+    /// The machines in `kept` that still need replacing or changing, with the reason.
     private(set) var outdated: [Outdated] = []
 
-    /// What is left as it is although it was asked for, and why.
+    /// Warnings about requested changes that aren't made.
     private(set) var warnings: [String] = []
 
-    /// Whether some of what was asked for is left to the next plan: machines go or are rolled once those that are lost have left etcd,
-    /// Why some of the work has to wait for the next plan.
+    /// The reason that some work has to wait for the next plan, such as lost machines that must leave etcd first.
     private(set) var deferral: Deferral?
 
-    /// Whether every control plane node has the spec's release in the end.
+    /// Whether every control plane node has the spec's release once the plan is applied.
     var isUpgraded: Bool {
         let renewed = Set((swaps.map(\.old) + changes.map(\.machine)).map(\.entry.name))
         return kept.allSatisfy { $0.version == nil || renewed.contains($0.name) }
     }
 
-    /// - Throws: `.invalidSpec` when the pod range is used up, `.refused` for the replacement of the only machine where it is to
-    ///   be changed in place, `.unreachable` when one to be changed in place does not answer.
+    /// - Throws: `.invalidSpec` if the pod range is exhausted, `.refused` if the only machine needs replacing but the strategy is in place,
+    ///   or `.unreachable` if a machine to change in place doesn't respond.
     init(_ input: PlanningInput, scope: RosterScope, ranges: inout PodRanges) throws {
         let spec = input.desired.spec.controlPlane
         let created = input.state.machines.values.filter { $0.role == .controlPlane }.sorted { $0.ordinal < $1.ordinal }
@@ -47,8 +46,8 @@ struct ControlPlaneRoster: Equatable {
         dead = lost.map { retirement($0, Reason("control plane", old: "gone from its cloud")) }
         var left = created.filter { !ControlPlaneRules.isLost($0, input) }
 
-        // Repair comes first, and never together with another change of etcd's members. One that is no member any more is
-        // only to be forgotten: its removal was interrupted.
+        // Repair comes first and is never combined with another membership change. A lost machine that is no longer a member only needs its
+        // interrupted removal finished.
         let members = ControlPlaneRules.memberNames(input)
         func isDead(_ machine: Retirement) -> Bool {
             let name = machine.entry.name
@@ -62,14 +61,14 @@ struct ControlPlaneRoster: Equatable {
             let dead = Set(left.filter { isDead(retirement($0, Reason("control plane"))) }.map(\.name))
             let listed = left.filter { !isUnlisted($0) }
             var unlisted = left.filter(isUnlisted)
-            // A host that gets another zone or address leaves before it joins again. One at a time, so that the others keep their quorum.
+            // A host that changes its zone or address has to leave and rejoin. Move one at a time, so that the others keep their quorum.
             if let hosts, listed.count + hosts.free(besides: input.takenHosts).count < spec.count, input.state.etcd.isInitialised {
                 try Self.refuseRejoiningTheOnly(left, unlisted: unlisted, canJoin: !hosts.free(besides: input.takenHosts).isEmpty)
                 unlisted = Array(unlisted.prefix(left.count < spec.count ? 0 : 1))
                 deferral = .hostInUse
             }
             for victim in unlisted + Self.surplus(of: listed, dead: dead, spec: spec, scope: scope, input: input) {
-                // Without a quorum nobody can leave: one that is only stopped may be what it lacks, and is started first.
+                // No member can leave without a quorum. A stopped one may be needed for it, so start it first.
                 let isStopped = input.seen.machines[victim.name]?.status == .stopped
                 guard !isStopped || members != nil else { continue }
                 left.removeAll { $0.name == victim.name }
@@ -90,20 +89,20 @@ struct ControlPlaneRoster: Equatable {
             ranges.handOn(entry.podCIDR, by: .lost)
         }
         if !scope.removes {
-            // Etcd counts on a member, with or without a node.
+            // Keep etcd members, whether or not they have a node.
             left.removeAll { entry in
                 input.isAbandoned(entry) && (entry.providerID == nil || members?.contains(entry.name) == false)
             }
         }
         if scope == .grow, let members {
-            // One that has left etcd, or never joined, and is too many, is not to join now.
+            // A surplus machine that has left etcd or never joined must not join now.
             let idle = left.filter { !members.contains($0.name) }.prefix(max(0, left.count - max(1, spec.count))).map(\.name)
             left.removeAll { idle.contains($0.name) }
         }
         kept = left.map(\.design)
         if scope.removes, isRepaired, left.count > max(1, spec.count) || left.contains(where: isUnlisted) {
             deferral = .controlPlaneRepair
-            warnings.append("control plane machines above the count go once those that are lost have left etcd")
+            warnings.append("surplus control plane machines are removed once the lost ones have left etcd")
         }
 
         var names = NameSource(
@@ -113,7 +112,7 @@ struct ControlPlaneRoster: Equatable {
         if scope.removes, lacking > names.room { deferral = .hostInUse }
         for _ in 0..<min(names.room, scope == .repair ? min(lost.count, lacking) : lacking) {
             var design = try names.next(ranges: &ranges)
-            // Only a roll starts an upgrade. Once it has begun, an older etcd may no longer be able to join.
+            // Only a rolling update starts an upgrade. Once it has started, an older etcd may no longer be able to join.
             if case .roll = scope {} else if input.state.etcd.isInitialised { design.version = input.state.releaseBeforeUpgrade }
             added.append(design)
         }
@@ -125,7 +124,7 @@ struct ControlPlaneRoster: Equatable {
         guard !isRepaired else {
             if left.contains(where: { selection.reason($0, differs: Outdated.reason($0, spec, input.desired.spec)) != nil }) {
                 deferral = .controlPlaneRepair
-                warnings.append("machines are rolled once the control plane nodes that are lost have been replaced")
+                warnings.append("machines are rolled once the lost control plane nodes have been replaced")
             }
             return
         }
@@ -135,16 +134,16 @@ struct ControlPlaneRoster: Equatable {
             let old = retirement(entry, reason)
             if spec.strategy == .inPlace {
                 if Outdated.canChangeInPlace(entry, spec, input.desired.spec) {
-                    // What a cloud was asked for once is asked for again as it was.
+                    // A pending create request must be repeated unchanged.
                     guard entry.providerID != nil else {
-                        // It comes with its earlier release, and gets the spec's before any worker does.
+                        // The machine is created with its old release, and upgraded before any worker.
                         if entry.version != nil { deferral = .machineNotRunning }
                         continue
                     }
                     try changeInPlace(InPlaceChange(old, instanceType: spec.instanceType, input: input))
                     continue
                 }
-                // Another release comes with another machine, which serves before the old one goes.
+                // A new release uses a new machine, which is in service before the old one is deleted.
                 if left.count == 1, added.isEmpty, entry.version == nil {
                     try refuseReplacingTheOnly(entry, selection, differs: differs)
                     continue
@@ -163,7 +162,7 @@ struct ControlPlaneRoster: Equatable {
             } else {
                 swaps.append(Swap(old: old, new: design, style: .surge))
                 ranges.handOn(entry.podCIDR, by: .replaced)
-                // Its repair may never succeed, and no successor must wait for that.
+                // Its repair may never succeed, so its replacement must not wait for that.
                 if !old.isReached || MachineSituation(entry.design, input: input).isBroken { kept.removeAll { $0.name == entry.name } }
             }
         }
@@ -187,7 +186,7 @@ struct ControlPlaneRoster: Equatable {
         guard change.machine.condition != .hung, change.turn != .never else {
             throw SlipwayError(
                 .unreachable, at: Address(.machine, name), doing: "planning to change it in place", cause: "the machine does not answer",
-                hint: "bring it back first: update starts what is stopped, and validate says what it lacks")
+                hint: "bring it back first: update starts what is stopped, and validate lists its problems")
         }
         guard change.turn == .afterStart else { return changes.append(change) }
         kept = kept.map { $0.name == name ? change.started : $0 }
@@ -207,9 +206,8 @@ struct ControlPlaneRoster: Equatable {
                 + (differs.map { "\($0) cannot be changed in place" } ?? "a new machine for it was asked for"), hint: hint)
     }
 
-    /// Which machines are too many: dead members first, as the others need a quorum to let anybody go. Then, when the cluster is rolled,
-    /// those that differ from the spec or that the roll was asked for, as those that were never made were to replace them; otherwise the
-    /// latter before the former. Then those of the fullest zone; the oldest among equals.
+    /// Chooses the surplus machines. Dead members go first, because any removal needs a quorum. Next are outdated or selected machines and
+    /// those never created, ordered by `Outdated.surplusRank`. Remaining ties go to the fullest zone, then the oldest machine.
     private static func surplus(
         of machines: [MachineEntry], dead: Set<String>, spec: ControlPlaneSpec, scope: RosterScope, input: PlanningInput
     ) -> [MachineEntry] {

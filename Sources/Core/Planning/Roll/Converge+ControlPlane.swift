@@ -1,15 +1,15 @@
 import ClusterModel
 
-/// Control plane machines that go, and those that take their places: one after the other, never below quorum.
+/// Removes and replaces control plane machines one at a time, without losing quorum.
 extension Converge {
-    // MARK: Dead ones
+    // MARK: Dead machines
 
-    /// They leave etcd before anyone joins it: a member that is dead counts against the quorum.
+    /// Removes dead members from etcd before any new one joins, because they count against the quorum.
     mutating func planDeadControlPlaneNodes() {
         for machine in control.dead {
             let entry = machine.entry
             guard mark.isInitialised else {
-                // Nothing of it was in use.
+                // The machine was never in use.
                 removeMachine(entry, after: ground, reason: machine.reason)
                 continue
             }
@@ -25,7 +25,7 @@ extension Converge {
         }
     }
 
-    // MARK: Those above the count
+    // MARK: Surplus machines
 
     mutating func planLeavingControlPlane() {
         for machine in control.leaving {
@@ -39,7 +39,7 @@ extension Converge {
 
     // MARK: Replacements
 
-    /// The new one serves before the old one goes.
+    /// Replaces machines, putting each new one in service before the old one is removed.
     mutating func planControlPlaneSwaps() throws {
         for swap in control.swaps {
             let serves = try planNewControlPlaneNode(swap.new, after: controlPlaneSettled)
@@ -47,7 +47,7 @@ extension Converge {
         }
     }
 
-    /// All that changes nothing about the members is done by then.
+    /// The steps that the next control plane change waits for: the previous change, or else all other control plane work.
     var controlPlaneSettled: [String] {
         guard controlPlaneChanged.isEmpty else { return controlPlaneChanged }
         return ground + membership + apiReady + [manifests].compactMap { $0 }
@@ -56,7 +56,7 @@ extension Converge {
             }
     }
 
-    /// From nothing to a healthy control plane node; its API server starts once its etcd has a vote.
+    /// Plans a new control plane node from creation to validation. Its API server starts once its etcd is a voting member.
     private mutating func planNewControlPlaneNode(_ design: MachineDesign, after: [String]) throws -> String {
         let name = design.name
         let host = Address(.host, name)
@@ -95,7 +95,7 @@ extension Converge {
 
     // MARK: One machine
 
-    /// Out of the API's address and of etcd first, the machine last.
+    /// Removes a node from the API endpoint and from etcd, then deletes its machine.
     private mutating func retireControlPlaneNode(_ machine: Retirement, after: [String]) -> String {
         let name = machine.entry.name
         let node = Address(.node, name)
@@ -114,7 +114,7 @@ extension Converge {
             }
         case .hung, .dead: break
         }
-        // A member that is only stopped still counts: of two, the other one would have no quorum any more.
+        // A stopped member still counts, so in a cluster of two the other one would lose its quorum.
         before = [leaveEtcd(name, after: before, reason: reason)]
         switch machine.condition {
         case .alive: before = [stopKubelet(of: machine, after: before)]
@@ -125,7 +125,7 @@ extension Converge {
         return removeMachine(machine.entry, after: before, reason: reason)
     }
 
-    /// Where it has a node.
+    /// Cordons and drains the machine's node, if it has one.
     private mutating func drain(_ machine: Retirement, after: [String]) -> [String] {
         let node = Address(.node, machine.entry.name)
         guard input.seen.nodes[node.name] != nil else { return after }
@@ -138,8 +138,8 @@ extension Converge {
             Address(.etcd, name), .etcd(.leaveEtcd), after: after, tokens: [.etcdMembership], guards: [.etcdQuorum], reason: reason)
     }
 
-    /// The route first, so that nothing is sent to what is no longer there. A cloud may keep one that leads to a lost machine,
-    /// and not show it among those that lead somewhere.
+    /// Deletes the route and then the machine, so that no traffic goes to a deleted machine. Does so even if the route wasn't observed,
+    /// because a cloud may keep but hide a route to a lost machine.
     @discardableResult
     mutating func removeMachine(_ entry: MachineEntry, after: [String], reason: Reason) -> String {
         var before = after

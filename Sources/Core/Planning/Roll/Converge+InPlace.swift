@@ -1,14 +1,15 @@
 import ClusterModel
 
-/// Machines that are changed where they are: drained, stopped, given another size or release, started and admitted again.
+/// In-place changes, in which a machine is drained, stopped, resized or upgraded, started and admitted again.
 extension Converge {
-    /// Whatever else these need is brought to them after their stop. So is nothing to machines of pools that the spec no longer has.
+    /// Returns the machines that regular delivery skips: those changed in place, which get their content after they stop, and those of
+    /// pools that are no longer in the spec.
     static func changedInPlace(_ fleet: Fleet) -> Set<String> {
         Set((fleet.controlPlaneRoster.changes + fleet.rosters.flatMap(\.changes)).map(\.machine.entry.name))
             .union(fleet.rosters.filter { !$0.isInSpec }.flatMap(\.kept).map(\.name))
     }
 
-    /// One after the other, each leaving its leadership and the API's address to the others first.
+    /// Changes control plane nodes one at a time. Each first hands over etcd leadership and the API address.
     mutating func planControlPlaneChanges() throws {
         for change in control.changes {
             var before = controlPlaneSettled
@@ -20,7 +21,7 @@ extension Converge {
                 ]
             }
             var services: [NodeService] = [.apiserver, .controllerManager, .scheduler, .kubelet]
-            // The only one stays behind a cloud's endpoint: there is none to lead to in its place.
+            // A single node stays registered with the cloud's endpoint, because no other could take over.
             if control.kept.count > 1 || input.desired.spec.cloud.provider.traits.sharesAPIAddress { services.insert(.apiAddress, at: 0) }
             controlPlaneChanged = [try plan(change, pool: nil, stopping: services, after: before)]
         }
@@ -29,14 +30,14 @@ extension Converge {
     mutating func planChanges(_ roster: PoolRoster, after settled: [String]) throws {
         let pool = input.desired.spec.pools.first { $0.name == roster.pool }
         let token = Token.unavailable(pool: roster.pool)
-        // A broken machine takes no turn, and nothing waits for it.
+        // A broken machine doesn't use the budget, and no step waits for it.
         for change in roster.changes where roster.broken.contains(change.machine.entry.name) {
             _ = try plan(change, pool: pool, stopping: [.kubelet], after: settled)
         }
         let changes = roster.changes.filter { !roster.broken.contains($0.machine.entry.name) }
-        // A DaemonSet never rolls out while a node is down, so these come before the add-ons.
+        // A DaemonSet can't roll out while a node is down, so those nodes come before the add-ons.
         let early = changes.prefix(while: \.machine.isDown).count
-        // What an earlier run began ends first.
+        // Finish an earlier run's changes first.
         var canary = validationsOfUnfinishedWorkers(in: roster.pool)
         for (index, change) in changes.enumerated() {
             let validated = try plan(
@@ -48,7 +49,7 @@ extension Converge {
         }
     }
 
-    /// - Parameter services: what stops in order before the machine does.
+    /// - Parameter services: The services to stop gracefully before the machine is changed.
     private mutating func plan(
         _ change: InPlaceChange, pool: PoolSpec?, stopping services: [NodeService], after: [String], takes: [Token] = [],
         guards: [Guard] = []
@@ -60,7 +61,7 @@ extension Converge {
         let reason = change.machine.reason
         let isControlPlane = design.role == .controlPlane
         var before = after
-        // All machines get their binaries at once, and none is drained before its own have passed the check.
+        // Binaries are staged on all machines in parallel, and no machine is drained before its own have passed the check.
         if let old = change.machine.entry.version, change.machine.isReached {
             before.append(
                 builder.add(
@@ -69,25 +70,25 @@ extension Converge {
         }
         if change.machine.condition == .alive {
             var options = input.drain.options(pool)
-            // Its disk stays.
+            // The disk is kept, so its volumes are safe.
             options.deletesVolumes = true
             if !isControlPlane, input.drain.skipsPodWait != true { options.awaitsPodsOnReturn = true }
             before = [builder.add(node, .cluster(.cordonNode), after: before, takes: takes, guards: guards, reason: reason)]
             before = [builder.add(node, .cluster(.drainNode(options: options)), after: before, reason: reason)]
             var services = stoppable(services, on: change.machine)
-            // These would end with the machine, which keeps running.
+            // The machine keeps running, so stop the services that a shutdown would have stopped.
             if change.instanceType == nil { services += [.proxy, .containerd] + (isControlPlane ? [.etcdBackup, .etcd] : []) }
             if !services.isEmpty {
                 before = [
                     builder.add(
                         Address(.service, "\(name)/stop"), .machine(.stopServices(services: services)), after: before,
-                        // The check before the drain is minutes old by now.
+                        // The check before the drain may be minutes old by now.
                         guards: isControlPlane && control.kept.count > 1 ? [.etcdQuorum] : [],
                         reason: Reason("services", old: "active", new: "inactive"))
                 ]
             }
         }
-        // The route comes first: kubelet must find its pods reachable.
+        // The route comes first, because kubelet needs its pods to be reachable.
         let route = [routes[name]].compactMap { $0 }
         if let instanceType = change.instanceType {
             let stopped = builder.add(
@@ -119,22 +120,22 @@ extension Converge {
         return builder.add(node, .cluster(.validateNode), after: [open], reason: Reason("node", new: "healthy before others follow"))
     }
 
-    // MARK: What an earlier run left
+    // MARK: Interrupted runs
 
-    /// Machines that stay, and whose upgrade a run began and did not end.
+    /// The remaining machines whose upgrade an earlier run started and didn't finish.
     var unfinishedUpgrades: [MachineDesign] {
         (controlPlane + workers).filter { $0.entry?.isUpgrading == true && !changedInPlace.contains($0.design.name) }.map(\.design)
     }
 
-    /// The steps that end the upgrades of those workers. Nothing waits for one where nobody can log in.
-    /// - Parameter pool: nil for all pools.
+    /// Returns the steps that finish the interrupted upgrades of workers. Omits unreachable workers, so that no step waits for them.
+    /// - Parameter pool: The pool, or nil for all pools.
     func validationsOfUnfinishedWorkers(in pool: String? = nil) -> [String] {
         unfinishedUpgrades.filter { $0.role == .worker && situations[$0.name]?.unreachable == nil }
             .filter { pool == nil || $0.pool == pool }
             .map { Step.id(Address(.node, $0.name), .validateNode) }
     }
 
-    /// They have got what they lack as any machine does. Only the end of the change is left.
+    /// Uncordons and validates machines with an interrupted upgrade. The regular steps have already covered their content.
     mutating func planUnfinishedUpgrades() {
         for design in unfinishedUpgrades {
             if design.role == .controlPlane {

@@ -1,7 +1,7 @@
 import ClusterModel
 
 extension Converge {
-    /// Adds what removes machines, and what replaces them, around the steps that bring the new ones.
+    /// Adds the steps that remove and replace workers, ordered around the steps that create new ones.
     mutating func planRosters() throws {
         for roster in rosters {
             let settled = (roster.kept + roster.added).filter { !isBroken($0.name) }.compactMap { lastStep(of: $0.name) }
@@ -31,17 +31,18 @@ extension Converge {
 
     private func isBroken(_ machine: String) -> Bool { situations[machine]?.isBroken == true }
 
-    /// It is still to serve for the first time, or again: an earlier run may have made it.
+    /// Returns whether the machine has yet to enter or return to service. An earlier run may have created it.
     private func isArriving(_ machine: String) -> Bool {
         situations[machine].map { $0.needsCreation || $0.needsStart || $0.node?.isAdmitted != true } ?? false
     }
 
     // MARK: Without a replacement
 
-    /// During an upgrade one that is down cannot wait for new workers: those wait for the add-ons, and a DaemonSet for its node to go.
+    /// Returns whether the machine is removed without waiting. During an upgrade, waiting with a down node would deadlock: new workers wait
+    /// for the add-ons, and a DaemonSet waits for that node to be removed.
     private func goesAtOnce(_ machine: Retirement) -> Bool { !machine.isCreated || (machine.isDown && !addonsUpgraded.isEmpty) }
 
-    /// Machines whose successors an earlier roll has made, and that serve. This one counts each as one of its surge from the start.
+    /// Returns the running machines whose replacements an earlier rolling update created. Each counts against the surge from the start.
     private func succeeded(_ roster: PoolRoster) -> [Retirement] {
         roster.budget == nil ? [] : roster.leaving.prefix(roster.succeeded).filter { $0.condition != .dead && !goesAtOnce($0) }
     }
@@ -52,23 +53,23 @@ extension Converge {
         }
     }
 
-    /// The others go last, one of each pool at a time: whatever serves in their place, in whichever pool, does so by then.
+    /// Removes the remaining machines last, one per pool at a time, after the new machines of all pools are in service.
     private mutating func planLeaving() {
         var arrived = rosters.flatMap(\.machines).filter { isArriving($0.name) }.compactMap { lastStep(of: $0.name) }
-        // One that an upgrade has taken out of service is not broken: it comes back before another one goes.
+        // A worker that an upgrade took out of service isn't broken, and must return before another is removed.
         arrived += validationsOfUnfinishedWorkers()
         for roster in rosters {
             let planned = Set(succeeded(roster).map(\.entry.name))
             let leaving = roster.leaving.filter { !goesAtOnce($0) && !planned.contains($0.entry.name) }
             guard let first = leaving.first else { continue }
             var before = arrived + roster.machines.filter { !isBroken($0.name) }.compactMap { lastStep(of: $0.name) }
-            // A drain beside that of a replaced machine could evict the last ready pod of an application.
+            // Draining at the same time as a replaced machine could evict an application's last ready pod.
             before += (planned.sorted() + roster.swaps.map(\.old.entry.name)).map { Step.id(Address(.machine, $0), .deleteMachine) }
             before += roster.changes.map { Step.id(Address(.node, $0.machine.entry.name), .validateNode) }
-            // All come after the first one: each after each new machine would be too much of a plan.
+            // Later removals depend only on the first one. Making each depend on every new machine would bloat the plan.
             let begun = before.isEmpty ? [] : [beginning(of: first)]
             for machine in leaving {
-                // Nothing runs on one that is dead: nobody waits for its end.
+                // Nothing runs on a dead machine, so no step waits for its removal.
                 let isDead = machine.condition == .dead
                 let token = isDead || roster.budget != nil ? [] : [Token.surge(pool: roster.pool)]
                 let gone = retire(machine, roster: roster, after: before, takes: token, gives: token)
@@ -78,7 +79,7 @@ extension Converge {
         }
     }
 
-    /// The first step of its removal.
+    /// Returns the first step of the machine's removal.
     private func beginning(of machine: Retirement) -> String {
         switch machine.condition {
         case .alive: Step.id(Address(.node, machine.entry.name), .cordonNode)
@@ -91,7 +92,7 @@ extension Converge {
 
     private mutating func planSwaps(_ roster: PoolRoster, after settled: [String]) {
         guard let budget = roster.budget else { return }
-        // Machines that have successors use the surge up; where there is none, they go before.
+        // Machines that already have a replacement use up the surge. If no surge is allowed, they are deleted first.
         let before =
             budget.surge == 0
             ? settled + succeeded(roster).map { Step.id(Address(.machine, $0.entry.name), .deleteMachine) }
@@ -134,8 +135,8 @@ extension Converge {
         }
     }
 
-    /// A DaemonSet never rolls out while a dead node is listed, so that node is replaced first. Not where its successor needs the pod range
-    /// of another worker, which goes only after the add-ons.
+    /// Returns whether the swap runs before the add-ons, because a DaemonSet can't roll out while a dead node is listed. It can't if the
+    /// replacement needs the pod range of another worker, which is only removed after the add-ons.
     private func precedesAddons(_ swap: Swap) -> Bool {
         guard !addonsUpgraded.isEmpty, swap.old.isDown else { return false }
         return !input.state.machines.values.contains {
@@ -145,7 +146,7 @@ extension Converge {
 
     // MARK: One machine
 
-    /// A route goes only after its Node is gone, a Node only after its kubelet is stopped.
+    /// Removes a worker: stops its kubelet, then deletes its Node, its route and its machine, in that order.
 
     @discardableResult
     private mutating func retire(
@@ -155,7 +156,7 @@ extension Converge {
         let name = machine.entry.name
         let node = Address(.node, name)
         var takes = takes
-        // The API's step waits for a new control plane node, and that one for the machine whose pod range it gets.
+        // Avoid a cycle: the API step waits for a new control plane node, which waits for this machine's pod range.
         let apiReady = control.added.contains { $0.podCIDR == machine.entry.podCIDR } ? [] : self.apiReady
         var before = after + apiReady
         func taken() -> [Token] {
@@ -180,7 +181,7 @@ extension Converge {
         case .dead: break
         }
         let unlisted = builder.add(node, .cluster(.deleteNode), after: before + apiReady, takes: taken(), reason: machine.reason)
-        // The range may be another machine's by now, where the state is an older copy.
+        // If the state is an older copy, the range may now belong to another machine.
         let isOwn = input.otherMachine(at: machine.entry.podCIDR, than: name) == nil
         let routeless =
             isOwn
@@ -191,15 +192,15 @@ extension Converge {
             Address(.machine, name), .cloud(.deleteMachine), after: [routeless], gives: gives, guards: [.ownership], reason: machine.reason)
     }
 
-    /// Every drain waits until the evicted pods run again, except where they have nowhere to go: no worker remains, or the pool allows
-    /// no surge, so that the successor comes only after this machine is gone.
+    /// Returns whether the drain waits for the evicted pods to run again. It doesn't if they have nowhere to go: no worker remains, or the
+    /// pool allows no surge, so the replacement is created only after this machine is deleted.
     private func awaitsPods(of machine: String, in roster: PoolRoster) -> Bool {
         guard input.drain.skipsPodWait != true, rosters.contains(where: { !$0.kept.isEmpty || !$0.added.isEmpty || !$0.swaps.isEmpty })
         else { return false }
         return roster.budget?.surge != 0 || !roster.replaced.contains(machine)
     }
 
-    /// Of a drained machine, before its node goes.
+    /// Stops a drained machine's kubelet before its node is deleted.
     mutating func stopKubelet(of machine: Retirement, after: [String]) -> String {
         let name = machine.entry.name
         guard !machine.stopsFromOutside else {
@@ -214,9 +215,9 @@ extension Converge {
             reason: Reason("services", old: "active", new: "its node is removed"))
     }
 
-    /// Those of a machine's services that can be stopped in order. Where nobody can log in, only a cloud's endpoint can be left.
+    /// Returns the services that can be stopped gracefully. Without a login, the only option is to leave the cloud's endpoint.
     func stoppable(_ services: [NodeService], on machine: Retirement) -> [NodeService] {
-        // A run that was killed may have half given its host back, and systemd refuses to stop a unit that is gone.
+        // An interrupted run may have partly released the host, and systemd refuses to stop a unit that doesn't exist.
         if machine.entry.host != nil, let facts = input.observation.hosts[machine.entry.name]?.facts {
             return services.filter { facts.services[$0] != nil }
         }
@@ -224,9 +225,9 @@ extension Converge {
         return input.desired.spec.cloud.provider.traits.sharesAPIAddress ? [] : services.filter { $0 == .apiAddress }
     }
 
-    // MARK: What an earlier run left
+    // MARK: Interrupted runs
 
-    /// Nodes that stay and still carry what a run put there that did not reach its end.
+    /// Removes the cordons and taints that an interrupted run left on the remaining nodes.
     private mutating func planUncordons() {
         let leaving = Set(
             rosters.flatMap { $0.leaving.map(\.entry.name) + $0.swaps.map(\.old.entry.name) }
@@ -243,6 +244,6 @@ extension Converge {
 }
 
 extension NodeObservation {
-    /// It carries a taint or a cordon that a roll put there.
+    /// Whether the node has a taint or cordon from a rolling update.
     var isMarkedByRoll: Bool { annotations[NodeDesign.cordonAnnotation] != nil || taints.contains(NodeDesign.leavingTaint) }
 }

@@ -1,7 +1,7 @@
 import ClusterModel
 
 extension Converge {
-    /// A new machine that gets the pod range of another one comes after its end: its node and its route are gone by then.
+    /// Makes each new machine that reuses a pod range wait until the previous owner, with its node and route, is deleted.
     mutating func planHandedOnRanges() {
         let owners = Dictionary(grouping: input.state.machines.values, by: \.podCIDR)
         for case .cloud(.createMachine(let design)) in builder.steps.map(\.action) where input.state.machines[design.name] == nil {

@@ -2,32 +2,32 @@ public import ClusterModel
 
 public import struct Foundation.Date
 
-/// The drain of one node as a state machine: pods and answers go in, what to do next comes out. Knows no network and no clock.
+/// A state machine for draining one node. Takes pods and eviction results and returns the next move, without using the network or a clock.
 public struct Drain: Sendable {
     public enum Move: Sendable, Equatable {
-        /// Ask for these evictions, all at once, and then look again.
+        /// Request these evictions concurrently, then poll again.
         case evict([PodObservation])
-        /// Delete these pods without waiting for their kubelet: they are long past their grace period.
+        /// Delete these pods without waiting for their kubelet, because they are long past their grace period.
         case forceDelete([PodObservation])
-        /// Delete these pods with their grace period, whatever their budgets say.
+        /// Delete these pods with their grace period, ignoring disruption budgets.
         case delete([PodObservation])
-        /// Look again a little later.
+        /// Poll again shortly.
         case wait
         case done
-        /// The time is over.
+        /// The drain timed out.
         case giveUp([Blocked])
-        /// A pod can never be evicted as things are.
+        /// A pod can never be evicted with the current configuration.
         case stop(pod: PodObservation, reason: String)
         /// Pods would be lost.
         case refuse([Refused])
     }
 
-    /// A pod that is still there, and why.
+    /// A pod that is still on the node, with the reason.
     public struct Blocked: Sendable, Equatable {
         public var pod: PodObservation
-        /// Nil for one that was evicted and takes its time.
+        /// The reason the eviction is blocked, or nil if the pod was evicted and is slow to terminate.
         public var reason: String?
-        /// No budget holds it: the API could not carry its eviction out.
+        /// Whether the eviction failed with an API error instead of being blocked by a budget.
         public var isBroken = false
     }
 
@@ -43,18 +43,18 @@ public struct Drain: Sendable {
         }
     }
 
-    /// How long a blocked eviction waits for its next attempt.
+    /// The seconds before a blocked eviction is retried.
     static let pause = 5.0
-    /// What a node that is dead leaves of the grace of its pods.
+    /// The extra seconds to wait beyond a pod's grace period, such as on a dead node.
     private static let slack = 5.0
 
     private let options: DrainOptions
     private var deadline: Date
     private var hasForced = false
-    /// By uid.
+    /// The time of each eviction, by pod UID.
     private var evictedAt: [String: Date] = [:]
     private var blocked: [String: (until: Date, reason: String, isBroken: Bool)] = [:]
-    /// Since when the node has not been ready.
+    /// The time at which the node stopped being ready.
     private var silentSince: Date?
     private var hopeless: (pod: PodObservation, reason: String)?
 
@@ -64,10 +64,10 @@ public struct Drain: Sendable {
     }
 
     /// - Parameters:
-    ///   - pods: those that are bound to the node now.
-    ///   - orphans: uids of pods whose DaemonSet does not exist.
-    ///   - nodeIsReady: a kubelet that is dead never says that a pod has ended: its grace is all that is waited for then, also where a
-    ///     budget forbids the eviction. To budgets such a pod is lost already.
+    ///   - pods: The pods that are currently bound to the node.
+    ///   - orphans: The UIDs of pods whose DaemonSet does not exist.
+    ///   - nodeIsReady: Whether the node is ready. A dead kubelet never reports that a pod has terminated, so the drain only waits for
+    ///     the grace period, even if a budget forbids the eviction. Budgets already count such a pod as unavailable.
     public mutating func next(
         pods: [PodObservation], orphans: Set<String> = [], nodeIsReady: Bool = true, now: Date
     ) -> Move {
@@ -96,7 +96,7 @@ public struct Drain: Sendable {
         if !stuck.isEmpty, now < deadline { return .forceDelete(stuck) }
         if now >= deadline, options.isForced == true { return force(going, now: now) }
         guard now < deadline else {
-            // Of a grace that is longer than the drain may take a dead kubelet makes nothing.
+            // With a dead kubelet, there is no point in waiting out a grace period that exceeds the drain timeout.
             if let silentSince, now.timeIntervalSince(silentSince) > Drain.slack { return .done }
             return .giveUp(
                 going.map { pod in
@@ -108,7 +108,7 @@ public struct Drain: Sendable {
         return due.isEmpty ? .wait : .evict(due)
     }
 
-    /// Deletes the pods that are left and gives them their grace period. What is still there after that goes with the machine.
+    /// Deletes the remaining pods with their grace period. Any that are left after that are deleted with the machine.
     private mutating func force(_ pods: [PodObservation], now: Date) -> Move {
         let blockedPods = pods.filter { evictedAt[$0.uid] == nil }
         guard !hasForced, !blockedPods.isEmpty else { return .done }
@@ -118,7 +118,7 @@ public struct Drain: Sendable {
         return .delete(blockedPods)
     }
 
-    /// What came of an eviction.
+    /// Records the result of an eviction.
     public mutating func answered(_ pod: PodObservation, _ answer: EvictionAnswer, now: Date) {
         switch answer {
         case .accepted, .gone:
@@ -132,7 +132,7 @@ public struct Drain: Sendable {
         }
     }
 
-    /// How many pods are left, and the one that the drain is waiting for.
+    /// Returns a progress line with the number of remaining pods and the one that the drain is waiting for.
     public func progress(_ pods: [PodObservation]) -> String {
         let left = pods.filter { DrainVerdict($0, options: options) == .evict }.sorted { $0.title < $1.title }
         let count = "\(TerminalText.counted(left.count, "pod")) left to move"
@@ -140,7 +140,7 @@ public struct Drain: Sendable {
             return "\(count); \(held.title) is blocked: \(blocked[held.uid]?.reason ?? "")"
         }
         guard let first = left.first else { return count }
-        guard let finalizer = first.finalizers?.first else { return "\(count); waiting for \(first.title) to end" }
+        guard let finalizer = first.finalizers?.first else { return "\(count); waiting for \(first.title) to terminate" }
         return "\(count); waiting for \(first.title) and its finalizer \(finalizer)"
     }
 }

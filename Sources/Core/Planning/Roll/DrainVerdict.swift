@@ -1,14 +1,14 @@
 public import ClusterModel
 
-/// What a drain does about one pod.
+/// A drain's decision for one pod.
 public enum DrainVerdict: Sendable, Equatable {
     case evict
-    /// It stays, and goes with its node.
+    /// The pod is left alone and deleted with its node.
     case leave
-    /// It, or what it holds, would be lost, and nobody has said that it may be.
+    /// The pod or its data would be lost, and the user hasn't allowed that.
     case refuse(why: String, flag: String)
 
-    /// - Parameter isOrphan: whether the DaemonSet that the pod names does not exist.
+    /// - Parameter isOrphan: Whether the pod's DaemonSet no longer exists.
     public init(_ pod: PodObservation, options: DrainOptions, isOrphan: Bool = false) {
         self =
             if pod.isMirror {

@@ -1,27 +1,27 @@
 import ClusterModel
 
-/// A machine that is changed where it is. With neither another size nor another release it is drained and its services are restarted.
+/// An in-place change to a machine. Without a new size or release, the machine is only drained and its services are restarted.
 struct InPlaceChange: Equatable {
-    /// When the change can be made.
+    /// The point at which the change can be made.
     enum Turn {
         case now
-        /// The machine is started anyway. It gets its size on the way, and a release only once it serves.
+        /// The machine has to be started anyway. It is resized before the start, but upgraded only once it is in service.
         case afterStart
-        /// It needs a login, and nobody can log in.
+        /// The change needs a login, and the machine is unreachable.
         case never
     }
 
     var machine: Retirement
-    /// Nil: its size stays, and the machine keeps running.
+    /// The new instance type, or nil if it is unchanged and the machine keeps running.
     var instanceType: String?
     var turn: Turn
 
-    /// - Parameter instanceType: what its pool is made of.
+    /// - Parameter instanceType: The pool's instance type.
     init(_ machine: Retirement, instanceType: String, input: PlanningInput) {
         let entry = machine.entry
         self.machine = machine
         self.instanceType = instanceType == entry.instanceType ? nil : instanceType
-        // Half of its binaries may be of another release: nothing of it may be started before all are there.
+        // Some binaries may be from another release, so nothing may start until all are installed.
         let isUnfinished = entry.isUpgrading == true || input.seen.nodes[entry.name] == nil
         turn =
             if machine.condition == .dead {
@@ -35,7 +35,7 @@ struct InPlaceChange: Equatable {
             }
     }
 
-    /// What it is to be.
+    /// The machine after the change.
     var design: MachineDesign {
         var design = machine.entry.design
         design.instanceType = instanceType ?? design.instanceType
@@ -43,7 +43,7 @@ struct InPlaceChange: Equatable {
         return design
     }
 
-    /// What it is once it was started, where the change has to wait for that.
+    /// The machine after its start, if the change has to wait for that.
     var started: MachineDesign {
         var design = machine.entry.design
         if machine.condition == .dead { design.instanceType = instanceType ?? design.instanceType }

@@ -1,20 +1,20 @@
 import ClusterModel
 
-/// Gives new machines of a pool, or of the control plane, their names, zones and pod ranges.
+/// Assigns names, zones and pod ranges to the new machines of a pool or the control plane.
 struct NameSource {
     private let cluster: String
     private let pool: String
     private let role: MachineRole
     private let zones: [String]
-    /// Those of them that get no new machine, unless all are so.
+    /// The zones without capacity, which get no new machine unless all zones are full.
     private let full: Set<String>
     private let instanceType: String
     private let market: MachineMarket?
-    /// A pool whose surplus machines wait for a roll, so that a smaller count frees no pod range.
+    /// A pool whose surplus machines wait for a rolling update, so that lowering its count frees no pod range.
     private var waitingPool: String?
     private var ordinal: Int
     private var perZone: [String: Int]
-    /// Those that new machines get; nil where the cloud makes machines.
+    /// The hosts available for new machines, or nil if the cloud creates machines.
     private var hosts: ArraySlice<HostSpec>?
 
     /// - Parameter occupied: the zones of the machines that stay.
@@ -42,11 +42,11 @@ struct NameSource {
         waitingPool = waiting?.name
     }
 
-    /// How many more machines there can be. A host that moves here is not free before its old machine is gone.
+    /// The number of machines that can still be added. A host that moves to this pool isn't free until its old machine is deleted.
     var room: Int { hosts?.count ?? .max }
 
-    /// The zone for a machine's successor: the same one, or nil for the emptiest. The successor moves if the spec no longer has the zone,
-    /// or if that evens the zones out and no volume ties its pods to the old one.
+    /// Returns the zone for a machine's replacement: the same one, or nil for the emptiest. The replacement moves if the zone is no longer
+    /// in the spec, or if moving balances the zones and no volume ties its pods to the old one.
     mutating func zone(replacing machine: MachineEntry, input: PlanningInput) -> String? {
         guard let count = perZone[machine.zone] else { return nil }
         let fewest = perZone.filter { !full.contains($0.key) }.values.min() ?? count
@@ -56,8 +56,8 @@ struct NameSource {
     }
 
     /// - Parameters:
-    ///   - zone: nil for the emptiest, the first of the spec among equals. So also for one that is full.
-    ///   - predecessors: whom it may have to wait for.
+    ///   - zone: The zone to use. If it is nil or full, the emptiest zone is used, with ties going to the first in the spec.
+    ///   - predecessors: The machines whose pod range the new one may wait for.
     mutating func next(
         zone: String? = nil, after predecessors: PodRanges.Predecessors = .lost, ranges: inout PodRanges
     ) throws -> MachineDesign {
@@ -82,19 +82,19 @@ struct NameSource {
         return design
     }
 
-    /// The range itself cannot be changed.
+    /// Returns the hint for an exhausted pod range, which can't be enlarged.
     private func remedy(_ predecessors: PodRanges.Predecessors) -> String {
         switch (role, predecessors) {
-        case (.worker, .replaced): "have old machines go before the new ones come: spec.pools[\(pool)].update.maxSurge: 0"
+        case (.worker, .replaced): "delete old machines before creating new ones: spec.pools[\(pool)].update.maxSurge: 0"
         case (.controlPlane, .replaced):
             waitingPool.map { "set spec.pools[\($0)].instanceType back, run slipway update cluster \(cluster), then change it again" }
-                ?? "make room for one first: a smaller spec.pools[].count, and slipway update cluster \(cluster)"
-        default: "machines that go keep theirs until the new ones serve: change spec.pools[].count in several steps"
+                ?? "free a pod range first: lower spec.pools[].count, then run slipway update cluster \(cluster)"
+        default: "old machines keep their pod ranges until the new ones are ready: change spec.pools[].count in several steps"
         }
     }
 }
 
-/// `CLUSTER-POOL-ZONE-ORDINAL`, the zone without the region it is in: `demo-nodes-a-3` for zone `local-a`.
+/// Builds names of the form `CLUSTER-POOL-ZONE-ORDINAL`, omitting the zone's region: `demo-nodes-a-3` for zone `local-a`.
 enum MachineName {
     static func text(cluster: String, pool: String, zone: String, ordinal: Int) -> String {
         let short = zone.split(separator: "-").last.map(String.init) ?? zone

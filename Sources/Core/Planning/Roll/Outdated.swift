@@ -1,11 +1,11 @@
 import ClusterModel
 
-/// A machine that differs from what its pool should be made of.
+/// A machine that differs from its pool's spec.
 struct Outdated: Equatable {
     var name: String
     var reason: Reason
 
-    /// - Parameter cluster: says what machines are made from.
+    /// - Parameter cluster: The spec with the cluster-wide machine settings.
     static func reason(_ entry: MachineEntry, _ spec: PoolSpec, _ cluster: ClusterSpec) -> Reason? {
         let type: String = spec.instanceTypes.contains(entry.instanceType) ? entry.instanceType : spec.instanceType
         return reason(entry, zones: spec.zones, instanceType: type, market: spec.market, cluster)
@@ -26,7 +26,7 @@ struct Outdated: Equatable {
         return lasting(entry, zones: zones, market: market, cluster)
     }
 
-    /// What differs besides its size.
+    /// Returns the first difference other than the instance type.
     private static func lasting(_ entry: MachineEntry, zones: [String], market: MachineMarket?, _ cluster: ClusterSpec) -> Reason? {
         if entry.market != market { return Reason("spot", old: String(entry.market == .spot), new: String(market == .spot)) }
         if !zones.contains(entry.zone) { return Reason("zones", old: entry.zone, new: zones.joined(separator: ", ")) }
@@ -45,8 +45,8 @@ struct Outdated: Equatable {
         canChangeInPlace(entry, zones: spec.zones, instanceType: spec.instanceType, market: nil, cluster)
     }
 
-    /// A machine can be given another size where it is, but no other zone or price, and nothing else that it is made from. Another release,
-    /// or a fresh start, comes with a new machine wherever one can be had: that serves before the old one goes.
+    /// Returns whether the machine can be updated in place. It can be resized, but can't change its zone, market or other launch settings.
+    /// Upgrades and forced rolls use a new machine if the cloud can create one, because that is in service before the old one is deleted.
     private static func canChangeInPlace(
         _ entry: MachineEntry, zones: [String], instanceType: String, market: MachineMarket?, _ cluster: ClusterSpec
     ) -> Bool {
@@ -59,8 +59,8 @@ struct Outdated: Equatable {
         return lasting(entry, zones: zones, market: market, cluster) == nil
     }
 
-    /// Those with the lowest go first when machines are too many. A roll continues with what it meant to make; anything else
-    /// rather leaves running machines alone.
+    /// Ranks surplus machines, with the lowest removed first. A rolling update keeps the replacements it intended, while other commands
+    /// prefer to keep running machines.
     static func surplusRank(isCreated: Bool, differs: Bool, scope: RosterScope) -> Int {
         if case .roll = scope { return differs ? (isCreated ? 1 : 0) : 2 }
         return isCreated ? (differs ? 1 : 2) : 0
@@ -68,8 +68,8 @@ struct Outdated: Equatable {
 }
 
 extension PlanningInput {
-    /// Whether the machine was only requested, in a size that the spec no longer has. The cloud may have refused that size, so it isn't
-    /// requested again.
+    /// Returns whether the machine was requested but never created, with an instance type that is no longer in the spec. The cloud may have
+    /// refused that type, so it isn't requested again.
     func isSuperseded(_ entry: MachineEntry, by instanceTypes: [String]?) -> Bool {
         entry.providerID == nil && seen.machines[entry.name] == nil && instanceTypes?.contains(entry.instanceType) == false
     }
@@ -80,7 +80,7 @@ extension RosterScope {
         if case .roll(let selection) = self { selection.reason(entry, differs: differs) != nil } else { false }
     }
 
-    /// Why a machine would be rolled, whatever else is done; nil when it would not.
+    /// Returns why a machine is selected for rolling or differs from the spec, or nil if neither applies.
     func reason(_ entry: MachineEntry, differs: Reason?) -> Reason? {
         if case .roll(let selection) = self, let chosen = selection.reason(entry, differs: differs) { return chosen }
         return differs
@@ -88,8 +88,8 @@ extension RosterScope {
 }
 
 extension RollSelection {
-    /// Why a machine is rolled; nil when it is not.
-    /// - Parameter differs: in what it differs from the spec.
+    /// Returns why a machine is rolled, or nil if it isn't.
+    /// - Parameter differs: The machine's difference from the spec, if any.
     func reason(_ entry: MachineEntry, differs: Reason?) -> Reason? {
         switch self {
         case .differing: differs

@@ -1,7 +1,7 @@
 public import ClusterModel
 
 extension Plan {
-    /// The machines that it takes out of service and brings back. Unlike a new machine, they show no sign of that to the next plan.
+    /// The machines that the plan drains and returns to service. Unlike with a replacement, the next plan can't tell that this happened.
     public var changedInPlace: Set<String> {
         targets(of: .drainNode).subtracting(targets(of: .deleteMachine))
     }

@@ -1,7 +1,7 @@
 public import ClusterModel
 
 extension Plan {
-    /// What a person is asked before a machine is replaced, changed or removed, by the id of the step that begins it.
+    /// The confirmation prompts for replacing, changing or removing each machine, keyed by the ID of the first step.
     public var questions: [String: String] {
         var questions: [String: String] = [:]
         var asked: Set<String> = []

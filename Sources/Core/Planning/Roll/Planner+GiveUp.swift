@@ -1,7 +1,8 @@
 public import ClusterModel
 
 extension Planner {
-    /// The plan after a roll that failed: nodes take pods as before, and the machines named in `made`, which never served, go.
+    /// Plans the cleanup after a failed rolling update: uncordons the nodes and deletes the machines in `made`, which never entered
+    /// service.
     public static func giveUp(_ input: PlanningInput, made: [String]) -> Plan {
         var builder = PlanBuilder()
         let going = Set(made).intersection(input.state.machines.keys)
@@ -14,7 +15,7 @@ extension Planner {
             guard let entry = input.state.machines[name] else { continue }
             let reason = Reason("new machine", old: "the machine never served")
             let isRunning = input.observation.cloud.machines.first { $0.name == name }?.status == .running
-            // A member that only stops would count against the quorum.
+            // Remove the member from etcd, because a stopped one would count against the quorum.
             let left =
                 entry.role == .controlPlane
                 ? builder.add(

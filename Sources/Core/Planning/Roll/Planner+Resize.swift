@@ -1,9 +1,9 @@
 import ClusterModel
 
 extension Planner {
-    /// The first part of a roll that resizes the only control plane node while its API is down, for example because it ran out of
-    /// memory. A resize keeps the disk and needs neither the API nor a login. The next plan starts the machine.
-    /// - Returns: nil in any other situation.
+    /// Plans the first phase of resizing the only control plane node while its API is down, for example because it ran out of memory. A
+    /// resize keeps the disk and needs neither the API nor a login. The next plan starts the machine.
+    /// - Returns: Nil in any other situation.
     static func resizeWithoutAPI(_ input: PlanningInput, scope: RosterScope) -> Plan? {
         let spec = input.desired.spec.controlPlane
         let machines = input.state.machines.values.filter { $0.role == .controlPlane }

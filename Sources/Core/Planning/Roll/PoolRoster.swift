@@ -1,45 +1,46 @@
 import ClusterModel
 
-/// Which machines a worker pool keeps, gets and loses, and in which order.
+/// The machines of a worker pool to keep, create and delete, in order.
 struct PoolRoster: Equatable {
     let pool: String
-    /// Whether the spec has the pool. Machines of one that it no longer has are at most started: nothing says what should be on them.
+    /// Whether the pool is in the spec. If not, its machines can only be started, because their desired content is unknown.
     let isInSpec: Bool
-    /// How many machines the pool should have.
+    /// The pool's desired size.
     let count: Int
-    /// Machines that are there and stay for now.
+    /// The existing machines that stay for now.
     private(set) var kept: [MachineDesign] = []
-    /// Machines that the pool lacks.
+    /// The machines to create.
     private(set) var added: [MachineDesign] = []
-    /// Machines that their cloud no longer has.
+    /// The machines that the cloud no longer has.
     private(set) var lost: [Retirement] = []
-    /// Machines that are there and go without a replacement that is still to come: too many, or of a pool that is no more.
+    /// The existing machines to delete with no replacement pending, because they are surplus or their pool was removed.
     private(set) var leaving: [Retirement] = []
-    /// How many of `leaving`, the first ones, have successors that an earlier roll has made.
+    /// The number of machines at the start of `leaving` whose replacements an earlier rolling update created.
     private(set) var succeeded = 0
-    /// Machines that are too many and stay until the pool is rolled.
+    /// Surplus machines that stay until the pool is rolled.
     private(set) var waiting: [String] = []
-    /// In the order in which they are rolled.
+    /// The replacements, in order.
     private(set) var swaps: [Swap] = []
     /// The old machines of `swaps`.
     private(set) var replaced: Set<String> = []
-    /// Machines of `kept` that are changed in place, in this order.
+    /// The machines in `kept` that are changed in place, in order.
     private(set) var changes: [InPlaceChange] = []
-    /// Machines of `changes` that are out of service already and may never recover. Empty if the only serving machine has to wait for them.
+    /// The machines in `changes` that are already out of service and may never recover. Empty if the only serving machine has to wait for
+    /// them.
     private(set) var broken: Set<String> = []
-    /// Why some of the work has to wait for the next plan.
+    /// The reason that some work has to wait for the next plan.
     private(set) var deferral: Deferral?
-    /// Machines that were to be changed in place and are started instead. Stopped ones are another size by then.
+    /// The machines that are started instead of being changed in place. Stopped ones are resized first.
     private var started: [MachineDesign] = []
-    /// Machines of `kept` that would have to be replaced or changed, and why.
+    /// The machines in `kept` that still need replacing or changing, with the reason.
     private(set) var outdated: [Outdated] = []
     private(set) var budget: RollBudget?
-    /// The first swap goes alone until the cluster validates.
+    /// Whether the first replacement runs alone until the cluster validates.
     private(set) var needsCanary = false
-    /// How many other machines must be ready in the moment before one is cordoned.
+    /// The number of other machines that must be ready before one is cordoned.
     private(set) var least = 0
 
-    /// Everything that is to be there in the end, and old machines that stay for now.
+    /// All machines that exist once the plan is applied, including old ones that stay for now.
     var machines: [MachineDesign] { kept + added + swaps.map(\.new) }
 
     static func == (left: Self, right: Self) -> Bool {
@@ -47,9 +48,9 @@ struct PoolRoster: Equatable {
             && left.changes == right.changes
     }
 
-    /// - Parameter spec: nil for a pool that is no longer in the spec: all its machines leave.
-    /// - Throws: `.unreachable` for machines in an unknown state that would have to go, `.refused` for a budget that allows no
-    ///   progress, `.invalidSpec` when the pod range is used up.
+    /// - Parameter spec: The pool's spec, or nil if the pool was removed, in which case all its machines are deleted.
+    /// - Throws: `.unreachable` if a machine's status is unknown, `.refused` if the budget allows no progress, or `.invalidSpec` if the pod
+    ///   range is exhausted.
     init(_ pool: String, spec: PoolSpec?, input: PlanningInput, scope: RosterScope, ranges: inout PodRanges) throws {
         self.pool = pool
         isInSpec = spec != nil
@@ -76,7 +77,8 @@ struct PoolRoster: Equatable {
         if scope.removes {
             let names = Set(members.map(\.entry.name))
             let replaced: [String] = members.compactMap(\.entry.replaces).filter { names.contains($0) }
-            // Where only a roll has made them too many, a silent host that has no successor stays: it cannot be given back.
+            // If the surplus only comes from a rolling update, keep unreachable hosts that have no replacement, because they can't be
+            // released.
             let isOfRoll = members.count - count <= replaced.count
             let candidates = members.filter { !isOfRoll || !$0.situation.isSilentHost || replaced.contains($0.entry.name) }
             var victims: [Member] = spec?.scales == true ? Self.oneOfEachPair(in: members, scope: scope) : []
@@ -87,7 +89,7 @@ struct PoolRoster: Equatable {
             if let spec {
                 func isOfAnotherSize(_ member: Member) -> Bool { !spec.instanceTypes.contains(member.entry.instanceType) }
                 let going = Set(victims.map(\.entry.name))
-                // Fewer machines of another size are to do their work. Those come first, and only a roll of this pool brings them.
+                // When the pool shrinks and changes instance type, the new type has to be in service first, which takes a rolling update.
                 if members.contains(where: {
                     !going.contains($0.entry.name) && isOfAnotherSize($0) && !scope.rolls($0.entry, differs: $0.outdated)
                 }) {
@@ -123,7 +125,8 @@ struct PoolRoster: Equatable {
             pool, role: .worker, zones: spec.zones, instanceType: spec.instanceType, market: spec.market, input: input,
             occupied: members.map(\.entry.zone))
         let lacking = max(0, count - members.count)
-        // A pool that scales counts a new machine as one more unless that names a lost one, of whichever zone, that no other names.
+        // In an autoscaled pool, a new machine increases the size unless it replaces a lost one, from any zone, that has no replacement
+        // yet.
         let followed: Set<String> = spec.scales ? Set(entries.compactMap { $0.design.replaces }) : []
         let vacant: [Member] = lost.reversed().filter { (member: Member) -> Bool in
             !followed.contains(member.entry.design.name) && !input.unreplaced.contains(member.entry.design.name)
@@ -131,17 +134,17 @@ struct PoolRoster: Equatable {
         var replaceable: [String: [Member]] = Dictionary(grouping: vacant) { spec.scales ? "" : $0.entry.design.zone }
         if scope.removes, lacking > names.room {
             deferral = .hostInUse
-            // Nothing can come before a host has left: its place is empty in between.
+            // A host has to leave before its replacement can join, so the pool is short in between.
             least = max(0, least - (lacking - names.room))
         }
-        // Or a host whose line is gone: each new try of its drain would claim one more spare.
+        // A new machine can also replace an unlisted host. Otherwise each retry of that host's drain would claim another spare.
         let listed = PoolHosts(pool, of: input.desired.spec)
         let going: [MachineDesign] = spec.scales ? leaving.map(\.entry.design) : []
         var unlisted: [String] = going.filter { listed?.lists($0) == false && !followed.contains($0.name) }.map(\.name)
         for index in 0..<min(names.room, scope == .repair ? min(lost.count, lacking) : lacking) {
             var design = try names.next(ranges: &ranges)
             design.replaces = replaceable[spec.scales ? "" : design.zone]?.popLast()?.entry.name
-            // The first ones fill places that are empty already.
+            // The first new machines fill the existing vacancies.
             if design.replaces == nil, lacking - index <= unlisted.count { design.replaces = unlisted.popLast() }
             design.version = input.state.heldVersion
             added.append(design)
@@ -157,8 +160,8 @@ struct PoolRoster: Equatable {
         outdated.removeAll { done.contains($0.name) }
     }
 
-    /// Takes out of `members` the machines whose hosts the pool does not list as they are.
-    /// - Returns: those of them that stay for now. Hosts that are to join again, here or in another pool, leave one in each plan.
+    /// Removes from `members` the machines whose hosts are no longer listed, or are listed differently.
+    /// - Returns: Those that stay for now. Hosts that rejoin this or another pool leave one per plan.
     private mutating func removeUnlisted(from members: inout [Member], input: PlanningInput, ranges: inout PodRanges) -> [Member] {
         guard members.contains(where: { $0.entry.host != nil }) else { return [] }
         let hosts = PoolHosts(pool, of: input.desired.spec)
@@ -180,7 +183,7 @@ struct PoolRoster: Equatable {
         return moving
     }
 
-    /// Takes out of `members` what is replaced.
+    /// Plans the rolling update, and removes the selected machines from `members`.
     private mutating func roll(
         _ members: inout [Member], selection: RollSelection, spec: PoolSpec, input: PlanningInput, names: inout NameSource,
         ranges: inout PodRanges
@@ -188,30 +191,30 @@ struct PoolRoster: Equatable {
         let chosen = members.compactMap { member in selection.reason(member.entry, differs: member.outdated).map { (member, $0) } }
         for machine in leaving.prefix(succeeded) where machine.condition != .dead { ranges.handOn(machine.entry.podCIDR, by: .replaced) }
         guard !chosen.isEmpty else {
-            // What an earlier roll has replaced goes as it would have gone there.
+            // Machines that an earlier rolling update replaced are removed under the same budget.
             if succeeded > 0 { budget = try RollBudget(spec.update, count: count, unhealthy: 0, pool: pool, cluster: input.state.name) }
             return
         }
         let rolled = Set(chosen.map(\.0.entry.name))
         members.removeAll { rolled.contains($0.entry.name) }
-        // Those that are only stopped are started before any other goes.
+        // Stopped machines don't count, because they are started before any other is removed.
         let unhealthy = members.count { !$0.isHealthy && $0.situation.record?.status != .stopped }
         let budget = try RollBudget(spec.update, count: count, unhealthy: unhealthy, pool: pool, cluster: input.state.name)
         self.budget = budget
         least = max(0, count - max(budget.allowed, unhealthy))
-        // A silent host is not waited for, as long as another one serves.
+        // Don't wait for an unreachable host as long as another one is in service.
         let silent = (members + chosen.map(\.0)).count { $0.situation.isSilentHost && !$0.isHealthy }
         if spec.update.strategy == .inPlace, (members + chosen.map(\.0)).count(where: \.serves) > 1 {
-            // A machine that an interrupted roll has taken down isn't broken: it still has its turn.
+            // A machine that an interrupted rolling update took down isn't broken, and still waits for its turn.
             broken = Set(chosen.map(\.0).filter { $0.isFailing && !$0.situation.isReady && !$0.situation.isMarkedByRoll }.map(\.entry.name))
         }
         least = max(min(1, least), least - silent - broken.count)
-        // Those that do not serve cost nothing, and go first; of these first those that are down, which hold up DaemonSets.
+        // Machines that are out of service cost no capacity, so they go first, starting with down nodes, which block DaemonSets.
         let idle = Dictionary(grouping: chosen.filter { !$0.0.serves }) { $0.0.retirement($0.1, input).isDown }
         var ordered = idle[true, default: []] + idle[false, default: []]
         ordered += Self.zoneByZone(chosen.filter { $0.0.serves })
         for (index, (member, reason)) in ordered.enumerated() {
-            // One that was only intended may be on its way in the size that it was asked for.
+            // A machine that is only intended may already be launching with its original instance type.
             if spec.update.strategy == .inPlace, member.entry.providerID != nil,
                 Outdated.canChangeInPlace(member.entry, spec, input.desired.spec)
             {
@@ -225,7 +228,7 @@ struct PoolRoster: Equatable {
                 }
                 continue
             }
-            // The host that one swap frees is the spare of the next plan. A silent host cannot be given back.
+            // The host that one swap frees is the next plan's spare. An unreachable host can't be released.
             let isSilent = member.situation.isSilentHost
             guard names.room > 0, !isSilent else {
                 members.append(member)
@@ -241,11 +244,11 @@ struct PoolRoster: Equatable {
             replaced.insert(member.entry.name)
             swaps.append(Swap(old: member.retirement(reason, input), new: design, style: style))
         }
-        // One that waits for a spare proves nothing of new machines.
+        // A selected machine that is waiting for a spare doesn't prove that new machines work.
         needsCanary = !members.contains { $0.isHealthy && $0.outdated == nil && !rolled.contains($0.entry.name) }
     }
 
-    /// Turn by turn from each zone, so that no zone loses all its old machines at once.
+    /// Interleaves the machines by zone, so that no zone loses all its old machines at once.
     private static func zoneByZone(_ chosen: [(Member, Reason)]) -> [(Member, Reason)] {
         var zones: [String: [(Member, Reason)]] = [:]
         for item in chosen { zones[item.0.entry.zone, default: []].append(item) }
@@ -258,7 +261,8 @@ struct PoolRoster: Equatable {
         }
     }
 
-    /// A machine and its successor count as one in a pool that scales. If a third one went for them, the pool would be smaller for good.
+    /// Chooses one machine to remove from each pair of a machine and its replacement. An autoscaled pool counts a pair as one, so removing
+    /// a third machine instead would shrink it permanently.
     private static func oneOfEachPair(in members: [Member], scope: RosterScope) -> [Member] {
         var left: [String: Member] = Dictionary(members.map { ($0.entry.design.name, $0) }, uniquingKeysWith: { first, _ in first })
         var victims: [Member] = []
@@ -272,10 +276,10 @@ struct PoolRoster: Equatable {
         return victims
     }
 
-    /// Which machines are too many: those that were never made and those that would have to be replaced anyway, or that a roll was
-    /// asked for (`Outdated.surplusRank`): their replacements may be what is too many. Then those that do not serve, and then, in the
-    /// fullest zone, the one with the fewest pods; the youngest among equals, but the oldest when all are rolled. One with a volume on its
-    /// disk comes last, or in a roll, which replaces it anyway, last of its kind.
+    /// Chooses the surplus machines. First come those never created and those that are outdated or selected (`Outdated.surplusRank`), since
+    /// their replacements may be the surplus. Next are those out of service, then the one with the fewest pods in the fullest zone. Ties go
+    /// to the newest, or the oldest when all are rolled. A machine with a local volume comes last, or last within its rank in a rolling
+    /// update, which replaces it anyway.
     private static func surplus(of members: [Member], count: Int, scope: RosterScope) -> [Member] {
         let isOfAll = if case .roll(.upTo) = scope { true } else { false }
         let isRoll = if case .roll = scope { true } else { false }
@@ -288,7 +292,7 @@ struct PoolRoster: Equatable {
                 -size, member.pods, isOfAll ? member.entry.ordinal : -member.entry.ordinal
             )
         }
-        // Within a zone the order never changes: only the zones' next ones have to be compared, however many machines there are.
+        // The order within a zone is fixed, so only each zone's next candidate needs comparing.
         var zones = Dictionary(grouping: members, by: \.entry.zone).mapValues { zone in
             zone.sorted { rank($0, inZoneOf: 0) > rank($1, inZoneOf: 0) }
         }
@@ -302,23 +306,23 @@ struct PoolRoster: Equatable {
     }
 }
 
-/// One machine of a pool with what decides about its future.
+/// A machine of a pool, with the facts that decide what happens to it.
 private struct Member {
     var entry: MachineEntry
     var situation: MachineSituation
-    /// The field in which it differs from its pool and that cannot be changed in place.
+    /// The field in which the machine differs from its pool's spec.
     var outdated: Reason?
-    /// False while there is only the intent to make it.
+    /// Whether the machine exists, as opposed to only its intent.
     var isCreated: Bool { entry.providerID != nil || situation.record != nil }
-    /// New pods come to it. One that does not serve costs nothing when it goes.
+    /// Whether the node accepts new pods. Removing one that doesn't costs no capacity.
     var serves: Bool
-    /// It serves when it stays.
+    /// Whether the node will accept pods if it is kept.
     var isHealthy: Bool
-    /// It is broken although its node may still take pods. A silent host doesn't count, because it can't be given back.
+    /// Whether the machine is broken, even if its node still accepts pods. An unreachable host doesn't count, because it can't be released.
     var isFailing: Bool { situation.isBroken && !situation.isSilentHost }
-    /// Pods that a drain would move.
+    /// The number of pods that a drain would move.
     var pods: Int
-    /// A persistent volume is on its disk.
+    /// Whether a persistent volume is on the machine's disk.
     var hasVolume: Bool
 
     init(_ entry: MachineEntry, spec: PoolSpec?, input: PlanningInput) {

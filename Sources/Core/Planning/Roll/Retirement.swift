@@ -1,27 +1,27 @@
 import ClusterModel
 
-/// A machine that leaves.
+/// A machine that is taken out of service.
 struct Retirement: Equatable {
     enum Condition: Equatable {
-        /// Its pods can be asked to go.
+        /// The machine's pods can be evicted.
         case alive
-        /// It runs, but neither its kubelet nor a login answers: it is stopped from outside first.
+        /// The machine is running, but neither kubelet nor SSH responds, so it is first stopped through the cloud.
         case hung
-        /// It does not run: nothing is left on it that could be drained.
+        /// The machine isn't running, so there is nothing to drain.
         case dead
     }
 
     var entry: MachineEntry
     var reason: Reason
     var condition: Condition
-    /// False while there is only the intent to make it.
+    /// Whether the machine exists, as opposed to only its intent.
     var isCreated: Bool
-    /// Whether what runs on it can be stopped in order: somebody can log in.
+    /// Whether logins work, so that services can be stopped gracefully.
     var isReached: Bool
-    /// Whether its cloud stops it before its node goes, although its pods can be asked to go. A kubelet that is dead, or that nobody can
-    /// stop, leaves containers running while Kubernetes starts the same pods elsewhere.
+    /// Whether the machine is stopped through the cloud after its drain, before its node is deleted. A dead or unreachable kubelet would
+    /// leave containers running while Kubernetes starts the same pods elsewhere.
     var stopsFromOutside: Bool
-    /// Whether its node is not ready, or will be seen so soon.
+    /// Whether the node is not ready, or is about to be reported as not ready.
     var isDown: Bool
 
     init(_ situation: MachineSituation, _ entry: MachineEntry, reason: Reason, input: PlanningInput) {
@@ -42,12 +42,12 @@ struct Retirement: Equatable {
     }
 }
 
-/// A machine and the one that takes its place.
+/// A machine and its replacement.
 struct Swap: Equatable {
     enum Style: Equatable {
-        /// The new machine is admitted before the old one goes.
+        /// The new machine is admitted before the old one is removed.
         case surge
-        /// The old machine goes first.
+        /// The old machine is removed first.
         case unavailable
     }
 

@@ -1,20 +1,19 @@
 import ClusterModel
 
-/// How many machines of a pool may be beyond its count, and how many may be missing, while it is rolled.
+/// The number of extra and missing machines that a pool may have during a rolling update.
 struct RollBudget: Equatable {
     var surge: Int
-    /// What `maxUnavailable` comes to.
+    /// The resolved value of `maxUnavailable`.
     var allowed: Int
-    /// What of it is left when the unhealthy ones are counted.
+    /// The part of `allowed` that remains after counting unhealthy machines.
     var unavailable: Int
 
-    /// Never zero progress: when both come to nothing, one machine may be missing.
-    /// - Parameters:
-    ///   - unhealthy: machines that are not replaced and do not serve anyway; they count as missing already.
-    /// - Throws: `.refused` when they use up all that may be missing and nothing may be made beyond the count. Not for what is
-    ///   changed in place: one that a change left half done is fixed first, and each is only taken out while enough serve.
+    /// Resolves the budget. If both limits come to zero, one machine may be missing, so that progress is possible.
+    /// - Parameter unhealthy: The number of machines that aren't being replaced but are out of service. They already count as missing.
+    /// - Throws: `.refused` if those use up `maxUnavailable` and no surge is allowed. In-place updates never throw: they fix half-changed
+    ///   machines first, and only take one out while enough others are in service.
     init(_ update: UpdateSpec, count: Int, unhealthy: Int, pool: String, cluster: String) throws {
-        // Nothing is made beside what is changed in place.
+        // In-place updates create no extra machines.
         surge = update.strategy == .inPlace ? 0 : min(update.maxSurge.count(of: count, roundingUp: true), max(count, 1))
         allowed = min(update.maxUnavailable.count(of: count, roundingUp: false), count)
         if surge == 0, allowed == 0 { allowed = 1 }
@@ -26,6 +25,6 @@ struct RollBudget: Equatable {
             hint: "fix them first: slipway validate cluster \(cluster); or allow a surge: spec.pools[\(pool)].update.maxSurge")
     }
 
-    /// Whether the n-th machine that is rolled goes before or after its replacement comes: both kinds in the budget's proportion.
+    /// Returns whether the n-th rolled machine is removed before or after its replacement is created, in proportion to the budget.
     func style(_ index: Int) -> Swap.Style { index % (surge + unavailable) < surge ? .surge : .unavailable }
 }

@@ -1,6 +1,6 @@
 public import ClusterModel
 
-/// What will come of machines that leave, in words: which pods move, what holds them up, what would be lost, how long it may take.
+/// Describes the effects of removing machines: which pods move, what blocks them, what would be lost and how long it may take.
 struct RollForecast {
     private(set) var warnings: [String] = []
     private(set) var notes: [String] = []
@@ -22,7 +22,7 @@ struct RollForecast {
         describeVolumes(fleet, input: input)
     }
 
-    /// Those that no machine can have any more once the plan is applied.
+    /// Warns about volumes that no machine can mount once the plan is applied.
     private mutating func describeVolumes(_ fleet: Fleet, input: PlanningInput) {
         guard let workload = input.observation.cluster.workload, let volumes = workload.boundVolumes else { return }
         let control = fleet.controlPlaneRoster
@@ -38,7 +38,7 @@ struct RollForecast {
             let claim = "the volume of claim \(volume.namespace)/\(volume.claim)"
             warnings.append(
                 volume.isOfMachine
-                    ? "\(claim) is on \(volume.nodes.joined(separator: ", ")) itself, and its data goes with the machine\(users)"
+                    ? "\(claim) is on \(volume.nodes.joined(separator: ", ")) itself, and its data is deleted with the machine\(users)"
                     : "\(claim) stays in zone \(Set(zones).sorted().joined(separator: ", ")), where no machine is left\(users)")
         }
     }
@@ -52,7 +52,7 @@ struct RollForecast {
                     + (roster.needsCanary && order.count > 1 ? "; \(order[0]) first and alone until it is healthy" : ""))
             if !order.isEmpty { notes.append("order: " + order.joined(separator: ", ")) }
             if !roster.broken.isEmpty {
-                notes.append("broken, and changed without holding up the others: " + roster.broken.sorted().joined(separator: ", "))
+                notes.append("broken, and changed without blocking the others: " + roster.broken.sorted().joined(separator: ", "))
             }
         }
         if let budget = roster.budget, let spec, !roster.swaps.isEmpty {
@@ -75,13 +75,13 @@ struct RollForecast {
         }
         if !roster.waiting.isEmpty {
             warnings.append(
-                "pool \(roster.pool) keeps \(roster.waiting.count) machines more than its count until those of its size serve: "
+                "pool \(roster.pool) keeps \(roster.waiting.count) surplus machines until machines of its new instance type are ready: "
                     + "slipway rolling-update cluster \(cluster)")
         }
         describeOutdated(roster.outdated, strategy: spec?.update.strategy ?? .replace, cluster: cluster)
     }
 
-    /// What users gave nodes that are replaced: their successors get the labels.
+    /// Describes the labels and taints that users added to replaced nodes. Replacements only inherit the labels.
     private mutating func describeMarks(_ fleet: Fleet, input: PlanningInput) {
         let places = fleet.machines + fleet.controlPlaneRoster.swaps.map(\.new)
         var nodes: [String: [String]] = [:]
@@ -89,7 +89,7 @@ struct RollForecast {
             guard let marks = input.marksByHand(on: old) else { continue }
             if !marks.labels.isEmpty { nodes["kept from NODES: \(NodeMarks(labels: marks.labels))", default: []].append(old) }
             if !marks.taints.isEmpty {
-                nodes["gone with NODES: \(NodeMarks(taints: marks.taints)); spec.pools has those of all its nodes", default: []].append(old)
+                nodes["dropped with NODES: \(NodeMarks(taints: marks.taints)); set pool-wide taints in spec.pools", default: []].append(old)
             }
         }
         for (text, names) in nodes.sorted(by: { $0.key < $1.key }) {
@@ -97,13 +97,13 @@ struct RollForecast {
         }
     }
 
-    /// - Parameter isOnly: whether it is the only machine of the control plane.
+    /// - Parameter isOnly: Whether this is the only control plane machine.
     private mutating func describeOutdated(
         _ outdated: [Outdated], strategy: UpdateStrategy, isOnly: Bool = false, cluster: String
     ) {
         let how =
             switch strategy {
-            case .replace: "which takes new machines, without downtime"
+            case .replace: "which needs new machines, without downtime"
             case .inPlace: isOnly ? "which is changed in place; \(Self.downtime)" : "which is changed in place, machine by machine"
             }
 
@@ -117,7 +117,7 @@ struct RollForecast {
     private mutating func describeControlPlane(_ roster: ControlPlaneRoster, input: PlanningInput) {
         let spec = input.desired.spec.controlPlane
         describeZones(roster, input: input)
-        // Whatever the strategy, what can't be changed in place comes with a new machine wherever one can be made.
+        // Regardless of the strategy, a change that can't be made in place uses a new machine if the cloud can create one.
         let isReplaced = roster.outdated.contains { outdated in
             input.state.machines[outdated.name].map { !Outdated.canChangeInPlace($0, spec, input.desired.spec) }
                 == true
@@ -143,7 +143,7 @@ struct RollForecast {
         }
     }
 
-    /// The spec's zones protect nothing until the machines are in them.
+    /// Warns if the machines aren't spread over the spec's zones, which protect nothing until they are.
     private mutating func describeZones(_ roster: ControlPlaneRoster, input: PlanningInput) {
         let spec = input.desired.spec.controlPlane
         let replaced = Set(roster.swaps.map(\.old.entry.name))
@@ -183,7 +183,7 @@ struct RollForecast {
 }
 
 extension Planner {
-    /// Pods that the drains of a plan would lose and that nobody has given up.
+    /// Returns the pods that the plan's drains would lose without the user's permission.
     public static func refusedPods(_ plan: Plan, workload: ClusterObservation.Workload?) -> [Drain.Refused] {
         let pods = Dictionary(grouping: workload?.pods ?? [], by: { $0.node ?? "" })
         return plan.steps.flatMap { step -> [Drain.Refused] in
@@ -197,7 +197,8 @@ extension Planner {
 }
 
 extension Planner {
-    /// Volumes that would go with the machines of a plan and that nobody has given up. Those of a machine that is gone are lost already.
+    /// Returns the volumes that the plan would delete with their machines without the user's permission. Omits those of already lost
+    /// machines.
     public static func refusedVolumes(_ plan: Plan, seen: Observation) -> [BoundVolume] {
         guard plan.deletesVolumes != true, let volumes = seen.cluster.workload?.boundVolumes else { return [] }
         let there = Set(seen.cloud.machines.filter { $0.status != .terminated }.map(\.name))

@@ -1,19 +1,19 @@
 public import ClusterModel
 
-/// How far a plan may go with the machines of worker pools.
+/// The changes that a plan may make to the set of machines.
 public enum RosterScope: Sendable, Equatable {
-    /// Machines are started. None comes and none goes.
+    /// Machines are started, but none is created or deleted.
     case start
-    /// Lost machines are replaced. Nothing else changes in number.
+    /// Lost machines are replaced, with no other change in number.
     case repair
-    /// Pools get the machines that they lack, and lose none.
+    /// Missing machines are created, and none is deleted.
     case grow
-    /// Pools get the machines that they lack and lose those that are too many. Running machines are not replaced.
+    /// Missing machines are created and surplus ones are deleted. Running machines aren't replaced.
     case update
-    /// Machines that differ from their pool in what cannot be changed in place are replaced as well.
+    /// Like `update`, but the selected machines are also replaced or changed in place.
     case roll(RollSelection)
 
-    /// Whether machines go that are there.
+    /// Whether existing machines may be deleted.
     var removes: Bool {
         switch self {
         case .start, .repair, .grow: false
@@ -22,28 +22,28 @@ public enum RosterScope: Sendable, Equatable {
     }
 }
 
-/// Which machines are rolled.
+/// The machines that a rolling update applies to.
 public enum RollSelection: Sendable, Equatable {
-    /// Every machine that differs.
+    /// Every machine that differs from the spec.
     case differing
-    /// Those of them that are in this pool.
+    /// The machines of this pool that differ from the spec.
     case pool(String)
-    /// This one, whether it differs or not.
+    /// This machine, whether or not it differs.
     case machine(String)
     /// Every machine of every pool, whether it differs or not.
     case all
-    /// The same of those up to an ordinal of their pools: what a roll of all began with.
+    /// Every machine up to its pool's given ordinal, which are the machines that an `all` update started with.
     case upTo([String: Int])
 }
 
-/// What a person may say about drains, and about what may be lost; nil leaves it to the pool's spec.
+/// The user's overrides for drains and data loss. Nil values fall back to the pool's spec.
 public struct DrainOverrides: Codable, Sendable, Equatable {
     public var timeout: Seconds?
     public var deletesEmptyDirData: Bool
     public var deletesUnmanagedPods: Bool
-    /// Volumes on machines' own disks may go with them. Nil, as in what older programs wrote: they may not.
+    /// Whether volumes on a machine's own disk may be deleted with it. Nil, as written by older versions, means no.
     public var deletesVolumes: Bool?
-    /// Objects of kinds that are not Kubernetes' own may go with the manifests that had them. Nil: they stay.
+    /// Whether custom resources may be deleted when they are removed from the manifests. Nil means no.
     public var deletesCustomObjects: Bool?
     /// Delete pods that still can't be evicted when the drain times out.
     public var isForced: Bool?
