@@ -2,36 +2,35 @@ public import ClusterModel
 import Foundation
 import Synchronization
 
-/// AWS as one set of credentials sees it from one region: sends requests to whatever service they are for, each signed,
-/// tried again where that may help, and counted.
+/// An AWS client for one set of credentials and one region. It signs, retries and counts requests to any service.
 public final class AWSAccount: Sendable {
     public let region: String
     private let settings: AWSSettings
     private let transport: any AWSTransport
     private let context: RunContext
     private let chain: CredentialChain
-    /// For one try of one request.
+    /// Timeout for a single attempt of a request.
     private let timeout: Duration
     private let counter = CallCounter()
-    /// By a service's name. Each has a purse of its own for its retries.
+    /// Clients by service name. Each has its own retry quota.
     private let clients = Mutex<[String: AWSClient]>([:])
 
     private let mode: RetryMode
     private let attempts: Int
     private let waiting: Waiting?
 
-    /// For one try of one request, unless told otherwise.
+    /// Default timeout for a single attempt of a request.
     public static let timeout = Duration.seconds(60)
     private static let firstPause = Duration.seconds(1)
     private static let longestPause = Duration.seconds(10)
 
-    /// Is told of a refusal that is waited for to pass, and for how long before the next try.
+    /// Callback that receives a transient error and the delay before the next attempt.
     public typealias Waiting = @Sendable (AWSError, Duration) -> Void
 
     /// - Parameters:
-    ///   - region: nil takes that of the settings.
-    ///   - transport: nil is the network.
-    /// - Throws: `.usage` without a region, or for settings that are no use.
+    ///   - region: nil uses the region from the settings.
+    ///   - transport: nil uses the real network.
+    /// - Throws: `.usage` if no region is set or the settings are invalid.
     public init(
         settings: AWSSettings, region: String? = nil, transport: (any AWSTransport)? = nil, context: RunContext = .live,
         timeout: Duration = AWSAccount.timeout, waiting: Waiting? = nil
@@ -52,21 +51,21 @@ public final class AWSAccount: Sendable {
         chain = CredentialChain(settings.choosing(region: region), transport: transport, context: context)
     }
 
-    /// How often each operation was called, as `EC2.RunInstances`.
+    /// Number of calls per operation, keyed like `EC2.RunInstances`.
     public var calls: [String: Int] { counter.calls }
-    /// How many requests that took, tries again included.
+    /// Number of requests per operation, including retries.
     public var tries: [String: Int] { counter.tries }
 
-    /// Where the requests of a service go, for people.
+    /// Returns the service's endpoint, for display.
     public func address(of service: AWSService) throws -> String { try client(of: service).server }
 
-    /// A bucket of this region.
+    /// Returns a client for a bucket in this region.
     public func bucket(_ name: String) throws -> S3Bucket {
         try S3Bucket(name, settings: settings.choosing(region: region), transport: transport, context: context)
     }
 
-    /// What anybody gets at `url`: the request carries no credentials.
-    /// - Throws: `TransportFailure` without an answer.
+    /// Fetches `url` anonymously, without credentials.
+    /// - Throws: `TransportFailure` if there is no response.
     public func readPublic(_ url: String) async throws -> HTTPAnswer {
         try await transport.send(HTTPMessage(method: "GET", url: url), within: S3Bucket.timeout)
     }
@@ -83,16 +82,15 @@ public final class AWSAccount: Sendable {
         }
     }
 
-    /// The answer to one request.
-    /// - Parameter patience: how long to wait at most for a refusal to pass that passes by itself (`TransientRefusal`); nil:
-    ///   as long as that kind may last, up to five minutes.
-    /// - Throws: `AWSError` for the service's no; `SlipwayError` when there are no credentials, or no answer that can be read.
-    ///   Then it is not known whether the request took effect.
+    /// Sends a request and returns its response.
+    /// - Parameter patience: the longest time to wait out a `TransientRefusal`. Nil uses that error's own limit, at most five minutes.
+    /// - Throws: `AWSError` if the service rejects the request; `SlipwayError` if there are no credentials or no readable response, in
+    ///   which case it is unknown whether the request took effect.
     public func send<Operation: AWSOperation>(_ request: Operation, patience: Duration? = nil) async throws -> Operation.Output {
         try await send(request, once: false, patience: patience)
     }
 
-    /// The same, for what must not be done twice: tried again only after an answer that says that it was not done.
+    /// Sends a non-idempotent request. It is retried only after a response that shows it was not carried out.
     public func once<Operation: AWSOperation>(_ request: Operation, patience: Duration? = nil) async throws -> Operation.Output {
         try await send(request, once: true, patience: patience)
     }
@@ -102,7 +100,7 @@ public final class AWSAccount: Sendable {
     ) async throws -> Operation.Output {
         let service = Operation.service
         let client = try client(of: service)
-        // The same for all tries, so that they are one to the service.
+        // All attempts share one idempotency token, so the service treats them as one request.
         let token = "slipway-\(context.randomHex(32))"
         let message = try service.request(request, token: token, timeout: timeout)
         counter.called(Operation.fullName)
@@ -133,14 +131,14 @@ public final class AWSAccount: Sendable {
                 pause = min(pause * 2, Self.longestPause)
             } catch let failure as TransportFailure {
                 throw SlipwayError(
-                    .unreachable, doing: "asking for \(Operation.fullName)", cause: "\(client.server): \(failure)",
-                    hint: "is the endpoint right, and the network there?", retry: .transient)
+                    .unreachable, doing: "calling \(Operation.fullName)", cause: "\(client.server): \(failure)",
+                    hint: "check the endpoint and the network connection", retry: .transient)
             }
         }
     }
 
-    /// All pages of an answer.
-    /// - Throws: as `send`; `.failed` when a page is followed by itself.
+    /// Returns all pages of a response.
+    /// - Throws: the errors of `send`, and `.failed` if a page names itself as the next page.
     public func pages<Operation: AWSPagedOperation>(_ request: Operation, patience: Duration? = nil) async throws -> [Operation.Output] {
         var pages: [Operation.Output] = []
         var request = request
@@ -150,8 +148,8 @@ public final class AWSAccount: Sendable {
             guard let next = request.next(after: page) else { return pages }
             guard next != request else {
                 throw SlipwayError(
-                    .failed, doing: "asking for \(Operation.fullName)", cause: "page \(pages.count) is followed by itself",
-                    hint: "does the endpoint speak as AWS does?")
+                    .failed, doing: "calling \(Operation.fullName)", cause: "page \(pages.count) names itself as the next page",
+                    hint: "check that the endpoint is compatible with AWS")
             }
             request = next
         }

@@ -1,6 +1,6 @@
 import Synchronization
 
-/// How often each operation was called.
+/// Counts calls and attempts per operation.
 final class CallCounter: Sendable {
     private struct Counts {
         var calls: [String: Int] = [:]

@@ -1,15 +1,15 @@
 import ClusterModel
 import Foundation
 
-/// A region that an account has not enabled refuses good credentials with the words it has for wrong ones. A region that every
-/// account has can tell the two apart.
+/// Detects regions that the account hasn't enabled. Such a region rejects valid credentials with the same error as invalid ones, so the
+/// check queries a region that is always enabled.
 struct RegionCheck {
     let settings: AWSSettings
     let transport: any AWSTransport
     let context: RunContext
 
     private static let unknownCaller: Set<String> = ["AuthFailure", "InvalidClientTokenId", "UnrecognizedClientException"]
-    /// The list is closed: regions that opened after March 2019 have to be enabled.
+    /// This list is final: regions launched after March 2019 are opt-in.
     private static let alwaysEnabled: Set<String> = [
         "ap-northeast-1", "ap-northeast-2", "ap-northeast-3", "ap-south-1", "ap-southeast-1", "ap-southeast-2", "ca-central-1",
         "eu-central-1", "eu-north-1", "eu-west-1", "eu-west-2", "eu-west-3", "sa-east-1", "us-east-1", "us-east-2", "us-west-1",
@@ -17,7 +17,7 @@ struct RegionCheck {
     ]
     private static let timeout = Duration.seconds(10)
 
-    /// What helps if `region` is the reason why `service` did not know the caller. Nil if it is not, or that cannot be found out.
+    /// Returns a hint if `region` is why `service` rejected the caller, or nil if it isn't or that can't be determined.
     func advice(on error: AWSError, of service: AWSService, in region: String, chain: CredentialChain) async -> String? {
         guard Self.unknownCaller.contains(error.code), !service.isGlobal, !Self.alwaysEnabled.contains(region),
             (try? AWSPartition(region: region)) == AWSPartition.standard
@@ -25,7 +25,7 @@ struct RegionCheck {
         let enable = "aws account enable-region --region-name \(region)"
         let home = AWSPartition.standard.home(of: DescribeRegions.service)
         do {
-            // Credentials that are meant for somebody else's server are not shown to AWS.
+            // Never send AWS credentials that are meant for a custom endpoint.
             if try settings.endpoint(of: service.id) != nil, try settings.endpoint(of: DescribeRegions.service.id) == nil { return nil }
             let all = try await regions(askedIn: home, chain: chain)
             guard let status = all.first(where: { $0.name == region })?.status else { return nil }
@@ -33,7 +33,7 @@ struct RegionCheck {
             return "region \(region) is enabled, and the credentials are valid in \(home). If they are from STS' global endpoint, "
                 + "get them from a regional one. If the region was just enabled, try again later"
         } catch let refusal as AWSError where refusal.code == "UnauthorizedOperation" {
-            // Only a caller who is known can lack a permission.
+            // A permission error means that the credentials were accepted.
             return "the credentials are valid in \(home), so region \(region) is probably not enabled in this account: \(enable)"
         } catch {
             return nil

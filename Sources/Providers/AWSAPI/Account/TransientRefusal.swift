@@ -1,18 +1,18 @@
-/// A no that passes by itself, for what an account was just told spreads through AWS bit by bit. Each says of which
-/// operations, by which words it is known, why, and how long it may last; after that it is a no like any other.
+/// An AWS error that clears by itself, usually because of eventual consistency. Each entry lists the affected operations, how to recognize
+/// the error, its cause and how long it may last. After that time it is treated as permanent.
 struct TransientRefusal: Sendable, Equatable {
-    /// As `EC2.RunInstances`; empty stands for all.
+    /// Operation names such as `EC2.RunInstances`. An empty set matches every operation.
     var operations: Set<String>
     var codes: Set<String>
-    /// Words that the message holds, in whatever case, where the code says too little.
+    /// Text that the message must contain, ignoring case. Used when the code alone is ambiguous.
     var mentioning: String?
     var patience: Duration
-    /// For people.
+    /// The explanation shown to the user.
     var reason: String
 
-    /// The first that fits.
+    /// Returns the first entry that matches `error`.
     static func of(_ error: AWSError) -> TransientRefusal? {
-        // EC2 says with status 503 that too much is asked for.
+        // EC2 reports throttling with status 503.
         guard (400..<500).contains(error.status) || RetryTable.isThrottling(error), let operation = error.operation else { return nil }
         return all.first { $0.fits(operation, error) }
     }
@@ -33,39 +33,39 @@ struct TransientRefusal: Sendable, Equatable {
         self.reason = reason
     }
 
-    /// Only operations that build on what was just made are named for something that is not found: what is only asked for,
-    /// or to be removed, may well be gone.
+    /// The known transient errors. "Not found" is listed only for operations that build on a newly created resource, because a resource
+    /// that is being read or deleted may really be gone.
     static let all: [TransientRefusal] = [
         // MARK: EC2
         TransientRefusal(
             "EC2", ["RunInstances"], ["InvalidParameterValue", "InvalidParameterCombination"], mentioning: "iamInstanceProfile",
-            for: .seconds(300), "a new instance profile takes up to a minute or two until EC2 knows it"),
+            for: .seconds(300), "a new instance profile can take a minute or two to become visible to EC2"),
         TransientRefusal(
             "EC2", ["RunInstances"], ["InvalidParameterValue", "InvalidParameterCombination"], mentioning: "IAM Instance Profile",
-            for: .seconds(300), "a new instance profile takes up to a minute or two until EC2 knows it"),
+            for: .seconds(300), "a new instance profile can take a minute or two to become visible to EC2"),
         TransientRefusal(
             "EC2",
             [
                 "ModifyVpcAttribute", "CreateSubnet", "CreateRouteTable", "CreateSecurityGroup", "AttachInternetGateway", "CreateTags",
-            ], ["InvalidVpcID.NotFound"], for: .seconds(30), "a new VPC is not known everywhere at once"),
+            ], ["InvalidVpcID.NotFound"], for: .seconds(30), "a new VPC takes a moment to propagate"),
         TransientRefusal(
             "EC2", ["ModifySubnetAttribute", "AssociateRouteTable", "CreateNatGateway", "RunInstances", "CreateTags"],
             ["InvalidSubnetID.NotFound", "InvalidSubnet"], mentioning: "not exist", for: .seconds(30),
-            "a new subnet is not known everywhere at once"),
+            "a new subnet takes a moment to propagate"),
         TransientRefusal(
             "EC2", ["AttachInternetGateway", "CreateRoute", "ReplaceRoute", "CreateTags"],
             ["InvalidInternetGatewayID.NotFound", "InvalidGatewayID.NotFound"], for: .seconds(30),
-            "a new internet gateway is not known everywhere at once"),
+            "a new internet gateway takes a moment to propagate"),
         TransientRefusal(
             "EC2", ["CreateRoute", "ReplaceRoute"], ["InvalidParameterValue"], mentioning: "belong to different networks",
-            for: .seconds(30), "the attachment of an internet gateway is not known everywhere at once"),
+            for: .seconds(30), "the attachment of an internet gateway takes a moment to propagate"),
         TransientRefusal(
             "EC2", ["AssociateRouteTable", "CreateRoute", "ReplaceRoute", "CreateTags"],
             ["InvalidRouteTableID.NotFound", "InvalidRouteTableId.NotFound"], for: .seconds(30),
-            "a new route table is not known everywhere at once"),
+            "a new route table takes a moment to propagate"),
         TransientRefusal(
             "EC2", ["CreateNatGateway", "CreateTags"], ["InvalidAllocationID.NotFound", "InvalidElasticIpID.NotFound"],
-            for: .seconds(30), "a new address is not known everywhere at once"),
+            for: .seconds(30), "a new address takes a moment to propagate"),
         TransientRefusal(
             "EC2", ["CreateRoute", "ReplaceRoute", "CreateTags"], ["InvalidNatGatewayID.NotFound", "NatGatewayNotFound"],
             for: .seconds(60), "a new NAT gateway takes some time to become usable in routes"),
@@ -75,71 +75,72 @@ struct TransientRefusal: Sendable, Equatable {
                 "AuthorizeSecurityGroupIngress", "AuthorizeSecurityGroupEgress", "RevokeSecurityGroupIngress", "RevokeSecurityGroupEgress",
                 "RunInstances", "ModifyInstanceAttribute", "CreateTags",
             ], ["InvalidGroup.NotFound", "InvalidGroupId.NotFound", "InvalidSecurityGroupID.NotFound"], for: .seconds(30),
-            "a new security group is not known everywhere at once"),
+            "a new security group takes a moment to propagate"),
         TransientRefusal(
             "EC2", ["CreateRoute", "ReplaceRoute", "CreateTags"],
-            ["InvalidInstanceID.NotFound"], for: .seconds(60), "a new instance is not known everywhere at once"),
+            ["InvalidInstanceID.NotFound"], for: .seconds(60), "a new instance takes a moment to propagate"),
         TransientRefusal(
             "EC2", ["ModifyInstanceAttribute"], ["InvalidInstanceID.NotFound"], for: .seconds(300),
-            "a new instance is not known everywhere at once"),
+            "a new instance takes a moment to propagate"),
         TransientRefusal(
             "EC2", ["CreateTags"],
             ["InvalidVolume.NotFound", "InvalidNetworkInterfaceID.NotFound", "InvalidID", "InvalidSecurityGroupRuleId.NotFound"],
             for: .seconds(30), "a new resource is not visible everywhere at once"),
         TransientRefusal(
-            "EC2", ["CreateTags", "DeleteTags"], ["ConcurrentTagAccess"], for: .seconds(30), "somebody else is writing tags of the same"),
+            "EC2", ["CreateTags", "DeleteTags"], ["ConcurrentTagAccess"], for: .seconds(30),
+            "another caller is changing the same resource's tags"),
         TransientRefusal(
             "EC2",
             [
                 "DeleteVpc", "DeleteSubnet", "DeleteSecurityGroup", "DeleteInternetGateway", "DetachInternetGateway", "DeleteRouteTable",
                 "DisassociateRouteTable",
             ], ["DependencyViolation"], for: .seconds(300),
-            "something still uses it: network interfaces of load balancers and NAT gateways go some minutes after these"),
+            "still in use: deleted load balancers and NAT gateways keep their network interfaces for a few minutes"),
         TransientRefusal(
             "EC2", ["DeleteSecurityGroup"], ["InvalidGroup.InUse"], for: .seconds(300),
-            "something still uses it: network interfaces of load balancers go some minutes after these"),
+            "still in use: deleted load balancers keep their network interfaces for a few minutes"),
         TransientRefusal(
             "EC2",
             ["DeleteInternetGateway", "DetachInternetGateway", "AttachInternetGateway", "CreateRoute", "ReplaceRoute", "DeleteRoute"],
             ["IncorrectState", "Gateway.NotAttached"], for: .seconds(60), "the resource is changing state"),
         TransientRefusal(
             "EC2", ["StartInstances", "StopInstances", "TerminateInstances", "ModifyInstanceAttribute"],
-            ["IncorrectInstanceState", "IncorrectState"], for: .seconds(300), "the instance is just changing its state"),
+            ["IncorrectInstanceState", "IncorrectState"], for: .seconds(300), "the instance is changing state"),
         TransientRefusal(
             "EC2", ["ReleaseAddress"], ["InvalidIPAddress.InUse", "AuthFailure"], for: .seconds(180),
-            "a NAT gateway lets go of its address some time after it was deleted; meanwhile EC2 says that it is another's"),
+            "a deleted NAT gateway takes a while to release its address; until then EC2 reports that you don't own it"),
         TransientRefusal(
-            "EC2", ["DeleteVolume"], ["VolumeInUse", "IncorrectState"], for: .seconds(60), "the volume is just being detached"),
+            "EC2", ["DeleteVolume"], ["VolumeInUse", "IncorrectState"], for: .seconds(60), "the volume is still being detached"),
         TransientRefusal(
             "EC2", ["DeleteNetworkInterface"], ["InvalidNetworkInterface.InUse", "InvalidParameterValue"], mentioning: "in use",
-            for: .seconds(180), "the network interface is just being detached"),
+            for: .seconds(180), "the network interface is still being detached"),
         TransientRefusal(
             "EC2", ["DeleteNatGateway", "CreateNatGateway"], ["InvalidState", "IncorrectState"], for: .seconds(60),
-            "the NAT gateway is just changing its state"),
+            "the NAT gateway is changing state"),
         // MARK: Load balancers
         TransientRefusal(
             "ELBv2", ["CreateListener", "RegisterTargets", "ModifyTargetGroup", "AddTags"], ["TargetGroupNotFound"], for: .seconds(30),
-            "a new target group is not known everywhere at once"),
+            "a new target group takes a moment to propagate"),
         TransientRefusal(
             "ELBv2", ["CreateListener", "ModifyLoadBalancerAttributes", "AddTags"], ["LoadBalancerNotFound"], for: .seconds(30),
-            "a new load balancer is not known everywhere at once"),
+            "a new load balancer takes a moment to propagate"),
         TransientRefusal(
             "ELBv2", ["CreateLoadBalancer"], ["SubnetNotFound", "InvalidSubnet", "InvalidSecurityGroup"], for: .seconds(60),
-            "new subnets, their internet routes and new security groups are not known everywhere at once"),
+            "new subnets, their internet routes and new security groups take a moment to propagate"),
         TransientRefusal(
             "ELBv2", ["RegisterTargets"], ["InvalidTarget"], for: .seconds(120), "targets must run before they are registered"),
         TransientRefusal(
             "ELBv2", ["DeleteTargetGroup", "DeleteLoadBalancer"], ["ResourceInUse"], for: .seconds(300),
-            "a listener's end takes a moment to be known everywhere"),
+            "the deletion of a listener takes a moment to propagate"),
         // MARK: IAM
         TransientRefusal(
             "IAM",
             ["PutRolePolicy", "TagRole", "AddRoleToInstanceProfile", "TagInstanceProfile", "ListAttachedRolePolicies", "AttachRolePolicy"],
             ["NoSuchEntity"], for: .seconds(30),
-            "new roles and instance profiles are not known everywhere at once"),
+            "new roles and instance profiles take a moment to propagate"),
         TransientRefusal(
             "IAM", ["DeleteRole", "DeleteInstanceProfile"], ["DeleteConflict"], for: .seconds(60),
-            "what was just taken from it is still remembered somewhere"),
+            "the removal of a policy or role takes a moment to propagate"),
         TransientRefusal(
             "IAM",
             [
@@ -153,7 +154,7 @@ struct TransientRefusal: Sendable, Equatable {
             "an earlier change to the zone is still in progress"),
         everywhere(
             ["RequestLimitExceeded", "Throttling", "ThrottlingException", "TooManyRequestsException", "EC2ThrottledException"],
-            for: .seconds(120), "the account asks for more than AWS lets it just now"),
+            for: .seconds(120), "AWS is throttling the account's requests"),
     ]
 
     private static func everywhere(_ codes: Set<String>, for patience: Duration, _ reason: String) -> TransientRefusal {

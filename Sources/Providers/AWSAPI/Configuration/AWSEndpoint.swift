@@ -2,7 +2,7 @@ import ClusterModel
 import Foundation
 
 extension AWSPartition {
-    /// Where the global services of this partition sign.
+    /// Returns the signing region for this partition's global services.
     func home(of service: AWSService) -> String {
         switch self {
         case .standard: "us-east-1"
@@ -12,12 +12,12 @@ extension AWSPartition {
     }
 }
 
-/// Where a service answers, and what requests to it are signed for.
+/// A service's URL and the region that its requests are signed for.
 struct AWSEndpoint: Sendable, Equatable {
     var url: URL
     var signingRegion: String
 
-    /// - Throws: `.usage` when the settings name an address that is none, or the region is unknown.
+    /// - Throws: `.usage` if the configured endpoint is not a valid URL, or the region is unknown.
     init(_ service: AWSService, region: String, settings: AWSSettings) throws {
         url = try Self.url(id: service.id, region: region, settings: settings) { hosts in
             service.isGlobal ? hosts.global(service.endpointPrefix) : hosts.regional(service.endpointPrefix)
@@ -25,7 +25,7 @@ struct AWSEndpoint: Sendable, Equatable {
         signingRegion = service.isGlobal ? (try? AWSPartition(region: region).home(of: service)) ?? region : region
     }
 
-    /// The address that the settings name for the service of this id, else AWS' own.
+    /// Returns the endpoint configured for the service `id`, or else AWS's standard one.
     static func url(id: String, region: String, settings: AWSSettings, host: (AWSHosts) -> String) throws -> URL {
         if let custom = try settings.endpoint(of: id) { return custom }
         let name = host(try AWSHosts(region: region, settings: settings))

@@ -1,13 +1,13 @@
 import ClusterModel
 
-/// The names of AWS' own servers for a region, with FIPS and IPv6 where the settings ask for them, as in botocore's endpoint rules.
+/// Host names of AWS's endpoints in a region, following botocore's endpoint rules. Honors the FIPS and dual-stack settings.
 struct AWSHosts {
     private let region: String
     private let partition: AWSPartition
     private let isFIPS: Bool
     private let isDualStack: Bool
 
-    /// - Throws: `.usage` when the region is unknown, or has no such servers.
+    /// - Throws: `.usage` if the region is unknown or has no such endpoints.
     init(region: String, settings: AWSSettings) throws {
         self.region = region
         partition = try AWSPartition(region: region)
@@ -15,7 +15,7 @@ struct AWSHosts {
         isDualStack = try settings.usesDualStack()
         if isFIPS, partition == .china {
             throw SlipwayError(
-                .usage, doing: "looking for AWS' endpoints", cause: "FIPS endpoints are asked for, and region \(region) has none",
+                .usage, doing: "looking for AWS' endpoints", cause: "FIPS endpoints are enabled, but region \(region) has none",
                 hint: "set AWS_USE_FIPS_ENDPOINT=false")
         }
     }
@@ -27,14 +27,14 @@ struct AWSHosts {
         return partition == .china ? "api.amazonwebservices.com.cn" : "api.aws"
     }
 
-    /// Of a service that each region has.
+    /// Returns the host name of a regional service.
     func regional(_ prefix: String) -> String {
-        // GovCloud's usual servers are FIPS ones, except those of KMS.
+        // GovCloud's standard endpoints are already FIPS endpoints, except for KMS.
         let isUsual = partition == .government && !isDualStack && prefix != "kms"
         return "\(prefix)\(isUsual ? "" : mark).\(region).\(domain)"
     }
 
-    /// Of a service that a partition has once.
+    /// Returns the host name of a global service.
     func global(_ prefix: String) -> String {
         if partition == .government { return "\(prefix).us-gov.\(domain)" }
         if isDualStack { return "\(prefix)\(mark).global.\(domain)" }
@@ -42,7 +42,7 @@ struct AWSHosts {
         return "\(prefix)\(mark).\(domain)"
     }
 
-    /// Of the console's sign-on.
+    /// Host name of the console sign-in service.
     var signIn: String {
         if isDualStack { return regional("signin") }
         switch partition {

@@ -1,19 +1,19 @@
 import ClusterModel
 public import Foundation
 
-/// What AWS' own tools read from the environment and from the shared files: profile, region, endpoints, patience.
+/// The settings that AWS's own tools read from the environment and the shared files: profile, region, endpoints and retries.
 public struct AWSSettings: Sendable {
     let environment: [String: String]
-    /// The profile's name, `default` if nothing names one.
+    /// The profile's name, or `default` if none is selected.
     let profileName: String
-    /// True when the profile was asked for by name.
+    /// True if the profile was selected explicitly.
     let isProfileNamed: Bool
     let profile: [String: String]
     let shared: SharedConfig
     private var chosenRegion: String?
 
-    /// Reads `environment` and the files that it names.
-    /// - Throws: `.usage` for a profile that is named and in neither file.
+    /// Reads `environment` and the shared files that it points to.
+    /// - Throws: `.usage` if the selected profile is in neither file.
     public init(_ environment: [String: String] = ProcessInfo.processInfo.environment) throws {
         let named = environment["AWS_PROFILE"].flatMap { $0.isEmpty ? nil : $0 }
         let shared = try SharedConfig.load(environment)
@@ -30,27 +30,27 @@ public struct AWSSettings: Sendable {
         profile = shared.profiles[profileName] ?? [:]
     }
 
-    /// An environment variable that is set and not empty.
+    /// Returns an environment variable's value, or nil if it is unset or empty.
     func variable(_ name: String) -> String? { environment[name].flatMap { $0.isEmpty ? nil : $0 } }
 
-    /// A path of the shared files, with `~` for the home.
+    /// Expands a leading `~/` to the home folder.
     func expanded(_ path: String) -> String { path.hasPrefix("~/") ? shared.home + path.dropFirst() : path }
 
-    /// From the environment, else from the profile, unless one was chosen.
+    /// The explicitly chosen region, or else the environment's, or else the profile's.
     public var region: String? {
         if let chosenRegion { return chosenRegion }
         return variable("AWS_REGION") ?? variable("AWS_DEFAULT_REGION") ?? profile["region"].flatMap { $0.isEmpty ? nil : $0 }
     }
 
-    /// The same for work in `region`, whatever the environment and the profile name.
+    /// Returns a copy that uses `region`, overriding the environment and the profile.
     func choosing(region: String) -> AWSSettings {
         var settings = self
         settings.chosenRegion = region
         return settings
     }
 
-    /// The address to use in place of AWS' own for a service, as `s3`.
-    /// - Throws: `.usage` for what is no address.
+    /// Returns the custom endpoint configured for a service such as `s3`, if any.
+    /// - Throws: `.usage` if the value is not a valid URL.
     public func endpoint(of service: String) throws -> URL? {
         if ["true", "1"].contains(variable("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS")?.lowercased()) { return nil }
         let name = "AWS_ENDPOINT_URL_" + service.uppercased().replacing(" ", with: "_")
@@ -72,7 +72,7 @@ public struct AWSSettings: Sendable {
         return nil
     }
 
-    /// Of the environment, else of the profile, with where it is from.
+    /// Returns a setting from the environment or else the profile, with a description of its source.
     private func setting(_ variable: String, _ name: String) -> (value: String, place: String)? {
         if let value = self.variable(variable) { return (value, "$\(variable)") }
         guard let value = profile[name], !value.isEmpty else { return nil }
@@ -83,7 +83,7 @@ public struct AWSSettings: Sendable {
         SlipwayError(.usage, doing: "reading AWS' settings", cause: "\(setting.place) is '\(setting.value)'", hint: hint)
     }
 
-    /// - Throws: `.usage` for what is neither true nor false: a slip must not switch FIPS off unnoticed.
+    /// - Throws: `.usage` unless the value is true or false, so that a typo can't silently turn off FIPS.
     private func isOn(_ variable: String, _ name: String) throws -> Bool {
         guard let setting = setting(variable, name) else { return false }
         guard let isOn = Bool(setting.value.lowercased()) else { throw Self.wrong(setting, hint: "the value can be true or false") }
@@ -94,15 +94,15 @@ public struct AWSSettings: Sendable {
 
     func usesDualStack() throws -> Bool { try isOn("AWS_USE_DUALSTACK_ENDPOINT", "use_dualstack_endpoint") }
 
-    /// Tries in all of one request.
-    /// - Throws: `.usage` for what is no number of tries.
+    /// Returns the maximum number of attempts per request.
+    /// - Throws: `.usage` if the value is not a positive integer.
     func attempts() throws -> Int {
         guard let setting = setting("AWS_MAX_ATTEMPTS", "max_attempts") else { return StandardRetry.attempts }
         guard let number = Int(setting.value), number > 0 else { throw Self.wrong(setting, hint: "give a number from 1") }
         return number
     }
 
-    /// - Throws: `.usage` for a mode that there is not.
+    /// - Throws: `.usage` for an unknown mode.
     func retryMode() throws -> RetryMode {
         guard let setting = setting("AWS_RETRY_MODE", "retry_mode") else { return .standard }
         switch setting.value.lowercased() {
@@ -112,10 +112,10 @@ public struct AWSSettings: Sendable {
         }
     }
 
-    /// The network, through the proxies that the environment names.
-    /// - Throws: `.usage` for a proxy that is no use.
+    /// Returns a network transport that uses the environment's proxies.
+    /// - Throws: `.usage` if a proxy setting is invalid.
     func transport() throws -> HTTPTransport { HTTPTransport(authorities: authorities, proxies: try ProxySettings(environment)) }
 
-    /// A file of certificate authorities to trust in place of the system's.
+    /// Path of a CA bundle to trust instead of the system's.
     private var authorities: String? { variable("AWS_CA_BUNDLE") ?? profile["ca_bundle"].flatMap { $0.isEmpty ? nil : $0 } }
 }

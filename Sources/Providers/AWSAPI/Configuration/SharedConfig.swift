@@ -3,17 +3,17 @@ import Foundation
 
 /// The sections of AWS' shared files, `~/.aws/config` and `~/.aws/credentials`.
 struct SharedConfig: Sendable, Equatable {
-    /// Settings by profile. What the credentials file says counts more.
+    /// Settings by profile. The credentials file takes precedence.
     private(set) var profiles: [String: [String: String]] = [:]
     /// Settings by `sso-session`.
     private(set) var sessions: [String: [String: String]] = [:]
-    /// By `services` section, then by service, as `elastic_load_balancing_v2`.
+    /// Endpoint URLs by `services` section, then by service key such as `elastic_load_balancing_v2`.
     private(set) var endpoints: [String: [String: String]] = [:]
-    /// `~`, for paths that begin with it and for caches.
+    /// The home folder, used to expand `~` and to locate caches.
     private(set) var home = ""
 
-    /// Reads both files; one that is missing is empty.
-    /// - Throws: `.failed` for a file that is there and cannot be read.
+    /// Reads both files, treating a missing one as empty.
+    /// - Throws: `.failed` if a file exists but can't be read.
     static func load(_ environment: [String: String]) throws -> SharedConfig {
         let home = environment["HOME"].flatMap { $0.isEmpty ? nil : $0 } ?? NSHomeDirectory()
         func path(_ variable: String, _ name: String) -> String {
@@ -36,17 +36,17 @@ struct SharedConfig: Sendable, Equatable {
         }
     }
 
-    /// What a section holds.
+    /// The kind and name of a section.
     private enum Section {
         case profile(String)
         case session(String)
         case services(String)
     }
 
-    /// In the config file a profile's section is called `profile NAME`, but for `default`. NAME may be quoted as in a shell.
+    /// Parses one file. In the config file, profiles other than `default` are titled `profile NAME`, and NAME may be shell-quoted.
     mutating func read(_ text: String, isConfig: Bool) {
         var section: Section?
-        // The service that indented lines are of.
+        // The service that the following indented lines belong to.
         var service: String?
         for line in text.split(whereSeparator: \.isNewline) {
             guard let first = line.first(where: { !$0.isWhitespace }), first != "#", first != ";" else { continue }
@@ -58,7 +58,7 @@ struct SharedConfig: Sendable, Equatable {
             guard let section, let equals = line.firstIndex(of: "=") else { continue }
             let name = line[..<equals].trimmingCharacters(in: .whitespaces).lowercased()
             let value = Self.value(line[line.index(after: equals)...])
-            // Indented lines belong to a setting that has settings of its own; only those of services are needed.
+            // Indented lines are nested settings. Only those in `services` sections are needed.
             let isIndented = line.first?.isWhitespace == true
             switch section {
             case .profile(let profile):
@@ -78,7 +78,7 @@ struct SharedConfig: Sendable, Equatable {
     private static func section(_ line: Substring, isConfig: Bool) -> Section? {
         guard let start = line.firstIndex(of: "["), let end = line.firstIndex(of: "]") else { return nil }
         let title = line[line.index(after: start)..<end].trimmingCharacters(in: .whitespaces)
-        // In the credentials file all of it is the name, blanks and quotes included.
+        // In the credentials file the whole title is the name, including spaces and quotes.
         guard isConfig else { return title.isEmpty ? nil : .profile(title) }
         if title == "default" { return .profile(title) }
         guard let words = CommandWords.words(title), words.count == 2 else { return nil }
@@ -90,7 +90,7 @@ struct SharedConfig: Sendable, Equatable {
         }
     }
 
-    /// A comment begins at a `#` or `;` that white space stands before.
+    /// Strips a trailing comment, which starts at a `#` or `;` that follows whitespace.
     private static func value(_ text: Substring) -> String {
         var value = text
         for mark in [" #", " ;", "\t#", "\t;"] {

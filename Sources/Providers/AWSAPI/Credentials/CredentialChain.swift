@@ -1,15 +1,15 @@
 import ClusterModel
 import Foundation
 
-/// Looks for credentials where AWS' own tools do, in their order, and keeps what it found until shortly before its end.
+/// Searches for credentials in the same order as AWS's own tools, and caches them until shortly before they expire.
 public actor CredentialChain {
     private let sources: [any CredentialSource]
     private let context: RunContext
     private var known: AWSCredentials?
-    /// One search serves all that wait for it.
+    /// The lookup in progress, shared by concurrent callers.
     private var search: Task<AWSCredentials, any Error>?
 
-    /// How long before their end credentials are replaced.
+    /// How long before expiry credentials are refreshed.
     static let margin = Duration.seconds(300)
 
     init(_ sources: [any CredentialSource], context: RunContext) {
@@ -17,7 +17,7 @@ public actor CredentialChain {
         self.context = context
     }
 
-    /// Environment, a profile's role, web identity, profile, container, machine.
+    /// Creates the default chain: environment, profile role, web identity, profile, container, instance.
     init(_ settings: AWSSettings, transport: any AWSTransport, context: RunContext) {
         let tokens = SecurityTokens(settings: settings, transport: transport, context: context)
         self.init(
@@ -31,7 +31,7 @@ public actor CredentialChain {
             ], context: context)
     }
 
-    /// - Throws: `.unreachable` when there are none, saying where they can be put.
+    /// - Throws: `.unreachable` if no credentials are found, with a hint on how to provide them.
     func credentials() async throws -> AWSCredentials {
         if let known, !isEnding(known) { return known }
         let search = self.search ?? Task { try await self.find() }
@@ -42,13 +42,13 @@ public actor CredentialChain {
             known = found
             return found
         } catch {
-            // What ends soon has not ended yet.
+            // Keep using the cached credentials until they actually expire.
             if let known, known.expiration.map({ $0 > context.now() }) ?? true { return known }
             throw error
         }
     }
 
-    /// They were refused: looks again the next time.
+    /// Drops credentials that were rejected, so that the next call searches again.
     func forget(_ credentials: AWSCredentials) {
         if known == credentials { known = nil }
     }

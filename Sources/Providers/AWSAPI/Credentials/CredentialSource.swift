@@ -2,12 +2,11 @@ import ClusterModel
 
 /// One place that credentials may come from.
 public protocol CredentialSource: Sendable {
-    /// Nil when there is nothing at this place, so that the next one is looked at. Throws when there is something that
-    /// cannot be used.
+    /// Returns nil if this source isn't configured, so that the next one is tried. Throws if it is configured but unusable.
     func credentials() async throws -> AWSCredentials?
 }
 
-/// `AWS_ACCESS_KEY_ID` and its companions.
+/// Credentials from `AWS_ACCESS_KEY_ID` and the related environment variables.
 struct EnvironmentCredentials: CredentialSource {
     let settings: AWSSettings
 

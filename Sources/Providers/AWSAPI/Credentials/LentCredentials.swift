@@ -1,7 +1,7 @@
 import ClusterModel
 import Foundation
 
-/// Credentials for a while, as metadata services and programs answer them.
+/// Temporary credentials, in the JSON format of metadata services and credential processes.
 struct LentCredentials: Decodable {
     private var accessKeyID: String
     private var secretAccessKey: String
@@ -26,7 +26,7 @@ struct LentCredentials: Decodable {
 
     static func read(_ bytes: [UInt8], from place: String, hint: String? = "is a role attached?") throws -> AWSCredentials {
         guard let lent = try? JSONDecoder().decode(Self.self, from: Data(bytes)) else {
-            throw CredentialChain.error("\(place) answered something that holds no credentials", hint: hint)
+            throw CredentialChain.error("\(place) returned no credentials", hint: hint)
         }
         return AWSCredentials(
             accessKeyID: lent.accessKeyID, secretAccessKey: Secret(lent.secretAccessKey), sessionToken: lent.token.map { Secret($0) },

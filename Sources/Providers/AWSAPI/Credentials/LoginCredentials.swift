@@ -2,13 +2,13 @@ import ClusterModel
 import Crypto
 import Foundation
 
-/// Credentials of a sign-on to AWS' console: `aws login` leaves some that last 15 minutes, and a key with which they are renewed.
+/// Credentials from a console sign-in. `aws login` caches 15-minute credentials and a key for renewing them.
 struct LoginCredentials: Sendable {
     let settings: AWSSettings
     let transport: any AWSTransport
     let context: RunContext
 
-    /// Nil when the profile has no `login_session`.
+    /// Returns nil if the profile has no `login_session`.
     func credentials(_ profile: [String: String], _ name: String) async throws -> AWSCredentials? {
         guard let session = profile["login_session"], !session.isEmpty else { return nil }
         let folder = settings.expanded(settings.variable("AWS_LOGIN_CACHE_DIRECTORY") ?? "~/.aws/login/cache")
@@ -34,7 +34,7 @@ struct LoginCredentials: Sendable {
             accessKeyID: id, secretAccessKey: Secret(secret), sessionToken: Secret(session), expiration: end.flatMap(AWSTime.read))
     }
 
-    /// - Parameter region: for files of older CLIs, which do not say where the sign-on was.
+    /// - Parameter region: the fallback for cache files from older CLIs, which don't record the sign-in region.
     private func renew(_ token: JSONValue, region: String?) async throws -> [String: JSONValue] {
         guard let region = token["signInRegion"]?.text ?? region else {
             throw SignOnProblem(cause: "no region is set in which it could be renewed", hint: "set $AWS_REGION, or region in the profile")
@@ -45,7 +45,7 @@ struct LoginCredentials: Sendable {
         let (answer, end) = try await renewal.ask(
             with: ["refreshToken", "clientId"], of: token, headers: [(name: "dpop", value: signed)], at: context.now())
         guard let fresh = answer["accessToken"], Self.keys(fresh) != nil else { throw TokenRenewal.noToken }
-        // The account's id is only in the file.
+        // Merge with the old token, because the account ID is only in the file.
         var access: [String: JSONValue] = token["accessToken"]?.members ?? [:]
         access.merge(fresh.members) { $1 }
         access["expiresAt"] = end
@@ -54,7 +54,7 @@ struct LoginCredentials: Sendable {
         return changes
     }
 
-    /// Shows that who asks has the key that the refresh token is bound to (RFC 9449).
+    /// Returns a DPoP proof (RFC 9449) that the caller holds the key that the refresh token is bound to.
     private func proof(for url: String, key pem: String) throws -> String {
         let body = pem.split(whereSeparator: \.isNewline).filter { !$0.hasPrefix("-----") }.joined()
         guard let der = Base64.decode(body), let key = try? P256.Signing.PrivateKey(derRepresentation: der) else {

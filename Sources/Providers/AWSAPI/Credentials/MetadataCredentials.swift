@@ -1,12 +1,12 @@
 import ClusterModel
 import Foundation
 
-/// The role of a container's task (ECS), or of a pod (EKS).
+/// Credentials of an ECS task role or an EKS pod.
 struct ContainerCredentials: CredentialSource {
     let settings: AWSSettings
     let transport: any AWSTransport
 
-    /// Over plain HTTP credentials are taken from these and from this host only.
+    /// The only hosts, besides 127.x.x.x, that may serve credentials over plain HTTP.
     private static let trusted = ["169.254.170.2", "169.254.170.23", "fd00:ec2::23", "localhost", "::1"]
 
     func credentials() async throws -> AWSCredentials? {
@@ -24,7 +24,7 @@ struct ContainerCredentials: CredentialSource {
         guard url.scheme == "https" || Self.trusted.contains(host) || host.hasPrefix("127.") else {
             throw CredentialChain.error(
                 "the container's credentials would come from \(host) over plain HTTP",
-                hint: "$AWS_CONTAINER_CREDENTIALS_FULL_URI must be https, or of this host")
+                hint: "$AWS_CONTAINER_CREDENTIALS_FULL_URI must use https or point to this host")
         }
         var headers: [(name: String, value: String)] = []
         if let token = try token() { headers.append(("authorization", token)) }
@@ -51,12 +51,12 @@ struct ContainerCredentials: CredentialSource {
     }
 }
 
-/// The role of the machine that this runs on, from EC2's metadata service, version 2.
+/// Credentials of this EC2 instance's role, from the metadata service (IMDSv2).
 struct InstanceCredentials: CredentialSource {
     let settings: AWSSettings
     let transport: any AWSTransport
 
-    /// Elsewhere nothing answers there, and nobody wants to wait for that.
+    /// A short timeout, because the metadata address never responds outside EC2.
     private static let patience = Duration.seconds(1)
     private static let path = "/latest/meta-data/iam/security-credentials/"
 

@@ -3,9 +3,9 @@ import Foundation
 import Subprocess
 import SystemPackage
 
-/// A program that prints credentials, as a password manager's helper.
+/// Credentials printed by an external program, such as a password manager's helper.
 enum ProcessCredentials {
-    /// It may ask a person to touch a key.
+    /// A long timeout, because the program may wait for the user to touch a security key.
     private static let patience = Duration.seconds(120)
 
     private struct Answer: Decodable {
@@ -28,7 +28,7 @@ enum ProcessCredentials {
             Array(output.utf8), from: place, hint: "the command has to print JSON with Version, AccessKeyId and SecretAccessKey")
     }
 
-    /// What it prints. What it says otherwise may hold anything, so of that only its last line is told.
+    /// Returns the program's stdout. Its stderr could contain anything, so errors quote only the last line.
     private static func output(_ program: String, _ arguments: [String], _ place: String) async throws -> String {
         let executable: Executable = program.contains("/") ? .path(FilePath(program)) : .name(program)
         do {
@@ -44,22 +44,21 @@ enum ProcessCredentials {
                 }
                 group.addTask {
                     try await Task.sleep(for: patience)
-                    throw CredentialChain.error("\(place) did not end within \(patience)", hint: "does it wait for somebody?")
+                    throw CredentialChain.error("\(place) did not finish within \(patience)", hint: "is it waiting for input?")
                 }
                 defer { group.cancelAll() }
                 guard let output = try await group.next() else { throw CancellationError() }
                 return output
             }
         } catch let error as SubprocessError {
-            throw CredentialChain.error("\(place) cannot be started: \(error)", hint: "is \(program) there?")
+            throw CredentialChain.error("\(place) cannot be started: \(error)", hint: "is \(program) installed?")
         }
     }
 }
 
-/// A command as people write it, without a shell's other meanings.
+/// Splits a command line into words, with shell quoting but no other shell syntax.
 enum CommandWords {
-    /// Words between white space; quotes keep them together, a backslash takes its meaning from what follows. Nil when a quote
-    /// is not closed.
+    /// Splits `line` at whitespace, honoring quotes and backslash escapes. Returns nil if a quote or escape is unterminated.
     static func words(_ line: String) -> [String]? {
         var words: [String] = []
         var word: String?

@@ -1,12 +1,12 @@
 import ClusterModel
 import Foundation
 
-/// What a profile in the shared files leads to: a role, a web identity, a single sign-on, keys, a console login, or a program.
+/// Credentials from a profile in the shared files: a role, web identity, single sign-on, keys, console login or program.
 struct ProfileCredentials: CredentialSource {
     let settings: AWSSettings
     let transport: any AWSTransport
     let tokens: SecurityTokens
-    /// Looks only whether the profile takes on a role: that counts more than a web identity in the environment, and keys less.
+    /// If true, only a profile that assumes a role is used. A role takes precedence over a web identity in the environment; keys don't.
     var rolesOnly = false
 
     func credentials() async throws -> AWSCredentials? {
@@ -14,11 +14,11 @@ struct ProfileCredentials: CredentialSource {
         if let found = try await credentials(of: settings.profileName, behind: []) { return found }
         guard settings.isProfileNamed else { return nil }
         throw CredentialChain.error(
-            "profile \(settings.profileName) has no aws_access_key_id, and nothing else that credentials come from",
+            "profile \(settings.profileName) has no aws_access_key_id, and no other source of credentials",
             hint: "add it to ~/.aws/credentials, or unset $AWS_PROFILE")
     }
 
-    /// - Parameter path: the profiles that led here.
+    /// - Parameter path: the chain of profiles that led to this one.
     private func credentials(of name: String, behind path: [String]) async throws -> AWSCredentials? {
         guard let profile = settings.shared.profiles[name] else {
             guard let last = path.last else { return nil }
@@ -53,10 +53,10 @@ struct ProfileCredentials: CredentialSource {
         switch (profile["source_profile"] ?? "", profile["credential_source"] ?? "") {
         case ("", ""):
             throw CredentialChain.error(
-                "profile \(name) has a role_arn, and neither source_profile nor credential_source says whose credentials may take it on",
+                "profile \(name) has a role_arn, but no source_profile or credential_source to assume the role with",
                 hint: "add one of them")
         case (let next, "") where next == name:
-            // Its own keys are what it begins with.
+            // The profile assumes the role with its own keys.
             guard let keys = try Self.keys(profile, name) else {
                 throw CredentialChain.error(
                     "profile \(name) is its own source_profile and has no aws_access_key_id", hint: "add it, or name another profile")
@@ -69,7 +69,7 @@ struct ProfileCredentials: CredentialSource {
         case (let next, ""):
             guard let found = try await credentials(of: next, behind: path) else {
                 throw CredentialChain.error(
-                    "profile \(next), the source_profile of \(name), has nothing that credentials come from",
+                    "profile \(next), the source_profile of \(name), has no source of credentials",
                     hint: "add an aws_access_key_id")
             }
             source = found

@@ -1,15 +1,15 @@
 import ClusterModel
 import Foundation
 
-/// The role that a profile names.
+/// Reads the settings of the role that a profile assumes.
 enum ProfileRole {
-    /// - Throws: `.unreachable` for settings that contradict each other or ask for a person.
+    /// - Throws: `.unreachable` if the settings are invalid or need interactive input.
     static func read(_ profile: [String: String], name: String, settings: AWSSettings, context: RunContext) throws -> AssumedRole? {
         guard let arn = profile["role_arn"], !arn.isEmpty else { return nil }
         guard (profile["mfa_serial"] ?? "").isEmpty else {
             throw CredentialChain.error(
-                "profile \(name) has an mfa_serial, and Slipway asks nobody for a code while it works",
-                hint: "get credentials for a while first: "
+                "profile \(name) has an mfa_serial, but Slipway can't prompt for an MFA code",
+                hint: "get temporary credentials first: "
                     + "eval \"$(aws configure export-credentials --profile \(name.shellWord) --format env)\"")
         }
         var duration: Int?
@@ -24,7 +24,7 @@ enum ProfileRole {
             externalID: profile["external_id"].flatMap { $0.isEmpty ? nil : $0 }, duration: duration)
     }
 
-    /// What is in the account's logs for whoever has the credentials.
+    /// Returns the role session name, which identifies the caller in the account's logs.
     static func session(_ wanted: String?, _ context: RunContext) -> String {
         wanted.flatMap { $0.isEmpty ? nil : $0 } ?? "slipway-\(Int(context.now().timeIntervalSince1970))"
     }

@@ -2,29 +2,29 @@ import ClusterModel
 import Crypto
 import Foundation
 
-/// Credentials of a single sign-on: `aws sso login` leaves a token, and the portal gives a role's credentials for it.
+/// Single sign-on credentials. `aws sso login` caches a token, which the portal exchanges for a role's credentials.
 struct SSOCredentials: Sendable {
     let settings: AWSSettings
     let transport: any AWSTransport
     let context: RunContext
 
     private static let timeout = Duration.seconds(20)
-    /// Seconds before its end from which a token is renewed, as by AWS' own tools.
+    /// Seconds before expiry at which a token is renewed, matching AWS's own tools.
     private static let margin: TimeInterval = 900
     private static let names = ["sso_session", "sso_start_url", "sso_region", "sso_account_id", "sso_role_name"]
 
-    /// What a profile says of it.
+    /// A profile's single sign-on settings.
     private struct Place: Sendable {
         var account: String
         var role: String
         var region: String
-        /// Of this the cached token's file is named.
+        /// The string whose digest names the token's cache file.
         var key: String
         /// Only the token of an `sso_session` can be renewed.
         var isSession: Bool
     }
 
-    /// The portal's answer.
+    /// The portal's response.
     private struct Answer: Decodable {
         struct Credentials: Decodable {
             var accessKeyId: String
@@ -36,14 +36,14 @@ struct SSOCredentials: Sendable {
         var roleCredentials: Credentials
     }
 
-    /// Nil when the profile is of no single sign-on.
+    /// Returns nil if the profile doesn't use single sign-on.
     func credentials(_ profile: [String: String], _ name: String) async throws -> AWSCredentials? {
         guard let place = try place(profile, name) else { return nil }
         let token = try await token(place, name)
         let answer = try await ask(place, token)
         switch answer.status {
         case 200: break
-        case 401: throw Self.error(name, SignOnProblem(cause: "the portal does not take its token any more"))
+        case 401: throw Self.error(name, SignOnProblem(cause: "the portal no longer accepts its token"))
         case 403, 404:
             throw CredentialChain.error(
                 "the single sign-on of profile \(name) gives no role \(place.role) in account \(place.account)",
@@ -51,7 +51,7 @@ struct SSOCredentials: Sendable {
         default: throw CredentialChain.error("the single sign-on's portal: status \(answer.status)", hint: nil)
         }
         guard let found = try? JSONDecoder().decode(Answer.self, from: Data(answer.body)).roleCredentials else {
-            throw CredentialChain.error("the single sign-on's portal answered something that holds no credentials", hint: nil)
+            throw CredentialChain.error("the single sign-on's portal returned no credentials", hint: nil)
         }
         return AWSCredentials(
             accessKeyID: found.accessKeyId, secretAccessKey: Secret(found.secretAccessKey), sessionToken: Secret(found.sessionToken),
@@ -89,7 +89,7 @@ struct SSOCredentials: Sendable {
             end: { Self.time($0["expiresAt"]) }, renew: { try await self.renew($0, place) })
         do {
             let found = try await cache.token()
-            guard let text = found["accessToken"]?.text else { throw SignOnProblem(cause: "nobody has signed on") }
+            guard let text = found["accessToken"]?.text else { throw SignOnProblem(cause: "you are not signed in") }
             return Secret(text)
         } catch let problem as SignOnProblem {
             throw Self.error(name, problem)
@@ -98,12 +98,12 @@ struct SSOCredentials: Sendable {
 
     private static func time(_ value: JSONValue?) -> Date? {
         guard let text = value?.text else { return nil }
-        // Old ones end in UTC instead of Z.
+        // Older cache files end timestamps with UTC instead of Z.
         return AWSTime.read(text.replacing("UTC", with: "Z"))
     }
 
     private func renew(_ token: JSONValue, _ place: Place) async throws -> [String: JSONValue] {
-        guard place.isSession else { throw SignOnProblem(cause: "only that of a profile with an sso_session is renewed") }
+        guard place.isSession else { throw SignOnProblem(cause: "only profiles with an sso_session can be renewed") }
         guard let registered = Self.time(token["registrationExpiresAt"]), registered > context.now() else {
             throw SignOnProblem(cause: "it has no valid registration to be renewed with")
         }
@@ -126,11 +126,11 @@ struct SSOCredentials: Sendable {
         do {
             return try await transport.send(message, within: Self.timeout)
         } catch let failure as TransportFailure {
-            throw CredentialChain.error("the single sign-on's portal at \(base): \(failure)", hint: "is the network there?")
+            throw CredentialChain.error("the single sign-on's portal at \(base): \(failure)", hint: "check the network connection")
         }
     }
 
     private static func error(_ name: String, _ problem: SignOnProblem) -> SlipwayError {
-        problem.error("profile \(name) is of a single sign-on", command: "aws sso login --profile \(name.shellWord)")
+        problem.error("profile \(name) uses single sign-on", command: "aws sso login --profile \(name.shellWord)")
     }
 }

@@ -1,7 +1,7 @@
 import ClusterModel
 import Foundation
 
-/// The two calls of AWS' security token service that credentials come from.
+/// A client for the two STS calls that return credentials.
 struct SecurityTokens: Sendable {
     let settings: AWSSettings
     let transport: any AWSTransport
@@ -11,18 +11,18 @@ struct SecurityTokens: Sendable {
         name: "STS", id: "STS", endpointPrefix: "sts", signingName: "sts", version: "2011-06-15", wire: .query, isGlobal: false)
     private static let timeout = Duration.seconds(20)
 
-    /// The role's credentials, lent to who has `credentials`.
+    /// Assumes `role` using `credentials`.
     func assume(_ role: AssumedRole, by credentials: AWSCredentials) async throws -> AWSCredentials {
         try await ask(AssumeRole(role: role), as: credentials, role)
     }
 
-    /// The role's credentials, lent to who has the token.
+    /// Assumes `role` using a web identity token.
     func assume(_ role: AssumedRole, token: Secret) async throws -> AWSCredentials {
         try await ask(AssumeRoleWithWebIdentity(role: role, token: token), as: nil, role)
     }
 
-    /// Where the work is done; if that is not known, at home in the role's partition.
-    /// - Throws: `.unreachable` for a role of another partition: each knows only its own keys and roles.
+    /// Returns the region for STS calls: the configured one, or else the home region of the role's partition.
+    /// - Throws: `.unreachable` if the role is in another partition, since keys and roles aren't valid across partitions.
     private func region(for role: AssumedRole) throws -> String {
         let partition = role.arn.split(separator: ":").dropFirst().first.flatMap { AWSPartition(rawValue: String($0)) }
         guard let region = settings.region else { return (partition ?? .standard).home(of: Self.service) }
@@ -49,7 +49,7 @@ struct SecurityTokens: Sendable {
                 try Self.service.request(operation, token: "", timeout: Self.timeout), willTry: {},
                 reading: { Operation.decode(try Self.service.node(of: $0, operation: Operation.name)) })
             guard let credentials = lent.credentials else {
-                throw CredentialChain.error("\(client.server) answered no credentials for \(role.arn)", hint: nil)
+                throw CredentialChain.error("\(client.server) returned no credentials for \(role.arn)", hint: nil)
             }
             return credentials
         } catch var error as AWSError {
@@ -61,12 +61,12 @@ struct SecurityTokens: Sendable {
             }
             var failure = error.error(doing: "looking for AWS credentials")
             failure.code = .unreachable
-            failure.cause = "role \(role.arn) is not to be had: \(failure.cause)"
+            failure.cause = "role \(role.arn) cannot be assumed: \(failure.cause)"
             throw failure
         } catch let failure as TransportFailure {
             throw SlipwayError(
                 .unreachable, doing: "looking for AWS credentials", cause: "\(client.server): \(failure)",
-                hint: "is the endpoint right, and the network there?", retry: .transient)
+                hint: "check the endpoint and the network connection", retry: .transient)
         }
     }
 
@@ -123,12 +123,12 @@ struct SecurityTokens: Sendable {
     }
 }
 
-/// A role, and how it is to be taken on.
+/// A role to assume, with its session settings.
 struct AssumedRole: Sendable, Equatable {
     var arn: String
     var session: String
     var externalID: String?
-    /// Seconds.
+    /// Session duration in seconds.
     var duration: Int?
 
     func encode(into fields: inout AWSFields) {
@@ -138,7 +138,7 @@ struct AssumedRole: Sendable, Equatable {
     }
 }
 
-/// Credentials that are known.
+/// A source that always returns the same credentials.
 struct FixedCredentials: CredentialSource {
     let value: AWSCredentials
     func credentials() -> AWSCredentials? { value }

@@ -2,16 +2,16 @@ import ClusterModel
 import Foundation
 import HostFiles
 
-/// Why a sign-on cannot be used.
+/// The reason that a cached sign-in can't be used.
 struct SignOnProblem: Error {
     var cause: String
-    /// Nil when signing on again helps.
+    /// A hint for the user, or nil if signing in again is the fix.
     var hint: String?
     var retry = SlipwayError.Retry.permanent
 
     /// - Parameters:
-    ///   - subject: what the cause is added to.
-    ///   - command: signs on again.
+    ///   - subject: the start of the message, which the cause is appended to.
+    ///   - command: the command that signs in again.
     func error(_ subject: String, command: String) -> SlipwayError {
         var error = CredentialChain.error("\(subject), and \(cause)", hint: hint ?? command)
         error.retry = retry
@@ -19,17 +19,17 @@ struct SignOnProblem: Error {
     }
 }
 
-/// A file in which the AWS CLI keeps a sign-on. The CLI and the SDKs share it, so whoever renews the token writes it back.
+/// A token cache file of the AWS CLI. The CLI and the SDKs share it, so a renewed token must be written back.
 struct TokenCache: Sendable {
     let path: String
-    /// So many seconds before its end a token is renewed.
+    /// Seconds before expiry at which the token is renewed.
     let margin: TimeInterval
     let context: RunContext
     let end: @Sendable (JSONValue) -> Date?
-    /// Gives the members that change, or throws `SignOnProblem`.
+    /// Renews the token and returns the changed JSON members, or throws `SignOnProblem`.
     let renew: @Sendable (JSONValue) async throws -> [String: JSONValue]
 
-    /// The store, KMS and the cloud each look for credentials, and a refresh token may be good for one use only.
+    /// Deduplicates lookups. The store, KMS and the cloud each load credentials, and a refresh token may be single-use.
     private actor Lookups {
         static let shared = Lookups()
         private var running: [String: Task<JSONValue, any Error>] = [:]
@@ -43,19 +43,19 @@ struct TokenCache: Sendable {
         }
     }
 
-    /// What the file holds, renewed if it ends soon.
-    /// - Throws: `SignOnProblem` when there is no token, or it has ended and cannot be renewed.
+    /// Returns the cached token, renewing it if it expires soon.
+    /// - Throws: `SignOnProblem` if there is no token, or it has expired and can't be renewed.
     func token() async throws -> JSONValue { try await Lookups.shared.token(of: self) }
 
     private func look() async throws -> JSONValue {
-        guard let found = read() else { throw SignOnProblem(cause: "nobody has signed on") }
+        guard let found = read() else { throw SignOnProblem(cause: "you are not signed in") }
         guard found.end.timeIntervalSince(context.now()) < margin else { return found.token }
         do {
             return try await renewed(found.token)
         } catch var problem as SignOnProblem {
-            // What ends soon has not ended yet, and another program may have renewed it meanwhile.
+            // The token may still be valid, or another program may have renewed it in the meantime.
             if let latest = read(), latest.end > context.now() { return latest.token }
-            problem.cause = "the sign-on ended at \(AWSTime.text(found.end)): \(problem.cause)"
+            problem.cause = "the sign-on expired at \(AWSTime.text(found.end)): \(problem.cause)"
             throw problem
         }
     }
@@ -69,7 +69,7 @@ struct TokenCache: Sendable {
 
     private func renewed(_ old: JSONValue) async throws -> JSONValue {
         let folder = URL(fileURLWithPath: path).deletingLastPathComponent().path
-        // Else the refresh token would be spent, and its successor lost.
+        // Check first. Otherwise the refresh token would be used up and its replacement lost.
         guard FileManager.default.isWritableFile(atPath: folder) else {
             throw SignOnProblem(cause: "it is not renewed, because \(folder) cannot be written")
         }
@@ -80,7 +80,7 @@ struct TokenCache: Sendable {
             let files = FileSystem()
             let before = files.status(path)
             try files.replace(path, bytes)
-            // Under sudo it must stay the user's. Others than root may not give it away, and need not.
+            // Under sudo the file must keep its owner. Other users can't change the owner and don't need to.
             if let before { try? files.setOwner(path, before.owner, group: before.group) }
         }
         return token

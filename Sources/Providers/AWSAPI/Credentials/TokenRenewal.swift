@@ -1,7 +1,7 @@
 import ClusterModel
 import Foundation
 
-/// OAuth's exchange of a refresh token for a new token. It is not signed.
+/// The OAuth request that exchanges a refresh token for a new token. The request is unsigned.
 struct TokenRenewal {
     let url: String
     let transport: any AWSTransport
@@ -14,7 +14,7 @@ struct TokenRenewal {
         self.transport = transport
     }
 
-    /// The answer, and when what it gives ends.
+    /// Sends the request and returns the response and the new token's expiry time.
     /// - Parameter names: the members of `token` that are sent.
     /// - Throws: `SignOnProblem`.
     func ask(
@@ -31,7 +31,7 @@ struct TokenRenewal {
         do {
             answer = try await transport.send(message, within: Self.timeout)
         } catch let failure as TransportFailure {
-            throw SignOnProblem(cause: "renewing it at \(url): \(failure)", hint: "is the network there?", retry: .transient)
+            throw SignOnProblem(cause: "renewing it at \(url): \(failure)", hint: "check the network connection", retry: .transient)
         }
         let body = try? JSONDecoder().decode(JSONValue.self, from: Data(answer.body))
         guard answer.status == 200 else { throw problem(answer, code: body?["error"]?.text) }
@@ -39,9 +39,9 @@ struct TokenRenewal {
         return (body, JSONValue.string(AWSTime.text(now.addingTimeInterval(Double(seconds)))))
     }
 
-    static var noToken: SignOnProblem { SignOnProblem(cause: "the answer to its renewal holds no token") }
+    static var noToken: SignOnProblem { SignOnProblem(cause: "the renewal response contains no token") }
 
-    /// Of the answer only its code is told: the rest may repeat what was sent.
+    /// Reports only the error code, because the rest of the response may echo the request.
     private func problem(_ answer: HTTPAnswer, code: String?) -> SignOnProblem {
         let error = AWSError(answer)
         let cause = "its renewal was refused (\(code ?? error.code), status \(answer.status))"
@@ -49,6 +49,6 @@ struct TokenRenewal {
             return SignOnProblem(cause: cause, hint: "run the same command again", retry: .transient)
         }
         guard code == "INSUFFICIENT_PERMISSIONS" else { return SignOnProblem(cause: cause) }
-        return SignOnProblem(cause: cause, hint: "whoever signed on needs the permission signin:CreateOAuth2Token")
+        return SignOnProblem(cause: cause, hint: "the signed-in user needs the permission signin:CreateOAuth2Token")
     }
 }

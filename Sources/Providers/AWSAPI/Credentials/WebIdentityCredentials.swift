@@ -1,7 +1,7 @@
 import ClusterModel
 import Foundation
 
-/// A token of another identity provider, as Kubernetes gives it to pods, exchanged for a role's credentials.
+/// Role credentials obtained with a token from another identity provider, such as a Kubernetes pod's token.
 struct WebIdentityCredentials: CredentialSource {
     let settings: AWSSettings
     let tokens: SecurityTokens
@@ -16,7 +16,7 @@ struct WebIdentityCredentials: CredentialSource {
             tokens: tokens)
     }
 
-    /// Read again each time: whoever gives the token replaces it.
+    /// Exchanges the token in `file` for the role's credentials. The file is read every time, because its issuer rotates it.
     static func exchange(_ file: String, for role: AssumedRole, tokens: SecurityTokens) async throws -> AWSCredentials {
         guard let text = try? String(contentsOfFile: file, encoding: .utf8) else {
             throw CredentialChain.error("the web identity token in \(file) cannot be read", hint: "is the file there, and readable?")

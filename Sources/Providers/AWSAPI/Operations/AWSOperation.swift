@@ -1,21 +1,21 @@
-/// One call of a service, with what it is asked.
+/// An API operation with its request parameters.
 public protocol AWSOperation: Sendable {
     associatedtype Output: Sendable
     static var service: AWSService { get }
-    /// AWS' own name for it, as `RunInstances`.
+    /// The operation's name in AWS, such as `RunInstances`.
     static var name: String { get }
-    /// It changes nothing, however often it is sent.
+    /// True if the operation has no side effects.
     static var isReadOnly: Bool { get }
-    /// Where it goes. All but REST services have one address for everything.
+    /// The HTTP method, path and query. Only REST services vary them by operation.
     var target: AWSTarget { get }
-    /// Everything that is not in the address.
+    /// Encodes the parameters that aren't part of the URL.
     func encode(into fields: inout AWSFields)
     static func decode(_ node: AWSNode) -> Output
 }
 
 extension AWSOperation {
     public var target: AWSTarget { AWSTarget("POST", path: "/", query: []) }
-    /// `EC2.RunInstances`
+    /// The service and operation name, such as `EC2.RunInstances`.
     public static var fullName: String { "\(service.name).\(name)" }
 }
 
@@ -27,24 +27,24 @@ extension AWSOperation where Output == AWSNoOutput {
     public static func decode(_ node: AWSNode) -> AWSNoOutput { AWSNoOutput() }
 }
 
-/// A call whose answer may come in pages.
+/// An operation with a paginated response.
 public protocol AWSPagedOperation: AWSOperation, Equatable {
-    /// What asks for the page behind this one; nil behind the last.
+    /// Returns the request for the next page, or nil after the last page.
     func next(after output: Output) -> Self?
 }
 
-/// The answer of an operation that says nothing but that it is done.
+/// The response of an operation that returns no data.
 public struct AWSNoOutput: Sendable, Equatable {
     public init() {}
 }
 
-/// Where a request goes.
+/// The HTTP method, path and query of a request.
 public struct AWSTarget: Sendable {
     public var method: String
-    /// Absolute and not encoded.
+    /// The absolute path, not percent-encoded.
     public var path: String
     public var query: [(name: String, value: String)]
-    /// The outermost element of an XML body, with its name space.
+    /// The root element of an XML body and its namespace.
     public var root: (name: String, namespace: String)?
 
     public init(
@@ -56,7 +56,7 @@ public struct AWSTarget: Sendable {
         self.root = root.map { ($0, namespace) }
     }
 
-    /// Services answer ids as `/hostedzone/ID`, and want `ID`.
+    /// Returns the last path segment of an ID. Services return `/hostedzone/ID` but expect `ID` in requests.
     public static func lastSegment(_ id: String?) -> String {
         guard let id else { return "" }
         return String(id[(id.lastIndex(of: "/").map(id.index(after:)) ?? id.startIndex)...])

@@ -1,28 +1,28 @@
-/// A service of AWS: what it is called where, and how it is spoken to.
+/// An AWS service's names and wire protocol.
 public struct AWSService: Sendable, Equatable {
-    /// How requests and answers look.
+    /// The format of requests and responses.
     public enum Wire: Sendable, Equatable {
-        /// A form, with lists whose elements have no name; answers XML.
+        /// Form-encoded requests with unnamed list items, and XML responses.
         case ec2
-        /// A form, with lists whose elements have one; answers XML.
+        /// Form-encoded requests with named list items, and XML responses.
         case query
-        /// Paths and XML both ways.
+        /// REST paths, with XML requests and responses.
         case restXML
-        /// JSON 1.1 both ways; the operation is in a header, behind `prefix`.
+        /// JSON 1.1 requests and responses. A header carries `prefix` followed by the operation name.
         case json(prefix: String)
     }
 
-    /// Short, as `ELBv2`.
+    /// The short name, such as `ELBv2`.
     public var name: String
-    /// AWS' own, as `Elastic Load Balancing v2`; of it the names of settings are made.
+    /// AWS's service ID, such as `Elastic Load Balancing v2`. Setting names are derived from it.
     public var id: String
-    /// Begins the standard host's name.
+    /// The first label of the standard host name.
     public var endpointPrefix: String
     public var signingName: String
-    /// Of the API, a date.
+    /// The API version, which is a date.
     public var version: String
     public var wire: Wire
-    /// One for all regions of a partition.
+    /// True if one endpoint serves all regions of a partition.
     public var isGlobal: Bool
 
     public init(

@@ -1,6 +1,6 @@
 import Foundation
 
-/// `Sun, 06 Nov 1994 08:49:37 GMT`, as headers have it.
+/// Parses HTTP header dates such as `Sun, 06 Nov 1994 08:49:37 GMT`.
 enum HTTPDate {
     private static let months = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"]
 

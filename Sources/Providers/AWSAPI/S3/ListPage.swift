@@ -3,10 +3,10 @@ import ClusterModel
 /// One page of ListObjectsV2.
 struct ListPage: Sendable, Equatable {
     var listing: S3Listing
-    /// Where the next page begins.
+    /// The continuation token for the next page.
     var next: String?
 
-    /// - Throws: `.failed` for an answer that is no listing.
+    /// - Throws: `.failed` if the response is not a listing.
     init(_ bytes: [UInt8]) throws {
         func problem(_ cause: String) -> SlipwayError {
             SlipwayError(.failed, doing: "reading a listing", cause: cause, hint: "does the endpoint speak S3?")
@@ -15,9 +15,9 @@ struct ListPage: Sendable, Equatable {
         do {
             root = try XMLReader.read(bytes)
         } catch let error as XMLReader.Problem {
-            throw problem("the answer is not XML as S3 has it: \(error.text)")
+            throw problem("the response is not valid XML: \(error.text)")
         }
-        guard root.name == "ListBucketResult" else { throw problem("the answer is a \(root.name)") }
+        guard root.name == "ListBucketResult" else { throw problem("the response is a \(root.name)") }
         listing = S3Listing(
             entries: root.all("Contents").map {
                 S3Entry(

@@ -1,16 +1,16 @@
 import ClusterModel
 import Foundation
 
-/// Where a bucket answers.
+/// A bucket's endpoint.
 struct S3Address: Sendable, Equatable {
     var endpoint: URL
     var region: String
-    /// `/BUCKET` where the host's name does not hold it.
+    /// `/BUCKET` for path-style addressing, or empty if the host name includes the bucket.
     var root: String
 
     init(bucket: String, settings: AWSSettings) throws {
         if let custom = try settings.endpoint(of: "s3") {
-            // Not every endpoint has a name for each bucket, and an address has none.
+            // Use path-style addressing: a custom endpoint may have no DNS name per bucket, and an IP address never does.
             endpoint = custom
             region = settings.region ?? "us-east-1"
             root = "/\(bucket)"

@@ -2,22 +2,22 @@ public import ClusterModel
 import Crypto
 import Foundation
 
-/// The few calls of S3 that are needed, on one bucket.
+/// A minimal S3 client for one bucket.
 public final class S3Bucket: Sendable {
     public let name: String
     private let client: AWSClient
-    /// `/BUCKET` where the bucket is not in the host's name.
+    /// `/BUCKET` for path-style addressing, or empty if the host name includes the bucket.
     private let root: String
-    /// For one try of one request.
+    /// Timeout for a single attempt of a request.
     private let timeout: Duration
 
-    /// For one try of one request, unless told otherwise.
+    /// Default timeout for a single attempt of a request.
     public static let timeout = Duration.seconds(20)
     private static let mostDeletes = 1000
-    /// What any line carries in the usual time.
+    /// The largest payload that any connection transfers within the normal timeout.
     private static let smallSize = 1 << 20
 
-    /// - Throws: `.usage` when the settings are no use, as without a region.
+    /// - Throws: `.usage` if the settings are invalid, for example if no region is set.
     public convenience init(
         _ name: String, settings: AWSSettings, context: RunContext = .live, timeout: Duration = S3Bucket.timeout
     ) throws {
@@ -38,10 +38,10 @@ public final class S3Bucket: Sendable {
             attempts: settings.attempts(), mode: settings.retryMode(), context: context)
     }
 
-    /// Where it is, for people.
+    /// The bucket's URL.
     public var address: String { client.server + root }
 
-    /// - Parameter size: of what is sent or answered: what is large gets the time that a slow line needs.
+    /// - Parameter size: the request or response size. Large transfers get extra time to allow for slow connections.
     private func request(_ method: String, _ key: String, size: Int = 0) -> AWSRequest {
         AWSRequest(
             method: method, path: "\(root)/\(key)", timeout: size > Self.smallSize ? timeout + SlowLine.time(for: size) : timeout)
@@ -54,14 +54,14 @@ public final class S3Bucket: Sendable {
             throw error.error(doing: doing)
         } catch let failure as TransportFailure {
             throw SlipwayError(
-                .unreachable, doing: doing, cause: "\(client.server): \(failure)", hint: "is the endpoint right, and the network there?",
+                .unreachable, doing: doing, cause: "\(client.server): \(failure)", hint: "check the endpoint and the network connection",
                 retry: .transient)
         }
     }
 
     // MARK: Objects
 
-    /// Nil when there is no such object.
+    /// Returns the object, or nil if it doesn't exist.
     public func get(_ key: String) async throws -> S3Object? {
         try await asking("reading \(key) from bucket \(name)") {
             do {
@@ -73,7 +73,7 @@ public final class S3Bucket: Sendable {
         }
     }
 
-    /// So many bytes of the object from `offset` on, or fewer where it ends. Nil when there is no such object.
+    /// Returns up to `count` bytes of the object starting at `offset`, or nil if the object doesn't exist.
     public func get(_ key: String, from offset: Int, count: Int) async throws -> [UInt8]? {
         var request = request("GET", key, size: count)
         request.headers.append(("range", "bytes=\(offset)-\(offset + count - 1)"))
@@ -90,7 +90,7 @@ public final class S3Bucket: Sendable {
         }
     }
 
-    /// The object without its bytes; nil when there is none, or no bucket.
+    /// Returns the object's metadata, or nil if the object or the bucket doesn't exist.
     public func head(_ key: String) async throws -> S3Object? {
         try await asking("asking for \(key) in bucket \(name)") {
             do {
@@ -107,15 +107,15 @@ public final class S3Bucket: Sendable {
             answered: answer.header("date").flatMap(HTTPDate.read))
     }
 
-    /// Puts a whole object in the place of what was there, if the condition is true then.
-    /// - Parameter caching: the `Cache-Control` that it is served with.
+    /// Creates or replaces an object, provided that `condition` holds at the time of the write.
+    /// - Parameter caching: the `Cache-Control` header to serve the object with.
     public func put(
         _ key: String, _ bytes: [UInt8], if condition: S3Condition = .none, type: String = "application/octet-stream",
         caching: String? = nil
     ) async throws -> S3Put {
         var request = request("PUT", key, size: bytes.count)
         request.body = bytes
-        // Buckets with object lock take nothing without a checksum.
+        // Buckets with Object Lock reject uploads without a checksum.
         request.headers += [("content-type", type), ("content-md5", Self.checksum(bytes))]
         if let caching { request.headers.append(("cache-control", caching)) }
         switch condition {
@@ -137,7 +137,7 @@ public final class S3Bucket: Sendable {
         error.status == 412 || error.isMissingObject
     }
 
-    /// No such object is not an error.
+    /// Deletes an object. A missing object is not an error.
     public func delete(_ key: String) async throws {
         try await asking("removing \(key) from bucket \(name)") {
             do {
@@ -146,7 +146,7 @@ public final class S3Bucket: Sendable {
         }
     }
 
-    /// Many at once. No such object is not an error.
+    /// Deletes objects in batches. Missing objects are not an error.
     public func delete(_ keys: [String]) async throws {
         for start in stride(from: 0, to: keys.count, by: Self.mostDeletes) {
             let some = keys[start..<min(keys.count, start + Self.mostDeletes)]
@@ -165,7 +165,7 @@ public final class S3Bucket: Sendable {
         }
     }
 
-    /// Of the kind that all services like S3 know.
+    /// Uses MD5, which every S3-compatible service supports.
     private static func checksum(_ bytes: [UInt8]) -> String { Data(Insecure.MD5.hash(data: bytes)).base64EncodedString() }
 
     private static func escaped(_ text: String) -> String {
@@ -174,10 +174,10 @@ public final class S3Bucket: Sendable {
 
     // MARK: Listing
 
-    /// All that begins with `prefix`, sorted by key, however many pages it takes.
+    /// Lists all objects whose keys start with `prefix`, sorted by key, across all pages.
     /// - Parameters:
-    ///   - delimiter: what goes on behind it is named once, among the prefixes.
-    ///   - pageSize: how many to ask for at once; the service decides when nil.
+    ///   - delimiter: keys that continue past it are grouped into common prefixes.
+    ///   - pageSize: the number of keys per request, or nil for the service's default.
     public func list(_ prefix: String, delimiter: String? = nil, pageSize: Int? = nil) async throws -> S3Listing {
         var listing = S3Listing()
         var token: String?

@@ -1,13 +1,13 @@
 public import Foundation
 
-/// An object, whole.
+/// An S3 object's contents and metadata.
 public struct S3Object: Sendable, Equatable {
     public var bytes: [UInt8]
-    /// Changes with every change of the object.
+    /// The entity tag, which changes whenever the object does.
     public var etag: String
-    /// When it was put, by the service's clock, in whole seconds.
+    /// The time of the last write by the service's clock, in whole seconds.
     public var modified: Date?
-    /// When the service answered, by the same clock.
+    /// The time of the response by the service's clock.
     public var answered: Date?
 
     public init(bytes: [UInt8], etag: String, modified: Date? = nil, answered: Date? = nil) {
@@ -19,27 +19,27 @@ public struct S3Object: Sendable, Equatable {
 }
 
 extension AWSError {
-    /// There is no such object; of a bucket that is missing it says so.
+    /// True if the object doesn't exist. A missing bucket is a different error.
     var isMissingObject: Bool { status == 404 && code != "NoSuchBucket" }
 }
 
-/// What must be true for a put to take effect.
+/// The precondition for a write.
 public enum S3Condition: Sendable, Equatable {
     case none
-    /// There is no such object.
+    /// The object must not exist.
     case absent
-    /// The object is the one with this tag.
+    /// The object must have this entity tag.
     case matches(etag: String)
 }
 
-/// What came of a put.
+/// The result of a write.
 public enum S3Put: Sendable, Equatable {
     case stored(etag: String)
-    /// The condition was not true. After an earlier try that was not answered, it may be this very put that made it so.
+    /// The precondition failed. If an earlier attempt got no response, that attempt itself may be the cause.
     case conditionFailed
 }
 
-/// What a listing says of an object.
+/// An object's entry in a listing.
 public struct S3Entry: Sendable, Equatable {
     public var key: String
     public var size: Int
@@ -52,10 +52,10 @@ public struct S3Entry: Sendable, Equatable {
     }
 }
 
-/// A listing, all pages of it.
+/// The combined pages of a listing.
 public struct S3Listing: Sendable, Equatable {
     public var entries: [S3Entry]
-    /// With a delimiter: what begins the keys that go on behind it.
+    /// The common prefixes of keys that continue past the delimiter, if one was given.
     public var prefixes: [String]
 
     public init(entries: [S3Entry] = [], prefixes: [String] = []) {

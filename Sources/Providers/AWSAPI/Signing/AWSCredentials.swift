@@ -2,13 +2,13 @@ public import ClusterModel
 
 public import struct Foundation.Date
 
-/// Who signs a request.
+/// The keys that sign a request.
 public struct AWSCredentials: Sendable, Equatable {
     public var accessKeyID: String
     public var secretAccessKey: Secret
-    /// Of credentials that were lent for a while.
+    /// The session token of temporary credentials.
     public var sessionToken: Secret?
-    /// When they end, if they do.
+    /// The expiry time, if any.
     public var expiration: Date?
 
     public init(accessKeyID: String, secretAccessKey: Secret, sessionToken: Secret? = nil, expiration: Date? = nil) {

@@ -1,10 +1,10 @@
 import Foundation
 
-/// What a signature covers, in the one form that both sides compute.
+/// The canonical form of a request, which both client and service compute for the signature.
 struct CanonicalRequest: Sendable, Equatable {
-    /// How a service reads its paths.
+    /// How a service canonicalizes paths.
     enum PathStyle: Sendable {
-        /// As it goes over the wire: S3, whose keys may hold `..` and `//`.
+        /// The path exactly as sent. Used by S3, whose keys may contain `..` and `//`.
         case exact
         /// Encoded once more, but not normalised.
         case encodedAgain
@@ -13,11 +13,11 @@ struct CanonicalRequest: Sendable, Equatable {
     }
 
     let text: String
-    /// Names of the headers that are covered, with semicolons between.
+    /// Semicolon-separated names of the signed headers.
     let signedHeaders: String
 
     /// - Parameters:
-    ///   - path: as it goes over the wire.
+    ///   - path: the percent-encoded path, as sent.
     ///   - query: not encoded yet.
     ///   - bodyDigest: SHA-256 in hexadecimal.
     init(
@@ -60,7 +60,7 @@ struct CanonicalRequest: Sendable, Equatable {
         return path.hasSuffix("/") && joined != "/" ? joined + "/" : joined
     }
 
-    /// Without white space at the ends, with one space for each run of it.
+    /// Trims whitespace and collapses each inner run to one space.
     private static func trimmed(_ value: String) -> String {
         value.split(whereSeparator: \.isWhitespace).joined(separator: " ")
     }

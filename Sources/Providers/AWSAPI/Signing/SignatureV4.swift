@@ -6,25 +6,25 @@ import Foundation
 struct SignatureV4: Sendable {
     var credentials: AWSCredentials
     var region: String
-    /// The service's name in signatures, as `s3`.
+    /// The service's signing name, such as `s3`.
     var service: String
     var pathStyle: CanonicalRequest.PathStyle
-    /// Sends the body's digest in a header, too, as S3 wants it.
+    /// Whether to also send the body's digest in a header, as S3 requires.
     var sendsDigest: Bool
-    /// A few services want the session's token beside the signature and not under it.
+    /// Whether the signature covers the session token. A few services require it to be added after signing.
     var signsToken = true
 
     private static let algorithm = "AWS4-HMAC-SHA256"
 
     struct Signed: Sendable {
-        /// To be sent besides those that were there.
+        /// Headers to add to the request.
         var headers: [(name: String, value: String)]
         var canonical: CanonicalRequest
         var textToSign: String
         var signature: String
     }
 
-    /// - Parameter path: as it goes over the wire.
+    /// - Parameter path: the percent-encoded path, as sent.
     func sign(
         method: String, path: String, query: [(name: String, value: String)], headers: [(name: String, value: String)], body: [UInt8],
         at time: Date
@@ -50,7 +50,7 @@ struct SignatureV4: Sendable {
         return Signed(headers: added, canonical: canonical, textToSign: text, signature: signature)
     }
 
-    /// The key of one day, region and service.
+    /// Derives the signing key for one day, region and service.
     private func key(day: String) -> SymmetricKey {
         var key = SymmetricKey(data: Array("AWS4".utf8) + credentials.secretAccessKey.reveal())
         for part in [day, region, service, "aws4_request"] {
@@ -59,7 +59,7 @@ struct SignatureV4: Sendable {
         return key
     }
 
-    /// `20150830T123600Z`
+    /// Formats a time like `20150830T123600Z`.
     static func stamp(_ time: Date) -> String {
         let style = Date.ISO8601FormatStyle(dateSeparator: .omitted, timeSeparator: .omitted)
         return time.formatted(style)

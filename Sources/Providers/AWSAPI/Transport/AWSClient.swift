@@ -5,35 +5,35 @@ import Synchronization
 /// One request to a service, before it is signed.
 struct AWSRequest: Sendable {
     var method: String
-    /// Absolute and not encoded.
+    /// The absolute path, not percent-encoded.
     var path: String
     var query: [(name: String, value: String)] = []
     var headers: [(name: String, value: String)] = []
     var body: [UInt8] = []
-    /// For one try.
+    /// Timeout for a single attempt.
     var timeout: Duration
 }
 
-/// Signs requests to one endpoint of one service, sends them, and tries again what may go better.
+/// Signs and sends requests to one endpoint of one service, and retries transient failures.
 final class AWSClient: Sendable {
     /// `https://HOST` or `https://HOST:PORT`, without a path.
     let server: String
     private let host: String
-    /// Comes before every path.
+    /// A prefix for every request path.
     private let basePath: String
     private let region: String
     private let service: String
     private let pathStyle: CanonicalRequest.PathStyle
     private let sendsDigest: Bool
-    /// Nil: requests are not signed.
+    /// The source of credentials, or nil for unsigned requests.
     private let chain: CredentialChain?
     private let transport: any AWSTransport
     private let retry: StandardRetry
     private let attempts: Int
     private let context: RunContext
-    /// In the adaptive mode only.
+    /// The rate limiter, used only in adaptive mode.
     private let rate: AdaptiveRate?
-    /// Seconds that the service's clock is before this machine's.
+    /// Seconds by which the service's clock is ahead of this machine's.
     private let skew = Mutex<TimeInterval>(0)
 
     init(
@@ -42,7 +42,7 @@ final class AWSClient: Sendable {
     ) {
         let name = endpoint.host ?? ""
         let bracketed = name.contains(":") && !name.hasPrefix("[") ? "[\(name)]" : name
-        // The usual port is not part of the host that is signed.
+        // The signed host omits the default port.
         let isUsual = endpoint.port == nil || endpoint.port == (endpoint.scheme == "https" ? 443 : 80)
         host = isUsual ? bracketed : "\(bracketed):\(endpoint.port ?? 0)"
         server = "\(endpoint.scheme ?? "https")://\(host)"
@@ -59,16 +59,16 @@ final class AWSClient: Sendable {
         rate = mode == .adaptive ? AdaptiveRate(at: context.now()) : nil
     }
 
-    /// The answer, if its status is one of success. A request that was tried more than once may have taken effect more than
-    /// once, or before the answer that says no.
-    /// - Throws: `AWSError` for a no; `TransportFailure` when no answer came; `SlipwayError` without credentials.
+    /// Sends a request and returns its successful response. A retried request may have taken effect more than once, or despite a final
+    /// error.
+    /// - Throws: `AWSError` if the service rejects it, `TransportFailure` if there is no response, `SlipwayError` without credentials.
     func send(_ request: AWSRequest) async throws -> HTTPAnswer { try await send(request, willTry: {}, reading: { $0 }) }
 
-    /// The same, read.
+    /// Sends a request and decodes its successful response.
     /// - Parameters:
-    ///   - once: try again only after an answer that says that the request was not taken up.
-    ///   - willTry: is told before every try.
-    ///   - reading: throws `TransportFailure` for an answer that is none, as one that was cut off; then it is tried again.
+    ///   - once: retry only after a response that shows the request was not carried out.
+    ///   - willTry: called before each attempt.
+    ///   - reading: decodes the response. Throwing `TransportFailure`, as for a truncated body, triggers a retry.
     func send<Value>(
         _ request: AWSRequest, once: Bool = false, willTry: () -> Void, reading: (HTTPAnswer) throws -> Value
     ) async throws -> Value {
@@ -108,13 +108,13 @@ final class AWSClient: Sendable {
         }
     }
 
-    /// What was fixed for one request; each can be once.
+    /// The corrections already applied to a request. Each is allowed once.
     private struct Fixed {
         var clock = false
         var credentials = false
     }
 
-    /// True when what was wrong with the signature is fixed, so that the same can be asked at once.
+    /// Corrects clock skew or drops expired credentials. Returns true if the request can be retried immediately.
     private func fix(
         _ error: AWSError, _ answer: HTTPAnswer, signed time: Date, by credentials: AWSCredentials?, _ fixed: inout Fixed
     ) async -> Bool {

@@ -1,22 +1,22 @@
-/// What a permission is missing for, as far as a service says it.
+/// The details of an access-denied error, as far as the service reports them.
 public struct AWSDenial: Sendable, Equatable {
-    /// As policies call it: `ec2:RunInstances`.
+    /// The IAM action, such as `ec2:RunInstances`.
     public var permission: String
-    /// Who asked, as an ARN.
+    /// The caller's ARN.
     public var principal: String?
     public var resource: String?
-    /// Why, as `no identity-based policy allows the ec2:RunInstances action`.
+    /// The service's explanation, such as `no identity-based policy allows the ec2:RunInstances action`.
     public var reason: String?
 
     private static let codes: Set<String> = [
         "UnauthorizedOperation", "AccessDenied", "AccessDeniedException", "NotAuthorized", "UnauthorizedAccess", "AuthorizationError",
     ]
 
-    /// Nil for a refusal for another reason.
-    /// - Parameter operation: what was asked for, as `ec2:RunInstances`; the permission where the message names none.
+    /// Parses an error. Returns nil unless it is an access denial.
+    /// - Parameter operation: the requested action, such as `ec2:RunInstances`. Used if the message names no permission.
     init?(code: String, message: String, operation: String?) {
         guard Self.codes.contains(code) else { return nil }
-        // The rest is for AWS' own eyes.
+        // Drop the encoded part, which only AWS can decode.
         let text = message.split(separator: " Encoded authorization failure message", maxSplits: 1).first.map(String.init) ?? message
         let said = text.firstMatch(of: /(\S+) is not authorized to perform: ([A-Za-z0-9-]+:[A-Za-z0-9*]+)/)
         guard let permission = said.map({ String($0.2) }) ?? operation else { return nil }
@@ -26,10 +26,10 @@ public struct AWSDenial: Sendable, Equatable {
         reason = text.firstMatch(of: /(?:because |with )((?:no|an explicit) .+?)\.?$/).map { String($0.1) }
     }
 
-    /// What helps.
+    /// A hint on how to fix the denial.
     var hint: String {
         let who = principal ?? "the credentials' owner"
-        if let reason, reason.hasPrefix("an explicit") { return "\(who) has \(reason) against \(permission): it must go" }
+        if let reason, reason.hasPrefix("an explicit") { return "\(who) has \(reason) against \(permission): remove it" }
         return "\(who) needs the permission \(permission)\(resource.map { " on \($0)" } ?? "")\(reason.map { ": \($0)" } ?? "")"
     }
 }

@@ -1,22 +1,22 @@
 public import ClusterModel
 import Foundation
 
-/// A service's no, as it said it.
+/// An error response from an AWS service.
 public struct AWSError: Error, Sendable, Equatable, CustomStringConvertible {
     public var status: Int
-    /// AWS' name for it, as `NoSuchBucket`. Made from the status when the answer holds none.
+    /// The error code, such as `NoSuchBucket`. Derived from the status if the response has none.
     public var code: String
     public var message: String
     public var requestID: String?
-    /// The region that a bucket is in, when it is another one.
+    /// The bucket's actual region, if the request went to a different one.
     public var region: String?
-    /// What was asked for, as `EC2.RunInstances`.
+    /// The failed operation, such as `EC2.RunInstances`.
     public var operation: String?
-    /// The permission of the same name, as `ec2:RunInstances`.
+    /// The operation's IAM action, such as `ec2:RunInstances`.
     public var permission: String?
-    /// How long it was waited for in vain, where it may pass by itself.
+    /// How long the client waited in vain for a transient error to clear.
     public var waited: Duration?
-    /// What helps, where more is known than the code says.
+    /// A hint that is more specific than the code's default one.
     var advice: String?
 
     public init(
@@ -32,13 +32,13 @@ public struct AWSError: Error, Sendable, Equatable, CustomStringConvertible {
         self.permission = permission
     }
 
-    /// Reads the XML or JSON that services answer. Anything else gives what the status says.
+    /// Parses an XML or JSON error response. For any other body, the code is derived from the status.
     init(_ answer: HTTPAnswer) {
         status = answer.status
         region = answer.header("x-amz-bucket-region")
         let headerID = answer.header("x-amz-request-id") ?? answer.header("x-amzn-requestid")
         if let root = try? XMLReader.read(answer.body) {
-            // `Error` is the root, or deeper: EC2 has a list of them.
+            // `Error` is either the root or nested: EC2 returns a list of them.
             let error = root.descendant { $0.first("Code") != nil }
             code = error?.first("Code")?.text ?? "HTTP\(answer.status)"
             message = error?.first("Message")?.text ?? Self.silence
@@ -53,28 +53,28 @@ public struct AWSError: Error, Sendable, Equatable, CustomStringConvertible {
         requestID = headerID
     }
 
-    private static let silence = "the answer says nothing more"
+    private static let silence = "the response has no error message"
 
-    /// `ParameterNotFound` of `com.amazonaws.ssm#ParameterNotFound` or of `ParameterNotFound:http://...`.
+    /// Extracts `ParameterNotFound` from `com.amazonaws.ssm#ParameterNotFound` or `ParameterNotFound:http://...`.
     private static func code(_ type: String) -> String? {
         let code = type.prefix { $0 != ":" }.split(separator: "#").last.map(String.init)
         return code?.isEmpty == false ? code : nil
     }
 
-    /// The permission that is missing, when that is it.
+    /// The missing permission, if this is an access denial.
     public var denial: AWSDenial? { AWSDenial(code: code, message: message, operation: permission) }
 
-    /// What a dry run answers when it would have been done.
+    /// True if a dry run would have succeeded.
     public var isDryRunSuccess: Bool { code == "DryRunOperation" }
 
-    /// There is no such thing: codes as `InvalidVpcID.NotFound`, `NoSuchEntity`, `LoadBalancerNotFound`.
+    /// True for codes such as `InvalidVpcID.NotFound`, `NoSuchEntity` and `LoadBalancerNotFound`.
     public var isNotFound: Bool {
         code.hasSuffix("NotFound") || code.hasSuffix("NotFoundException") || code.hasPrefix("NoSuch")
     }
 
     private static let encodedMark = "Encoded authorization failure message: "
 
-    /// What EC2 says about a refusal in a form that only AWS can read.
+    /// EC2's encoded authorization failure message, which only AWS can decode.
     private var encoded: String? {
         message.range(of: Self.encodedMark).map { String(message[$0.upperBound...]) }
     }
@@ -85,7 +85,7 @@ public struct AWSError: Error, Sendable, Equatable, CustomStringConvertible {
         return "\(text) (\(code), status \(status)" + (requestID.map { ", request \($0)" } ?? "") + "\(seconds))"
     }
 
-    /// As an error about what was being done.
+    /// Converts this to a `SlipwayError` for the activity `doing`.
     public func error(doing: String) -> SlipwayError {
         SlipwayError(
             isFault ? .failed : .unreachable, doing: doing, cause: description, hint: advice ?? denial?.hint ?? hint,
@@ -93,18 +93,18 @@ public struct AWSError: Error, Sendable, Equatable, CustomStringConvertible {
             retry: isTransient ? .transient : .permanent)
     }
 
-    /// The same request may go better later.
+    /// True if the same request may succeed later.
     public var isTransient: Bool {
         RetryTable.isTransient(self) || (waited == nil && TransientRefusal.of(self) != nil)
     }
 
-    /// What was asked for is wrong, and not who asked, or the service.
+    /// True if the request itself is wrong, rather than the credentials or the service.
     private var isFault: Bool {
         operation != nil && (400..<500).contains(status) && denial == nil && !isTransient && !RetryTable.isExpired(self)
             && !Self.identities.contains(code)
     }
 
-    /// Who asks is not known.
+    /// Error codes for failed authentication.
     private static let identities: Set<String> = [
         "AuthFailure", "InvalidClientTokenId", "InvalidAccessKeyId", "SignatureDoesNotMatch", "InvalidSignatureException",
         "UnrecognizedClientException", "IncompleteSignature", "MissingAuthenticationToken", "OptInRequired", "InvalidToken",
@@ -113,20 +113,20 @@ public struct AWSError: Error, Sendable, Equatable, CustomStringConvertible {
 
     private var hint: String? {
         switch code {
-        case "AccessDenied", "HTTP403": "the credentials have no right to do this, or belong to another account"
+        case "AccessDenied", "HTTP403": "the credentials have no permission to do this, or belong to another account"
         case "InvalidAccessKeyId", "SignatureDoesNotMatch", "InvalidToken", "AuthFailure", "InvalidClientTokenId",
             "UnrecognizedClientException", "InvalidSignatureException":
-            "are the credentials right, and of this endpoint?"
+            "check that the credentials are correct and belong to this endpoint"
         case "OptInRequired": "the region or the service is not enabled in this account"
         case "RegionDisabledException": "activate this region's STS endpoint in IAM's account settings"
         case "ExpiredToken", "ExpiredTokenException", "TokenRefreshRequired", "RequestExpired":
-            "the credentials have ended: get new ones"
+            "the credentials have expired: get new ones"
         case "RequestTimeTooSkewed", "RequestInTheFuture": "this machine's clock is wrong: set it"
         case "NoSuchBucket": "create the bucket, or name another one"
         case "PermanentRedirect", "AuthorizationHeaderMalformed", "IllegalLocationConstraintException", "HTTP301":
             region.map { "the bucket is in another region: AWS_REGION=\($0)" } ?? "is $AWS_REGION the right one?"
-        case "NotImplemented": "this endpoint does not know what is asked for; Slipway needs PutObject with If-Match and If-None-Match"
-        case "TagLimitExceeded": "AWS lets one thing have 50 tags: take away some that are yours"
+        case "NotImplemented": "this endpoint does not support the request; Slipway needs PutObject with If-Match and If-None-Match"
+        case "TagLimitExceeded": "AWS allows 50 tags per resource: remove some of your own"
         case _ where code.hasSuffix("LimitExceeded") && !RetryTable.isThrottling(self):
             "the account's quota is used up: ask for more in Service Quotas, or remove something"
         case "InsufficientInstanceCapacity": "the zone has no room for this instance type now: try later, another type or another zone"

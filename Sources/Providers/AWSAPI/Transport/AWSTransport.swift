@@ -7,7 +7,7 @@ import NIOPosix
 import NIOSSL
 import ProxiedHTTP
 
-/// One HTTP request, whole.
+/// A fully buffered HTTP request.
 public struct HTTPMessage: Sendable {
     public var method: String
     public var url: String
@@ -22,7 +22,7 @@ public struct HTTPMessage: Sendable {
     }
 }
 
-/// One HTTP answer, whole.
+/// A fully buffered HTTP response.
 public struct HTTPAnswer: Sendable {
     public var status: Int
     public var headers: [(name: String, value: String)]
@@ -37,7 +37,7 @@ public struct HTTPAnswer: Sendable {
     public func header(_ name: String) -> String? { headers.first { $0.name.lowercased() == name.lowercased() }?.value }
 }
 
-/// No answer came. Whether the request took effect is not known.
+/// An error for a request that got no response. The request may or may not have taken effect.
 public struct TransportFailure: Error, Sendable, CustomStringConvertible {
     public var cause: String
     public var isTimeout: Bool
@@ -50,24 +50,24 @@ public struct TransportFailure: Error, Sendable, CustomStringConvertible {
     public var description: String { cause }
 }
 
-/// What carries requests.
+/// A way to send HTTP requests.
 public protocol AWSTransport: Sendable {
-    /// Throws `TransportFailure` when no answer came, or `CancellationError`.
+    /// Sends a request. Throws `TransportFailure` if there is no response, or `CancellationError`.
     func send(_ message: HTTPMessage, within time: Duration) async throws -> HTTPAnswer
 }
 
-/// Requests over the network.
+/// The transport that uses the real network.
 final class HTTPTransport: AWSTransport {
     private let clients: HTTPClients
 
-    /// The largest answer that is read.
+    /// The maximum response size, in bytes.
     private static let answerSize = 64 << 20
 
-    /// - Parameter authorities: a file of certificate authorities in place of the system's.
+    /// - Parameter authorities: path of a CA bundle to trust instead of the system's.
     init(authorities: String? = nil, proxies: ProxySettings = ProxySettings()) {
         var tls = TLSConfiguration.makeClientConfiguration()
         if let authorities { tls.trustRoots = .file(authorities) }
-        // A signature is for one address, so redirects are errors.
+        // A signature is valid for one URL only, so redirects are errors.
         var configuration = HTTPClient.Configuration(
             tlsConfiguration: tls, redirectConfiguration: .disallow, timeout: .init(connect: .seconds(5)))
         configuration.httpVersion = .http1Only
@@ -79,12 +79,12 @@ final class HTTPTransport: AWSTransport {
 
     func send(_ message: HTTPMessage, within time: Duration) async throws -> HTTPAnswer {
         let deadline = NIODeadline.now() + TimeAmount(time)
-        // Its end closes the connections.
+        // Deallocating the transport closes its connections.
         defer { withExtendedLifetime(self) {} }
         do {
             return try await withThrowingTaskGroup(of: HTTPAnswer.self) { group in
                 group.addTask { [self] in try await exchange(message, by: deadline) }
-                // The library's own deadline ends with the answer's head.
+                // The library's deadline covers only the response head.
                 group.addTask {
                     try await Task.sleep(for: time)
                     throw HTTPClientError.deadlineExceeded

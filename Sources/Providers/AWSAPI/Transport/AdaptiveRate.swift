@@ -2,22 +2,21 @@ import ClusterModel
 import Foundation
 import Synchronization
 
-/// AWS' adaptive retry mode: once a service has throttled this client, requests wait for tokens. How fast these come follows
-/// CUBIC: much slower after a refusal, then back towards the rate that was refused, and carefully beyond. The numbers are
-/// those of AWS' own clients.
+/// The rate limiter of AWS's adaptive retry mode. Once a service throttles this client, requests wait for tokens. The refill rate follows
+/// CUBIC: it drops sharply after throttling, recovers to the throttled rate, then probes beyond it. The constants match AWS's own clients.
 final class AdaptiveRate: Sendable {
     private struct State {
         var isLimiting = false
-        // The tokens.
+        // The token bucket.
         var tokens = 0.0
         var capacity = 1.0
         var rate = 0.5
         var filled: Double?
-        // The rate at which answers came, measured over half seconds.
+        // The response rate, measured in half-second intervals.
         var measured = 0.0
         var answers = 0
         var slice: Double
-        // CUBIC: the rate at the last refusal, its time, and how long after it that rate is reached again.
+        // CUBIC: the rate and time of the last throttling, and the time needed to return to that rate.
         var peak = 0.0
         var refused: Double
         var recovery = 0.0
@@ -28,7 +27,7 @@ final class AdaptiveRate: Sendable {
     private static let smoothing = 0.8
     private static let scale = 0.4
     private static let backOff = 0.7
-    /// The new rate is at most so many times what was measured.
+    /// The new rate is capped at this multiple of the measured rate.
     private static let lead = 2.0
 
     private let state: Mutex<State>
@@ -38,12 +37,12 @@ final class AdaptiveRate: Sendable {
         state = Mutex(State(slice: now.rounded(.down), refused: now))
     }
 
-    /// Takes a token, and waits until there is one.
+    /// Takes a token, waiting until one is available.
     func acquire(_ context: RunContext) async throws {
         while let wait = take(at: context.now()) { try await context.sleep(wait) }
     }
 
-    /// Nil with a token, else how long it takes until there is one.
+    /// Takes a token and returns nil, or returns the time until one is available.
     func take(at time: Date) -> Duration? {
         state.withLock { state in
             guard state.isLimiting else { return nil }
@@ -52,12 +51,12 @@ final class AdaptiveRate: Sendable {
                 state.tokens -= 1
                 return nil
             }
-            // Not a nanosecond too short, or the last bit would be waited for again and again.
+            // Round up, or rounding errors would cause repeated tiny waits.
             return .seconds((1 - state.tokens) / state.rate) + .milliseconds(1)
         }
     }
 
-    /// An answer came.
+    /// Updates the rate after a response.
     func record(throttled: Bool, at time: Date) {
         let now = time.timeIntervalSince1970
         state.withLock { state in
@@ -82,7 +81,7 @@ final class AdaptiveRate: Sendable {
         }
     }
 
-    /// Requests a second; nil while nothing limits them.
+    /// The current limit in requests per second, or nil if there is none.
     var limit: Double? { state.withLock { $0.isLimiting ? $0.rate : nil } }
 
     private static func fill(_ state: inout State, _ now: Double) {

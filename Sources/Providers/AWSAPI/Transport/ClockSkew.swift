@@ -1,17 +1,17 @@
 import Foundation
 
-/// What a service's clock says of this machine's. Signatures hold for a few minutes, so a clock that is wrong makes every
-/// request wrong; the service's own date fixes it.
+/// Detects a wrong local clock. Signatures are valid for only a few minutes, so a skewed clock makes every request fail. The date in the
+/// service's response provides the correction.
 enum ClockSkew {
-    /// Said of nothing but times.
+    /// Error codes that always indicate a wrong time.
     private static let certain: Set<String> = ["RequestTimeTooSkewed", "RequestExpired", "RequestInTheFuture"]
-    /// Said of wrong times, too.
+    /// Error codes that may indicate a wrong time.
     private static let possible: Set<String> = ["InvalidSignatureException", "SignatureDoesNotMatch", "AuthFailure"]
-    /// What services let pass.
+    /// The skew that services accept, in seconds.
     private static let tolerance: TimeInterval = 240
 
-    /// Seconds to add to this machine's clock; nil when it is not its fault.
-    /// - Parameter time: that of the refused request.
+    /// Returns the seconds to add to this machine's clock, or nil if skew didn't cause the error.
+    /// - Parameter time: the signing time of the rejected request.
     static func correction(_ error: AWSError, _ answer: HTTPAnswer, signed time: Date, now: Date) -> TimeInterval? {
         guard certain.contains(error.code) || possible.contains(error.code), let date = answer.header("date").flatMap(HTTPDate.read),
             abs(date.timeIntervalSince(time)) > tolerance

@@ -1,7 +1,7 @@
-/// How a client tries again.
+/// A client's retry strategy.
 enum RetryMode: Sendable, Equatable {
-    /// A few times, out of a purse.
+    /// A few retries, limited by a shared quota.
     case standard
-    /// So too, and no faster than the service lets it be.
+    /// Standard retries plus client-side rate limiting.
     case adaptive
 }

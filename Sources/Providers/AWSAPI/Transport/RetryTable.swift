@@ -1,4 +1,4 @@
-/// Which errors may pass by themselves within seconds, whatever was asked for.
+/// Classifies errors that may clear within seconds, for any operation.
 enum RetryTable {
     private static let throttling: Set<String> = [
         "Throttling", "ThrottlingException", "ThrottledException", "RequestThrottledException", "TooManyRequestsException",
@@ -11,7 +11,7 @@ enum RetryTable {
     ]
     private static let expired: Set<String> = ["ExpiredToken", "ExpiredTokenException", "TokenRefreshRequired", "RequestExpired"]
 
-    /// The credentials have ended: others may be there by now.
+    /// Returns true if the credentials have expired. Fresh ones may be available by now.
     static func isExpired(_ error: AWSError) -> Bool { expired.contains(error.code) }
 
     static func isThrottling(_ error: AWSError) -> Bool { throttling.contains(error.code) }

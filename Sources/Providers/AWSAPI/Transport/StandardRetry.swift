@@ -1,7 +1,7 @@
 import Synchronization
 
-/// AWS' standard retry mode: a few tries with growing, random pauses, and a purse that all requests of a client pay their
-/// retries from, so that a service in trouble is not asked over and over by everyone.
+/// AWS's standard retry mode: a few attempts with jittered exponential backoff. All of a client's requests share a retry quota, so that a
+/// struggling service isn't flooded with retries.
 final class StandardRetry: Sendable {
     static let attempts = 3
     private static let longestPause = Duration.seconds(20)
@@ -13,10 +13,10 @@ final class StandardRetry: Sendable {
     private let purse = Mutex(StandardRetry.fullPurse)
     private let random: @Sendable () -> Double
 
-    /// - Parameter random: from 0 up to 1.
+    /// - Parameter random: returns a value in 0..<1.
     init(random: @escaping @Sendable () -> Double = { .random(in: 0..<1) }) { self.random = random }
 
-    /// Pays for one more try. Nil when the purse does not allow it.
+    /// Deducts one retry from the quota and returns its cost, or nil if the quota is exhausted.
     func pay(timedOut: Bool) -> Int? {
         let price = timedOut ? Self.timeoutPrice : Self.price
         return purse.withLock { purse in
@@ -26,10 +26,10 @@ final class StandardRetry: Sendable {
         }
     }
 
-    /// A request went well: what its last retry cost comes back, or a little of what earlier ones cost.
+    /// Refunds the cost of a successful request's last retry, or one token if it needed no retry.
     func giveBack(_ paid: Int?) { purse.withLock { $0 = min(Self.fullPurse, $0 + (paid ?? 1)) } }
 
-    /// Before the try that follows `attempt`, counted from 1.
+    /// Returns the delay after `attempt`, which counts from 1.
     func pause(after attempt: Int, asked: Duration? = nil) -> Duration {
         if let asked { return min(asked, Self.longestPause) }
         return min(Self.longestPause, Self.firstPause * (1 << min(attempt - 1, 16))) * random()

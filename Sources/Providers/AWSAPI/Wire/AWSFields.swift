@@ -1,18 +1,18 @@
 public import struct Foundation.Date
 
-/// A value of a request, before it is known how the service wants it.
+/// A request value, independent of the service's wire format.
 public indirect enum AWSField: Sendable, Equatable {
     case text(String)
-    /// A number or a truth value: JSON has no quotes around it.
+    /// A number or Boolean, which JSON writes without quotes.
     case bare(String)
     case time(Date)
     case fields(AWSFields)
-    /// `item` is what each element is called; nil where the elements take the list's own place.
+    /// A list. `item` is the element name, or nil for a flattened list.
     case list([AWSField], item: String?)
     case map([String: AWSField])
 }
 
-/// The members of a request or of a part of it, in order. What is nil or empty is not sent.
+/// The ordered members of a request or a nested structure. Nil and empty values are omitted.
 public struct AWSFields: Sendable, Equatable {
     public struct Member: Sendable, Equatable {
         public var name: String
@@ -20,7 +20,7 @@ public struct AWSFields: Sendable, Equatable {
     }
 
     public private(set) var members: [Member] = []
-    /// Makes the tries of one request one request to the service, where it has a member for that and the caller no wish.
+    /// The idempotency token shared by all attempts, used if the operation takes one and the caller didn't set it.
     public let token: String?
 
     public init(token: String? = nil) { self.token = token }
@@ -38,12 +38,12 @@ public struct AWSFields: Sendable, Equatable {
     }
 }
 
-/// What a member of a request can be.
+/// A type that can be a request member.
 public protocol AWSEncodable: Sendable {
     var awsField: AWSField { get }
 }
 
-/// A part of a request that has members itself.
+/// A nested structure in a request.
 public protocol AWSEncodableShape: AWSEncodable {
     func encode(into fields: inout AWSFields)
 }
@@ -76,7 +76,7 @@ extension Date: AWSEncodable {
     public var awsField: AWSField { .time(self) }
 }
 
-/// Bytes go in Base64.
+/// Bytes are sent as Base64.
 extension Array: AWSEncodable where Element == UInt8 {
     public var awsField: AWSField { .text(Base64.encode(self)) }
 }

@@ -1,8 +1,8 @@
 import ClusterModel
 public import Foundation
 
-/// A part of an answer, XML or JSON. What is missing or is not what was expected is nil: services add members as they like,
-/// and what must be there is for whoever asked to say.
+/// A node in an XML or JSON response. Missing or mistyped members read as nil, because services change their responses freely. Callers
+/// decide which members are required.
 public struct AWSNode: Sendable {
     private enum Content: Sendable {
         case xml(XMLElement)
@@ -25,7 +25,7 @@ public struct AWSNode: Sendable {
 
     public func read<Value: AWSDecodable>(_ name: String) -> Value? { child(name).flatMap { Value(from: $0) } }
 
-    /// - Parameter item: what the elements are called in XML; nil where they take the list's own place.
+    /// - Parameter item: the element name in XML, or nil for a flattened list.
     public func list<Value: AWSDecodable>(_ name: String, item: String?) -> [Value] {
         switch content {
         case .xml(let element):
@@ -40,7 +40,7 @@ public struct AWSNode: Sendable {
         return value[name]?.members.compactMapValues { Value(from: AWSNode($0)) } ?? [:]
     }
 
-    /// Of a member that is sent percent-encoded within its XML.
+    /// Reads a member whose XML text is percent-encoded.
     public func percentDecoded(_ name: String) -> String? {
         let text: String? = read(name)
         return text.map { $0.removingPercentEncoding ?? $0 }
@@ -74,22 +74,22 @@ public struct AWSNode: Sendable {
         return text.flatMap { Bool($0) }
     }
 
-    /// Seconds since 1970 in JSON, text everywhere else.
+    /// A timestamp: seconds since 1970 in JSON, text otherwise.
     fileprivate var time: Date? {
         if case .json = content, let seconds = double { return Date(timeIntervalSince1970: seconds) }
         return text.flatMap(AWSTime.read)
     }
 }
 
-/// What a member of an answer can be.
+/// A type that can be a response member.
 public protocol AWSDecodable: Sendable {
-    /// Nil when it is something else.
+    /// Returns nil if the node has a different type.
     init?(from node: AWSNode)
 }
 
-/// A part of an answer that has members itself, or the whole of it.
+/// A response, or a nested structure in one.
 public protocol AWSDecodableShape: AWSDecodable {
-    /// Members that are missing are nil or empty.
+    /// Decodes the node. Missing members become nil or empty.
     init(_ node: AWSNode)
 }
 
@@ -132,7 +132,7 @@ extension Date: AWSDecodable {
     }
 }
 
-/// Bytes come in Base64.
+/// Bytes are received as Base64.
 extension Array: AWSDecodable where Element == UInt8 {
     public init?(from node: AWSNode) {
         guard let bytes = node.text.flatMap(Base64.decode) else { return nil }

@@ -2,7 +2,7 @@ import ClusterModel
 import Foundation
 
 extension AWSService {
-    /// A request as this service wants it.
+    /// Encodes an operation in this service's wire format.
     func request<Operation: AWSOperation>(_ operation: Operation, token: String, timeout: Duration) throws -> AWSRequest {
         var fields = AWSFields(token: token)
         operation.encode(into: &fields)
@@ -23,8 +23,8 @@ extension AWSService {
         return request
     }
 
-    /// What an answer holds of the operation.
-    /// - Throws: `TransportFailure` for an answer that is none, as one that was cut off.
+    /// Returns the operation's result node in a response.
+    /// - Throws: `TransportFailure` if the response is malformed or truncated.
     func node(of answer: HTTPAnswer, operation: String) throws -> AWSNode {
         if case .json = wire {
             guard !answer.body.isEmpty else { return AWSNode(JSONValue.object([:])) }
@@ -40,7 +40,7 @@ extension AWSService {
             throw TransportFailure("the response to \(operation) is not valid XML, or is incomplete: \(problem.text)")
         }
         guard root.name == "\(operation)Response" else {
-            throw TransportFailure("the answer to \(operation) is a \(root.name)")
+            throw TransportFailure("the response to \(operation) is a \(root.name)")
         }
         return AWSNode(wire == .query ? root.first("\(operation)Result") ?? root : root)
     }

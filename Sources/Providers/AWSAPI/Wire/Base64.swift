@@ -1,10 +1,10 @@
 import Foundation
 
-/// How bytes travel in requests and answers.
+/// Base64 coding for bytes in requests and responses.
 enum Base64 {
     static func encode(_ bytes: [UInt8]) -> String { Data(bytes).base64EncodedString() }
 
-    /// As JSON web tokens have it.
+    /// Encodes as unpadded base64url, as used in JSON Web Tokens.
     static func encodeForURL(_ bytes: [UInt8]) -> String {
         encode(bytes).replacing("+", with: "-").replacing("/", with: "_").replacing("=", with: "")
     }

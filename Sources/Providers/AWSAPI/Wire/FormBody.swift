@@ -1,6 +1,6 @@
-/// The form that EC2's and the query services' requests are.
+/// Encodes form bodies for EC2 and the query services.
 enum FormBody {
-    /// - Parameter hasItemNames: between a list's name and an element's number stands what elements are called.
+    /// - Parameter hasItemNames: whether list keys include the item name between the list name and the index.
     static func encode(_ fields: AWSFields, operation: String, version: String, hasItemNames: Bool) -> [UInt8] {
         var pairs = [("Action", operation), ("Version", version)]
         append(fields, prefix: "", hasItemNames, to: &pairs)

@@ -1,7 +1,7 @@
 import ClusterModel
 import Foundation
 
-/// The JSON that a JSON service's requests are.
+/// Encodes request bodies for JSON services.
 enum JSONBody {
     static func encode(_ fields: AWSFields) throws -> [UInt8] {
         let encoder = JSONEncoder()

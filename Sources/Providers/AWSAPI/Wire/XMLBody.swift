@@ -1,4 +1,4 @@
-/// The XML that a REST service's requests are.
+/// Encodes XML request bodies for REST services.
 enum XMLBody {
     static func encode(_ fields: AWSFields, root: (name: String, namespace: String)) -> [UInt8] {
         let namespace = root.namespace.isEmpty ? "" : " xmlns=\"\(escaped(root.namespace))\""

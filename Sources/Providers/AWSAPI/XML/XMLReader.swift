@@ -1,4 +1,4 @@
-/// An element of a service's answer. Attributes and name spaces say nothing that is needed.
+/// An element of an XML response. Attributes and namespaces aren't needed and are dropped.
 struct XMLElement: Sendable, Equatable {
     var name: String
     var text = ""
@@ -7,7 +7,7 @@ struct XMLElement: Sendable, Equatable {
     func first(_ name: String) -> XMLElement? { children.first { $0.name == name } }
     func all(_ name: String) -> [XMLElement] { children.filter { $0.name == name } }
 
-    /// This one or the first below it that `matches`.
+    /// Returns this element or its first descendant that satisfies `matches`.
     func descendant(_ matches: (XMLElement) -> Bool) -> XMLElement? {
         if matches(self) { return self }
         for child in children {
@@ -17,8 +17,8 @@ struct XMLElement: Sendable, Equatable {
     }
 }
 
-/// Reads the XML that AWS' services answer: elements, text, character references. Not a reader for any XML: document types
-/// are refused, and with them entities that anyone could define.
+/// A minimal XML parser for AWS responses: elements, text and character references. It rejects document type declarations, and therefore
+/// custom entities.
 struct XMLReader {
     struct Problem: Error, Equatable {
         var text: String
@@ -44,7 +44,7 @@ struct XMLReader {
         text.withUTF8Buffer { bytes[min(place, bytes.count)...].starts(with: $0) }
     }
 
-    /// Moves behind the next `text`.
+    /// Advances past the next occurrence of `text`.
     private mutating func skip(past text: String) throws {
         let wanted = Array(text.utf8)
         while place < bytes.count {
@@ -83,7 +83,7 @@ struct XMLReader {
         return String(decoding: bytes[start..<place], as: UTF8.self)
     }
 
-    /// Stands before `<`.
+    /// Parses an element. The current byte must be its `<`.
     private mutating func element(depth: Int) throws -> XMLElement {
         guard depth < Self.deepest else { throw problem("the XML is nested too deeply") }
         guard starts("<"), !starts("<!"), !starts("</") else { throw problem("no element begins") }
@@ -119,7 +119,7 @@ struct XMLReader {
         }
     }
 
-    /// True when the element ends with its tag.
+    /// Skips to the end of the start tag. Returns true if the tag is self-closing.
     private mutating func skipAttributes() throws -> Bool {
         var quote: UInt8?
         while place < bytes.count {
