@@ -2,14 +2,14 @@ import AWSAPI
 import AWSRequests
 import ClusterModel
 
-/// The record of Route 53 under which people reach a cluster's API. A tag on the cluster's VPC says that there is one, and where,
-/// before it is made: a cluster that has none is not asked about, and none is forgotten.
+/// The Route 53 record for a cluster's API. A tag on the cluster's VPC records its location before it is created, so clusters without a
+/// record never query Route 53 and no record is orphaned.
 struct APIRecord: Sendable, Equatable {
-    /// As `api.demo.example.com`.
+    /// The DNS name, such as `api.demo.example.com`.
     var name: String
-    /// The id of its hosted zone.
+    /// The ID of the hosted zone.
     var zone: String
-    /// Of the load balancer that it leads to.
+    /// The name suffix of the load balancer that the record points to.
     var suffix: String
 
     static let tag = "slipway.dev/dns-record"
@@ -28,11 +28,11 @@ struct APIRecord: Sendable, Equatable {
 
     var tag: String { "\(name) \(zone) \(suffix)" }
 
-    /// Of the text beside it that says whose it is, as an alias can carry no tag.
+    /// The name of the TXT record that identifies the owner, since an alias record can't be tagged.
     var ownerName: String { "\(AWSNetworkDesign.ownerLabel).\(name)" }
 }
 
-/// Whose a record is, as the text beside it says.
+/// The cluster that owns a record, as stored in the accompanying TXT record.
 struct RecordOwner: Sendable, Equatable {
     var cluster: String
     var uid: String
@@ -42,7 +42,7 @@ struct RecordOwner: Sendable, Equatable {
         uid = cluster.uid
     }
 
-    /// Nil for a text that Slipway has not written.
+    /// Parses a TXT value. Returns nil if Slipway didn't write it.
     init?(text: String) {
         var fields: [String: String] = [:]
         for field in text.split(separator: "\"").joined().split(separator: ",") {
@@ -54,26 +54,26 @@ struct RecordOwner: Sendable, Equatable {
         self.uid = uid
     }
 
-    /// As Route 53 has it, in quotes.
+    /// The TXT value, quoted as Route 53 requires.
     var text: String { "\"\(Tag.cluster)=\(cluster),\(Tag.clusterUID)=\(uid)\"" }
 }
 
-/// What a hosted zone holds at a record's name, and beside it.
+/// The record sets that a hosted zone holds for an API record's name and its owner record.
 struct RecordSets: Sendable, Equatable {
     var record: APIRecord
-    /// What decides where the name leads.
+    /// The A, AAAA and CNAME record sets.
     var addresses: [Route53.ResourceRecordSet] = []
     var texts: [Route53.ResourceRecordSet] = []
 
-    /// Nil for what Slipway has not made.
+    /// The owning cluster, or nil if Slipway didn't create the record.
     var owner: RecordOwner? { texts.flatMap(\.resourceRecords).lazy.compactMap { $0.value.flatMap(RecordOwner.init(text:)) }.first }
 
-    /// Types that a name with an alias cannot have besides, and those that lead elsewhere all the same.
+    /// Record types that conflict with an alias or would send clients elsewhere.
     private static let leading: Set<String> = ["A", "AAAA", "CNAME"]
 
     static func read(_ record: APIRecord, _ aws: AWSAccount) async throws -> RecordSets {
         @Sendable func sets(_ name: String) async throws -> [Route53.ResourceRecordSet] {
-            // A zone that is gone holds nothing.
+            // Treat a deleted zone as empty.
             let page = try await AWSInventory.missing("NoSuchHostedZone") {
                 try await aws.send(Route53.ListResourceRecordSetsRequest(hostedZoneId: record.zone, maxItems: "20", startRecordName: name))
             }
@@ -86,25 +86,25 @@ struct RecordSets: Sendable, Equatable {
             texts: try await beside.filter { $0.type == "TXT" })
     }
 
-    /// Whether it leads to the load balancer, and nowhere else.
+    /// Returns true if the name points to the load balancer and nowhere else.
     func points(to loadBalancer: ELBv2.LoadBalancer?) -> Bool {
         guard let target = loadBalancer?.dnsName.map(DNSName.plain), addresses.count == 1, let only = addresses.first else { return false }
         return only.type == "A" && only.aliasTarget?.dnsName.map(DNSName.plain) == target
     }
 
-    /// Their types, for people: `A, AAAA`.
+    /// The address record types for display, such as `A, AAAA`.
     var types: String { addresses.compactMap(\.type).sorted().joined(separator: ", ") }
 }
 
-/// Names as Route 53 gives them, and as people do.
+/// Helpers for comparing DNS names from Route 53 and from users.
 enum DNSName {
-    /// In lower case, without the dot at the end.
+    /// Returns the name in lower case, without a trailing dot.
     static func plain(_ name: String) -> String {
         let name = name.lowercased()
         return name.hasSuffix(".") ? String(name.dropLast()) : name
     }
 
-    /// The name and every name above it, the longest first.
+    /// Returns the name and all its parent domains, longest first.
     static func suffixes(_ name: String) -> [String] {
         let labels = name.split(separator: ".")
         return labels.indices.map { labels[$0...].joined(separator: ".") }

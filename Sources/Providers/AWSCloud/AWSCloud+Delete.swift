@@ -4,15 +4,16 @@ public import ClusterModel
 import Synchronization
 
 extension AWSCloud {
-    /// What goes with the network without being a part of it, and what stays.
+    /// Lists the leftover resources that will be deleted with the network, and those that will be kept.
     public func remarks(onDeleting cluster: ClusterIdentity) async throws -> [String] {
         try await at(Address(.network, cluster.name), doing: "looking for what was created for the cluster") {
-            // The plan that these remarks go with was just made from it.
+            // Reuse the inventory that the accompanying plan was just built from.
             let observed: AWSInventory? = known.withLock { $0.observed.removeValue(forKey: cluster.uid) }
             let found: AWSInventory = if let observed { observed } else { try await inventory(cluster) }
             let left = try await Leftovers.read(cluster, found, aws)
             guard !left.words.isEmpty else { return left.doubts }
-            return ["these were created for the cluster, and go with its network: \(left.words.joined(separator: ", "))"] + left.doubts
+            return ["these were created for the cluster, and will be deleted with its network: \(left.words.joined(separator: ", "))"]
+                + left.doubts
         }
     }
 
@@ -23,7 +24,7 @@ extension AWSCloud {
             guard living.isEmpty else {
                 throw SlipwayError(
                     .refused, doing: "removing the network", cause: "the network still has \(living.sorted().joined(separator: ", "))",
-                    hint: "its machines go first: slipway delete cluster \(cluster.name)")
+                    hint: "delete its machines first: slipway delete cluster \(cluster.name)")
             }
             try await NetworkRemoval(cloud: self, cluster: cluster, found: inventory).all()
         }

@@ -21,7 +21,7 @@ extension AWSCloud {
             let instance = try await id(of: machine, cluster)
             let delay = ELBv2.TargetGroupAttribute(key: "deregistration_delay.timeout_seconds", value: "\(Self.deregistrationDelay)")
             for group in try await ids(cluster).targetGroups {
-                // Of an operator whose policy is from an older release AWS does not take it, and lets go after its own five minutes.
+                // An operator policy from an older release denies this. AWS then drains for its default five minutes.
                 try await unlessDone("AccessDenied") {
                     _ = try await aws.send(ELBv2.ModifyTargetGroupAttributesRequest(attributes: [delay], targetGroupArn: group))
                 }
@@ -30,7 +30,7 @@ extension AWSCloud {
         }
     }
 
-    /// Returns at once, when AWS has begun to let go of them.
+    /// Deregisters instances from the API's target groups without waiting for them to drain.
     func leave(_ cluster: ClusterIdentity, instances: [String]) async throws {
         for group in try await ids(cluster).targetGroups {
             let targets = instances.map { ELBv2.TargetDescription(id: $0) }
@@ -45,7 +45,7 @@ extension AWSCloud {
     }
 
     public func endpointRoutes(_ cluster: ClusterIdentity, to machine: String) async throws -> Bool {
-        try await at(Address(.machine, machine), doing: "asking the API's endpoint") {
+        try await at(Address(.machine, machine), doing: "checking the API's endpoint") {
             let instance = try await id(of: machine, cluster)
             for group in try await ids(cluster).targetGroups {
                 guard try await healthy(in: group).contains(instance) else { return false }
@@ -54,7 +54,7 @@ extension AWSCloud {
         }
     }
 
-    /// Instances of a target group. Machines that wait side by side share an answer.
+    /// Returns a target group's healthy instances. The result is cached briefly, so that concurrently waiting machines share it.
     private func healthy(in group: String) async throws -> Set<String> {
         let now = context.now()
         if let last = known.withLock({ $0.healthy[group] }), (0..<2).contains(now.timeIntervalSince(last.asked)) { return last.instances }

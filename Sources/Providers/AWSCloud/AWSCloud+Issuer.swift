@@ -3,11 +3,11 @@ import AWSRequests
 public import ClusterModel
 import Foundation
 
-/// The issuer of tokens by which pods take on IAM roles: two public documents, and an identity provider in IAM.
+/// The token issuer that lets pods assume IAM roles: two public documents and an IAM identity provider.
 extension AWSCloud {
     public func lack(ofIssuer request: IssuerRequest) async throws -> String? {
-        try await at(Address(.cluster, request.cluster.name), doing: "looking at the issuer of its tokens") { () async throws -> String? in
-            // First, so that any answer proves the right to look for it.
+        try await at(Address(.cluster, request.cluster.name), doing: "checking the issuer of its tokens") { () async throws -> String? in
+            // Query IAM first, so that any result proves that the caller may read the provider.
             let found = try await identityProvider(try await providerARN(request.issuer.url))
             if let lack = try await lackOfDocuments(request) { return lack }
             guard let provider = found else { return "IAM has no identity provider for it" }
@@ -23,8 +23,8 @@ extension AWSCloud {
                 let isUsers = request.issuer.store == nil
                 let hint: String =
                     isUsers
-                    ? "serve there what this writes: slipway export issuer \(request.cluster.name) --out FOLDER"
-                    : "let everybody read the documents: a new bucket blocks that, and a cache in front of it must obey Cache-Control"
+                    ? "publish the output of this command at that URL: slipway export issuer \(request.cluster.name) --out FOLDER"
+                    : "make the documents publicly readable: a new bucket blocks that, and a cache in front of it must obey Cache-Control"
                 throw SlipwayError(
                     .failed, doing: doing, cause: lack, hint: hint + "; then run the same command again",
                     retry: isUsers ? .permanent : .transient)
@@ -41,7 +41,7 @@ extension AWSCloud {
 
     public func withdrawIssuers(_ cluster: ClusterIdentity, providers: [String], stores: [String]) async throws {
         try await at(Address(.cluster, cluster.name), doing: "withdrawing the issuers of its tokens") {
-            // Providers go first: whoever gets hold of an issuer's address later could sign for the roles that trust it.
+            // Delete providers first. Anyone who later takes over an issuer's URL could sign tokens for the roles that trust it.
             for url in providers { try await removeProvider(try await providerARN(url), of: cluster) }
             for store in stores { try await removeDocuments(in: try S3Folder(store), of: cluster) }
         }
@@ -54,12 +54,12 @@ extension AWSCloud {
         let bucket = try aws.bucket(store.bucket)
         let folder = TokenIssuer.folder(in: store, uid: request.cluster.uid)
         for document in request.issuer.documents(request.keys) {
-            // A cache that kept the old keys would hold up a rotation.
+            // A cache that kept the old keys would block a key rotation.
             _ = try await bucket.put("\(folder)/\(document.path)", try document.bytes(), type: "application/json", caching: "no-cache")
         }
     }
 
-    /// Reads them as AWS does: without credentials.
+    /// Returns a problem with the published documents, if any. Fetches them without credentials, as AWS does.
     private func lackOfDocuments(_ request: IssuerRequest) async throws -> String? {
         let base = try readAddress(request)
         for document in request.issuer.documents(request.keys) {
@@ -76,7 +76,7 @@ extension AWSCloud {
         return nil
     }
 
-    /// The issuer's URL; if that is the bucket's own, then at the endpoint that the settings name for S3.
+    /// Returns the URL to fetch the documents from. If the issuer's URL is the bucket's own, this uses the configured S3 endpoint.
     private func readAddress(_ request: IssuerRequest) throws -> String {
         let issuer = request.issuer
         guard let store = issuer.store, issuer.url == TokenIssuer.url(of: store, uid: request.cluster.uid, region: aws.region) else {
@@ -85,7 +85,7 @@ extension AWSCloud {
         return try aws.bucket(store.bucket).address + "/" + TokenIssuer.folder(in: store, uid: request.cluster.uid)
     }
 
-    /// They hold no secret, so a bucket that is gone, or never was the user's, does not keep a cluster from being deleted.
+    /// Deletes the documents. They aren't secret, so a missing or foreign bucket doesn't block deleting the cluster.
     private func removeDocuments(in store: S3Folder, of cluster: ClusterIdentity) async throws {
         let bucket = try aws.bucket(store.bucket)
         let folder = TokenIssuer.folder(in: store, uid: cluster.uid)
@@ -100,7 +100,7 @@ extension AWSCloud {
 
     private static let lackOfAudience = "its identity provider in IAM lacks the audience \(TokenIssuer.audience)"
 
-    /// False also where IAM does not say.
+    /// Returns true if IAM has a provider for the issuer, and false if it doesn't or the lookup fails.
     func hasProvider(for issuer: TokenIssuer?) async -> Bool {
         guard let issuer, let arn = try? await providerARN(issuer.url) else { return false }
         return (try? await identityProvider(arn)) != nil

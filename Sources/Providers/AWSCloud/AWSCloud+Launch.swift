@@ -3,13 +3,13 @@ import AWSRequests
 import ClusterModel
 import Foundation
 
-/// How a machine is launched once, however often it is tried.
+/// Launches each machine exactly once, no matter how often the launch is retried.
 ///
-/// EC2 answers a client token that it knows with what it made under it, and goes on to know it for a day after that has ended. So
-/// each machine has a row of tokens, always the same. The next one is taken only when EC2 says that the one before it has served:
-/// whoever goes on after a kill comes by the same way to the same token, and to the machine that lives under it.
+/// EC2 responds to a known client token with the instance launched under it, and remembers the token for a day after that instance
+/// terminates. Each machine therefore has a fixed sequence of tokens, and moves to the next only when EC2 reports the previous one as used
+/// up. A run that resumes after a kill reaches the same token and finds the live instance.
 extension AWSCloud {
-    /// Of one machine within a day.
+    /// The maximum number of launches of one machine within a day.
     static let mostLaunches = 200
 
     func launch(_ request: MachineRequest) async throws -> EC2.Instance {
@@ -26,7 +26,7 @@ extension AWSCloud {
             } catch let error as AWSError where error.code == "IdempotentParameterMismatch" {
                 refusal = error
                 guard !hasLooked else { continue }
-                // Something else was asked for under it. What came of that may not be listed yet; it is after this, whatever the token.
+                // The token was used with other parameters, and that instance may not be listed yet. Waiting once covers all tokens.
                 hasLooked = true
                 let there = try await context.poll(every: .seconds(2), for: Self.consistency, ridingOut: { _ in }) {
                     try await self.living(request)
@@ -36,16 +36,17 @@ extension AWSCloud {
         }
         throw SlipwayError(
             .failed, doing: "launching the machine",
-            cause: "\(Self.mostLaunches) instances have ended since yesterday" + (refusal.map { ": \($0)" } ?? ""),
-            hint: "find out why they end (its console, or the state reason that EC2 gives), and try again tomorrow")
+            cause: "\(Self.mostLaunches) instances have terminated since yesterday" + (refusal.map { ": \($0)" } ?? ""),
+            hint: "find out why from the console output or EC2's state reason, and try again tomorrow")
     }
 
     private func living(_ request: MachineRequest) async throws -> EC2.Instance? {
         try await instances(request.cluster, token: request.token).first
     }
 
-    /// At most 64 characters, and the machine's name is what tells it from others.
-    /// - Parameter type: of a machine that is tried as several. Each has its own row: a token that EC2 has refused is used up for others.
+    /// Returns a client token of at most 64 characters. Keeps the end of `token`, where the machine's name makes it unique.
+    /// - Parameter type: the instance type, for a machine that may try several. Each type has its own token sequence, because a token that
+    ///   EC2 has rejected can't be reused for another type.
     static func clientToken(_ token: String, launch number: Int, type: String? = nil) -> String {
         let row: String = type.map { "\($0)." } ?? ""
         let prefix: String = number == 1 ? row : "\(row)\(number)."
@@ -55,7 +56,7 @@ extension AWSCloud {
     private func run(_ request: MachineRequest, token: String, _ account: OnceAccount) async throws -> EC2.Instance? {
         let names = AWSNames(cluster: request.cluster)
         guard let settings = request.cloud?.aws else {
-            throw SlipwayError(.bug, doing: "creating the machine", cause: "there are no settings of AWS for it")
+            throw SlipwayError(.bug, doing: "creating the machine", cause: "the request has no AWS settings")
         }
         let (role, zone) = (request.role, request.zone)
         let subnet = try await part("subnet of \(zone)", of: request.cluster) { $0.subnets[$0.place(of: role).use]?[zone] }
@@ -81,7 +82,7 @@ extension AWSCloud {
             imageId: image.id,
             instanceInitiatedShutdownBehavior: request.market == .spot ? "terminate" : "stop",
             instanceMarketOptions: request.market.map(EC2.InstanceMarketOptionsRequest.init), instanceType: request.instanceType,
-            // No key pair: its key lets root in besides those of the user data, and stays what it was when that is exchanged.
+            // No key pair: its key would also grant root access, and wouldn't change when the keys from the user data are rotated.
             maxCount: 1,
             metadataOptions: EC2.InstanceMetadataOptionsRequest(
                 httpEndpoint: "enabled", httpPutResponseHopLimit: 1, httpTokens: "required"),

@@ -31,7 +31,7 @@ extension AWSCloud {
     public func stopMachine(_ cluster: ClusterIdentity, name: String) async throws {
         try await at(Address(.machine, name), doing: "stopping the machine") {
             let instance = try await existing(cluster, name)
-            // EC2 stops no spot instance. Of those only such are asked to stop that leave anyway.
+            // EC2 can't stop spot instances. Slipway only stops those that are about to be removed anyway, so terminate them.
             guard instance.market != .spot else { return try await end([instance], cluster) }
             _ = try await aws.send(EC2.StopInstancesRequest(instanceIds: [instance.instanceId ?? ""]))
             try await wait(for: "stopped", instance, cluster) { $0.state?.name == "stopped" }
@@ -81,7 +81,7 @@ extension AWSCloud {
 
     // MARK: Parts
 
-    /// In Base64. Older types have no latest text, only that of the last start or stop.
+    /// Returns the console output in Base64. Older instance types only have the output from the last start or stop.
     private func console(of instance: String) async throws -> String? {
         do {
             return try await aws.send(EC2.GetConsoleOutputRequest(instanceId: instance, latest: true)).output
@@ -90,7 +90,7 @@ extension AWSCloud {
         }
     }
 
-    /// Starts it where it is stopped. EC2 starts none that is only about to be.
+    /// Starts a stopped instance. EC2 can't start one that is still stopping, so this waits for that first.
     private func wake(_ instance: EC2.Instance, _ cluster: ClusterIdentity) async throws {
         guard instance.status == .stopped else { return }
         if instance.state?.name == "stopping" { try await wait(for: "stopped", instance, cluster) { $0.state?.name == "stopped" } }
@@ -98,9 +98,9 @@ extension AWSCloud {
     }
 
     private func end(_ instances: [EC2.Instance], _ cluster: ClusterIdentity) async throws {
-        // Once: an answer that was lost is found out by the next look.
+        // Don't retry: if the response is lost, the next observation shows the outcome.
         _ = try await aws.once(EC2.TerminateInstancesRequest(instanceIds: instances.compactMap(\.instanceId)))
-        // Until then its network interface is in use, and its network cannot go.
+        // Until the instance is terminated, its network interface blocks deleting the network.
         for instance in instances { try await wait(for: "terminated", instance, cluster) { $0.state?.name == "terminated" } }
     }
 
@@ -108,14 +108,14 @@ extension AWSCloud {
         try await aws.instances(of: cluster, tag: Tag.token, token, living: true)
     }
 
-    /// A request that was not answered may have been applied later than it was looked for.
+    /// Terminates duplicate instances. A request that got no response may have taken effect after Slipway checked for it.
     private func removeDoubles(_ ids: [String], of name: String) async throws {
         guard !ids.isEmpty else { return }
-        say("\(name): terminating \(ids.joined(separator: ", ")), created by a request that was never answered")
+        say("\(name): terminating \(ids.joined(separator: ", ")), created by a request that got no response")
         _ = try await aws.send(EC2.TerminateInstancesRequest(instanceIds: ids))
     }
 
-    /// The id of a machine that lives. What is known of it stays true: a name is never given again.
+    /// Returns the instance ID of a live machine. Caching is safe because machine names are never reused.
     func id(of name: String, _ cluster: ClusterIdentity) async throws -> String {
         if let id = known.withLock({ $0.instances[cluster.uid]?[name] }) { return id }
         let id = try answered(try await existing(cluster, name).instanceId, "the instance's id")
@@ -123,8 +123,8 @@ extension AWSCloud {
         return id
     }
 
-    /// A machine by its name.
-    /// - Throws: `.notFound` when none lives.
+    /// Returns the live instance of the machine `name`.
+    /// - Throws: `.notFound` if there is none.
     func existing(_ cluster: ClusterIdentity, _ name: String) async throws -> EC2.Instance {
         guard let instance = try await aws.instances(of: cluster, tag: AWSTags.machine, name, living: true).first else {
             throw SlipwayError(
@@ -134,7 +134,8 @@ extension AWSCloud {
         return instance
     }
 
-    /// Waits until the instance runs with its addresses and passes on what is not for itself: pods have addresses of their own.
+    /// Disables the source/destination check, since pods have their own addresses, and waits until the instance is running with its
+    /// addresses.
     private func settle(_ instance: EC2.Instance, _ cluster: ClusterIdentity) async throws -> MachineRecord {
         if instance.sourceDestCheck != false {
             _ = try await aws.send(
@@ -164,7 +165,7 @@ extension AWSCloud {
             if let seen, state != "terminated", seen.status == .terminated {
                 throw SlipwayError(
                     .failed, doing: "waiting until it is \(state)",
-                    cause: "EC2 ended it: \(seen.stateReason?.message ?? seen.stateTransitionReason ?? "no reason given")",
+                    cause: "EC2 terminated it: \(seen.stateReason?.message ?? seen.stateTransitionReason ?? "no reason given")",
                     hint: seen.remedy)
             }
             return seen.flatMap { isThere($0) ? $0 : nil }
@@ -179,7 +180,7 @@ extension AWSCloud {
 }
 
 extension EC2.Instance {
-    /// A machine in a public subnet has an address outside a moment after it runs.
+    /// Returns true once the instance is running with its addresses. A public address appears shortly after it starts running.
     func hasStarted(isPublic: Bool) -> Bool {
         state?.name == "running" && privateIpAddress != nil && (publicIpAddress != nil || !isPublic)
     }

@@ -7,7 +7,7 @@ extension AWSCloud {
         let cluster = request.cluster
         return try await at(Address(.network, cluster.name), doing: "creating the network") {
             var inventory = try await inventory(cluster)
-            // Networks on AWS do not go down: one that exists is up.
+            // AWS networks never go down, so an existing one is up.
             guard let spec = request.spec else { return try record(inventory, cluster) }
             let design = try AWSNetworkDesign(spec)
             if let shared = design.sharedVPC, inventory.vpc == nil { try await inventory.readShared(shared, aws, cluster) }
@@ -41,7 +41,7 @@ extension AWSCloud {
 }
 
 extension AWSInventory {
-    /// Nil while the VPC or a load balancer is missing.
+    /// The network's record, or nil while the VPC or the internal load balancer is missing.
     var record: NetworkRecord? {
         guard let id = vpc?.vpcId, let cidr = vpc?.cidrBlock.flatMap({ IPv4CIDR($0) }),
             let inside = loadBalancers["internal"]?.loadBalancer?.dnsName
@@ -51,7 +51,7 @@ extension AWSInventory {
             accessAddress: loadBalancers["public"]?.loadBalancer?.dnsName, ids: ids)
     }
 
-    /// For whoever lets the cluster in elsewhere: into a database's security group, or through a firewall.
+    /// Resource IDs and addresses, for users who grant the cluster access to a database's security group or through a firewall.
     private var ids: [String: String] {
         var ids: [String: String] = [:]
         ids[AWSNetworkPart.vpc] = vpc?.vpcId

@@ -2,9 +2,9 @@ import AWSAPI
 import ClusterModel
 
 extension AWSCloud {
-    /// Says of a refusal that only new accounts meet what can be done. Nothing tells of it before the first launch.
+    /// Runs `work` and adds hints to errors that only new accounts get. These can't be detected before the first launch.
     func explainingNewAccount<Value>(_ instanceType: String, _ work: () async throws -> Value) async throws -> Value {
-        let doing = "asking for a \(instanceType)"
+        let doing = "requesting a \(instanceType)"
         do {
             return try await work()
         } catch let error as AWSError where error.code == "PendingVerification" {

@@ -11,7 +11,7 @@ extension AWSCloud {
             known.withLock { $0.observed[cluster.uid] = inventory }
             var observation = CloudObservation(machines: inventory.machines, routes: inventory.podRoutes)
             if let id = inventory.vpc?.vpcId, let cidr = inventory.vpc?.cidrBlock.flatMap({ IPv4CIDR($0) }) {
-                // Half a network has no endpoint yet; a planner sees that by its parts.
+                // A partly created network has no endpoint yet. The planner detects that from its parts.
                 let record =
                     inventory.record ?? NetworkRecord(id: id, cidr: cidr, gateway: cidr.address(at: 1) ?? cidr.base, apiAddress: "")
                 observation.network = CloudObservation.Network(
@@ -29,7 +29,7 @@ extension AWSCloud {
                 if let vpc = try await aws.pages(EC2.DescribeVpcsRequest(filters: owned)).flatMap(\.vpcs).first {
                     return AWSTags.read(vpc.tags)
                 }
-                // In a VPC that others share.
+                // In a shared VPC, the tags are on the control plane's security group.
                 let name = AWSNames(cluster: cluster).group(.controlPlane)
                 let groups = try await aws.pages(EC2.DescribeSecurityGroupsRequest(filters: owned)).flatMap(\.securityGroups)
                 return groups.first { $0.groupName == name }.map { AWSTags.read($0.tags) }
@@ -42,7 +42,7 @@ extension AWSCloud {
         try await at(nil, doing: "looking for clusters on AWS") {
             let owned = [AWSInventory.filter("tag-key", Tag.clusterUID)]
             async let vpcs = aws.pages(EC2.DescribeVpcsRequest(filters: owned))
-            // Where a VPC is shared, the cluster's groups tell of it.
+            // A cluster in a shared VPC is found by its security groups.
             async let groups = aws.pages(EC2.DescribeSecurityGroupsRequest(filters: owned))
             async let instances = aws.instances(owned)
             var found: [String: ClusterFootprint] = [:]
@@ -66,7 +66,7 @@ extension AWSCloud {
 }
 
 extension AWSInventory {
-    /// One for each name, sorted: of several under one name the one that lives, and of those the oldest.
+    /// One record per machine name, sorted. Among instances with the same name, the oldest live one wins.
     var machines: [MachineRecord] {
         var best: [String: EC2.Instance] = [:]
         for instance in instances {
@@ -83,11 +83,11 @@ extension AWSInventory {
             instances.compactMap { instance in instance.instanceId.flatMap { id in instance.machineName.map { (id, $0) } } },
             uniquingKeysWith: { first, _ in first })
         let stopped = Set(instances.filter { $0.status == .stopped }.compactMap(\.instanceId))
-        // One that leads to a machine from some of its cluster's subnets only is none.
+        // A route counts only if every machine route table points it to the same machine.
         let tables = machineTables
         var seen: [String: [String]] = [:]
         for route in tables.flatMap(\.routes) {
-            // EC2 calls a route a blackhole if its instance is gone, but also while it is only stopped.
+            // EC2 marks a route as a blackhole when its instance is gone, but also while the instance is merely stopped.
             guard let range = route.destinationCidrBlock, let instance = route.instanceId, let name = names[instance],
                 route.state != "blackhole" || stopped.contains(instance)
             else { continue }
@@ -96,7 +96,7 @@ extension AWSInventory {
         return seen.compactMapValues { $0.count == tables.count && Set($0).count == 1 ? $0[0] : nil }
     }
 
-    /// Those that every load balancer of the cluster leads new connections to, sorted.
+    /// Sorted names of the machines that are healthy targets of all the cluster's load balancers.
     var endpointMachines: [String] {
         let groups = loadBalancers.values.filter { $0.group != nil }
         return machines.filter { $0.role == .controlPlane }.map(\.name).filter { name in
@@ -110,7 +110,7 @@ extension EC2.Instance {
     var machineName: String? { tags.first { $0.key == AWSTags.machine }?.value }
     var role: MachineRole? { tags.first { $0.key == Tag.role }?.value.flatMap(MachineRole.init(rawValue:)) }
 
-    /// EC2's states as Slipway knows them. Who stops will be stopped, who starts will run.
+    /// The EC2 state as a machine status. Transitional states map to the state that they lead to.
     var status: MachineRecord.Status {
         switch state?.name {
         case "pending", "running": .running
@@ -127,7 +127,7 @@ extension EC2.Instance {
 
     var zone: String { placement?.availabilityZone ?? "" }
 
-    /// Nil for an instance that is no machine of Slipway's.
+    /// The machine's record, or nil if the instance is not a Slipway machine.
     var record: MachineRecord? {
         let tags = AWSTags.read(self.tags)
         guard let name = tags[AWSTags.machine], let id = instanceId, let role else {

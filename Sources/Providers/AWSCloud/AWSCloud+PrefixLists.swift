@@ -9,7 +9,7 @@ extension AWSCloud {
         return missing.sorted().map { "\(aws.region) has no prefix list \($0) of IPv4 ranges" }
     }
 
-    /// Of the group that has the most. A prefix list counts as many rules as it may have entries.
+    /// Returns the largest number of inbound rules in any group. A prefix list counts as its maximum number of entries.
     func mostInboundRules(_ design: AWSNetworkDesign, listSizes sizes: [String: Int]) -> Int {
         var counts: [MachineRole: Int] = [:]
         for rule in design.rules where rule.direction == .ingress {
@@ -19,7 +19,7 @@ extension AWSCloud {
         return counts.values.max() ?? 0
     }
 
-    /// By id, of those that there are. AWS does not say it of its own.
+    /// Returns the maximum size of each existing prefix list, by ID. AWS reports no size for its own lists.
     func prefixListSizes(_ spec: ClusterSpec) async throws -> [String: Int] {
         let ids = Set(try AWSNetworkDesign(spec).rules.compactMap(\.prefixList)).sorted()
         guard !ids.isEmpty else { return [:] }

@@ -6,7 +6,7 @@ extension AWSCloud {
     public func preflight(_ spec: Cluster) async throws {
         try await at(Address(.cluster, spec.name), doing: "checking what AWS has to offer") {
             let zones = Set(spec.spec.controlPlane.zones + spec.spec.pools.flatMap(\.zones)).sorted()
-            // The first call: credentials that are no use are told before anything else.
+            // This is the first call, so invalid credentials are reported before anything else.
             let known = try await aws.send(EC2.DescribeAvailabilityZonesRequest()).availabilityZones
             var problems: [String] = []
             let usable = Set(known.filter { $0.state == "available" }.compactMap(\.zoneName))
@@ -21,24 +21,24 @@ extension AWSCloud {
             if spec.spec.pools.count > Self.mostPools {
                 problems.append(
                     "the cluster has \(spec.spec.pools.count) pools: each has a tag on the network, "
-                        + "and AWS lets that have \(AWSTags.mostTags)"
+                        + "and AWS allows only \(AWSTags.mostTags)"
                         + " (at most \(Self.mostPools) pools)")
             }
             if Self.routes(of: spec.spec) > Self.mostRoutes {
                 problems.append(
-                    "each node needs a route, and AWS lets a route table have \(Self.mostRoutes) (at most \(Self.mostRoutes - 2) nodes)")
+                    "each node needs a route, and AWS allows \(Self.mostRoutes) per route table (at most \(Self.mostRoutes - 2) nodes)")
             }
             try await noteArchitectures(of: types)
             problems += mixedPoolProblems(spec.spec)
             problems += try await imageProblems(spec, types)
             problems += try await recordProblems(spec)
-            // A zone that does not exist may have no place in the network's design.
+            // The desired network can't always be computed for a zone that doesn't exist.
             var listSizes: [String: Int] = [:]
             if usable.isSuperset(of: zones) {
                 listSizes = try await prefixListSizes(spec.spec)
                 problems += try prefixListProblems(spec.spec, sizes: listSizes)
             }
-            // What cannot be had has no size to compare.
+            // Unavailable resources have no size to compare with quotas.
             if problems.isEmpty { problems = try await quotaProblems(spec, listSizes: listSizes) }
             guard problems.isEmpty else {
                 throw SlipwayError(
@@ -50,7 +50,7 @@ extension AWSCloud {
 
     static let mostPools = AWSCloudSpec.spareTags
 
-    /// An instance type, and the zones that it has to be had in.
+    /// An instance type and the zones that must offer it.
     private typealias InstanceUse = (type: String, zones: [String])
 
     private func uses(_ spec: ClusterSpec) -> [InstanceUse] {
@@ -64,7 +64,7 @@ extension AWSCloud {
         let named = cluster.spec.cloud.aws?.image
         let problems = try await imageProblems(named, debian: AWSImage.debianRelease, types)
         guard named == nil, !problems.isEmpty else { return problems }
-        // A cluster that keeps an older release does not need the newest. That is asked only now, as it costs a call.
+        // An existing cluster may be pinned to an older Debian release. Check that only now, because it costs a call.
         let filters = [AWSInventory.filter("tag:\(Tag.cluster)", cluster.name)]
         let groups = try await aws.pages(EC2.DescribeSecurityGroupsRequest(filters: filters)).flatMap(\.securityGroups)
         let workers = groups.filter { $0.groupName?.hasSuffix("-\(MachineRole.worker.groupName)") == true }
@@ -84,7 +84,7 @@ extension AWSCloud {
         return problems
     }
 
-    /// Types that a zone does not have: not every zone of a region has each.
+    /// Reports instance types that a zone doesn't offer. Availability varies between the zones of a region.
     private func typeProblems(_ uses: [InstanceUse], _ types: [String], usable: Set<String>) async throws -> [String] {
         let offers = try await aws.pages(
             EC2.DescribeInstanceTypeOfferingsRequest(
@@ -123,7 +123,7 @@ extension AWSCloud {
         return remarks
     }
 
-    /// What a month of it costs, about.
+    /// Returns an estimate of the monthly cost.
     private static func bill(_ spec: ClusterSpec, _ design: AWSNetworkDesign, gibibytes: Int) -> [String] {
         let machines = Self.machines(of: spec).filter { !$0.key.isSpot }
         var hour = Double(design.loadBalancers.count) * AWSPrices.loadBalancer + Double(design.natZones.count) * AWSPrices.natGateway
@@ -132,7 +132,7 @@ extension AWSCloud {
             if let price = AWSPrices.instance(kind.type) { hour += Double(count) * price } else { unknown.insert(kind.type) }
         }
         let all = spec.controlPlane.count + spec.pools.map(\.count).reduce(0, +)
-        // A load balancer that faces the internet has an address in each zone.
+        // An internet-facing load balancer has a public address in each zone.
         let zones = design.loadBalancers.contains { $0.exposure == .internetFacing } ? design.controlPlaneZones.count : 0
         hour += Double((design.isPrivate ? (spec.hasBastion ? 1 : 0) + design.natZones.count : all) + zones) * AWSPrices.publicAddress
         let month = hour * AWSPrices.hoursOfMonth + Double(gibibytes) * AWSPrices.gibibyte

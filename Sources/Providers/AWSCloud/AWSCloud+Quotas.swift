@@ -2,7 +2,7 @@ import AWSAPI
 import AWSRequests
 import ClusterModel
 
-/// What an account may have of a thing in a region. A create that meets such a limit has by then made half a cluster.
+/// Checks the account's regional quotas in advance. Hitting one during a create would leave a half-built cluster.
 extension AWSCloud {
     fileprivate enum Quota: String, CaseIterable {
         case processors = "ec2 L-1216C47A"
@@ -29,7 +29,7 @@ extension AWSCloud {
         }
     }
 
-    /// Instances of one type that are paid for, and counted, alike.
+    /// An instance type and purchase option, which together determine price and quota.
     struct InstanceKind: Hashable {
         var type: String
         var isSpot: Bool
@@ -37,11 +37,11 @@ extension AWSCloud {
         fileprivate var quota: Quota { isSpot ? .spotProcessors : .processors }
     }
 
-    /// Those that all of the cluster does not fit into, beside what others have.
-    /// - Parameter listSizes: what `prefixListSizes` says.
+    /// Reports the quotas that the cluster would exceed, given the account's other resources.
+    /// - Parameter listSizes: the result of `prefixListSizes`.
     func quotaProblems(_ cluster: Cluster, listSizes: [String: Int]) async throws -> [String] {
         func isOwn(_ tags: [EC2.Tag]) -> Bool { Self.isOwned(tags, by: cluster.name) }
-        // What is there already fits, but for a prefix list that is added to it.
+        // A fully running cluster already fits, unless a prefix list is being added.
         guard let vCPUs = try await processorCounts(cluster) else { return try await listQuotaProblems(cluster.spec, listSizes) }
 
         let design = try AWSNetworkDesign(cluster.spec)
@@ -84,20 +84,20 @@ extension AWSCloud {
             + " (quota \(quota.code))"
     }
 
-    /// Whoever may not ask is told by the first thing that is too much.
+    /// Returns the quota's limit, or nil if unknown. A caller that can't read quotas finds out when a request exceeds one.
     private func most(_ quota: Quota) async -> Int? {
         do {
             if let own = try await applied(quota) { return own }
         } catch {
-            // It may have been raised: the default would refuse what fits.
+            // The quota may have been raised, so falling back to the default could reject a cluster that fits.
             return nil
         }
-        // EC2 raises those of vCPUs by itself as an account is used, so their default says little.
+        // EC2 raises vCPU quotas automatically with use, so their defaults are unreliable.
         guard ![Quota.processors, .spotProcessors].contains(quota) else { return nil }
         return await standard(quota)
     }
 
-    /// The account's own value, which AWS does not have for every account.
+    /// Returns the account's applied quota value. AWS doesn't have one for every account.
     private func applied(_ quota: Quota) async throws -> Int? {
         let request = ServiceQuotas.GetServiceQuotaRequest(quotaCode: quota.code, serviceCode: quota.service)
         let value: Double? = try await AWSInventory.missing("NoSuchResourceException") { try await aws.send(request).quota?.value }
@@ -109,7 +109,7 @@ extension AWSCloud {
         return answer?.quota?.value.map { Int($0) }
     }
 
-    /// Where the cluster needs more vCPUs than the default, and AWS does not say how many this account may have.
+    /// Warns if the cluster needs more vCPUs than the default quota and AWS doesn't report the account's actual quota.
     func quotaRemarks(_ cluster: Cluster) async -> [String] {
         let wanted = Set(Self.machines(of: cluster.spec).keys.map(\.quota))
         var defaults: [(quota: Quota, most: Int)] = []
@@ -131,7 +131,7 @@ extension AWSCloud {
         return remarks
     }
 
-    /// The vCPUs that the cluster needs, and those that others use. Nil when all of its machines run already.
+    /// Returns the vCPUs that the cluster needs and those that other instances use, or nil if all its machines are already running.
     private func processorCounts(_ cluster: Cluster) async throws -> (needed: [Quota: Int], used: [Quota: Int])? {
         let running = try await aws.instances([EC2.Filter(name: "instance-state-name", values: ["pending", "running"])])
         func isOwn(_ tags: [EC2.Tag]) -> Bool { Self.isOwned(tags, by: cluster.name) }
@@ -155,13 +155,13 @@ extension AWSCloud {
         AWSTags.read(tags)[AWSTags.ofKubernetes(cluster)] == "owned"
     }
 
-    /// No quota is raised above it.
+    /// The hard limit on routes per table, which no quota increase lifts.
     static let mostRoutes = 1000
 
-    /// One for each node's pods, and two of the table's own.
+    /// Returns the number of routes needed: one for each node's pods, plus the table's own two.
     static func routes(of spec: ClusterSpec) -> Int { spec.controlPlane.count + spec.pools.map(\.count).reduce(0, +) + 2 }
 
-    /// How many a cluster has of each kind.
+    /// Returns the cluster's number of machines of each kind.
     static func machines(of spec: ClusterSpec) -> [InstanceKind: Int] {
         var machines = [InstanceKind(type: spec.controlPlane.instanceType, isSpot: false): spec.controlPlane.count]
         for pool in spec.pools where pool.count > 0 {
@@ -171,7 +171,7 @@ extension AWSCloud {
         return machines
     }
 
-    /// Of the types that the two quotas count; accelerated ones and others have their own.
+    /// Returns the vCPUs of each type that the two standard quotas cover. Accelerated and other types have separate quotas.
     func processors(of types: Set<String>) async throws -> [String: Int] {
         let counted = types.filter { ["a", "c", "d", "h", "i", "im", "is", "m", "r", "t", "z"].contains($0.prefix(while: \.isLetter)) }
         var processors: [String: Int] = [:]

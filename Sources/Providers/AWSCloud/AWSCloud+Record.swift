@@ -3,13 +3,13 @@ import AWSRequests
 import ClusterModel
 
 extension AWSCloud {
-    /// Where the record of that name is to be made: in the hosted zone that was named, or in the one with the longest name that
-    /// holds it. Of public and private ones that is preferred from which those come who use the API.
-    /// - Throws: `.refused` where the account has no such zone.
+    /// Chooses the hosted zone for a record: the specified zone, or else the longest-named one that contains `name`. Prefers a private zone
+    /// for an internal API and a public zone otherwise.
+    /// - Throws: `.refused` if the account has no such zone.
     func place(_ name: String, zone wanted: String?, exposure: AWSAPIExposure) async throws -> APIRecord {
         var zones: [Route53.HostedZone] = []
         for suffix in DNSName.suffixes(name) {
-            // In the order of names: those of this one come first.
+            // Zones are listed in name order, starting with this name.
             let page = try await aws.send(Route53.ListHostedZonesByNameRequest(dnsName: suffix, maxItems: "20"))
             zones += page.hostedZones.filter { $0.name.map(DNSName.plain) == suffix }
         }
@@ -25,12 +25,12 @@ extension AWSCloud {
                     ?? "no hosted zone of the account holds \(name)",
                 hint: "create the zone first, or change spec.cloud.aws.dnsName or hostedZone")
         }
-        // A private zone answers inside only, where the way out and back in would be a detour.
+        // A private zone only resolves inside the VPC, where the public load balancer would be a detour.
         let isInside = isPrivate || exposure == .internal
         return APIRecord(name: name, zone: zone, suffix: (isInside ? AWSAPIExposure.internal : .internetFacing).suffix)
     }
 
-    /// What is in the way of the record that the spec asks for. Whose cluster of that name it is, is for the building to see.
+    /// Reports conflicts with the spec's DNS record. Only the owner's cluster name is compared here; `NetworkBuild` checks the uid.
     func recordProblems(_ cluster: Cluster) async throws -> [String] {
         guard let aws = cluster.spec.cloud.aws, let name = aws.dnsName else { return [] }
         do {
@@ -43,14 +43,15 @@ extension AWSCloud {
 }
 
 extension RecordSets {
-    /// Why the name is not to be touched; nil where it is free, or `isOurs` of its owner.
+    /// Returns an error if the name belongs to another owner, or nil if it is free or `isOurs` accepts its owner.
     func foreign(_ isOurs: (RecordOwner) -> Bool) -> SlipwayError? {
         let doing = "creating the record \(record.name)"
-        let hint = "give the cluster another spec.cloud.aws.dnsName; or remove the record, if nobody uses that name any more"
+        let hint = "give the cluster another spec.cloud.aws.dnsName; or remove the record, if the name is no longer in use"
         if let owner, !isOurs(owner) {
             return SlipwayError(
                 .refused, doing: doing,
-                cause: "\(record.name) in the hosted zone \(record.zone) is of the cluster '\(owner.cluster)' (\(owner.uid))", hint: hint)
+                cause: "\(record.name) in the hosted zone \(record.zone) belongs to the cluster '\(owner.cluster)' (\(owner.uid))",
+                hint: hint)
         }
         if owner == nil, !addresses.isEmpty {
             return SlipwayError(
@@ -62,7 +63,7 @@ extension RecordSets {
 }
 
 extension Route53.HostedZone {
-    /// Without the path that Route 53 puts before it.
+    /// The zone ID without Route 53's path prefix.
     var plainID: String? { id?.split(separator: "/").last.map(String.init) }
     var isPrivate: Bool { config?.privateZone == true }
 }

@@ -3,8 +3,8 @@ import AWSRequests
 public import ClusterModel
 
 extension AWSCloud {
-    /// EC2's dry runs are not used: most need the ids of what is not there yet, and an endpoint that ignores the flag would create
-    /// things in a preview.
+    /// Checks the caller's permissions with IAM's policy simulator. EC2 dry runs aren't used: most need IDs of resources that don't exist
+    /// yet, and an endpoint that ignores the flag would create resources during a preview.
     public func checkRights(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] {
         let isProvided = await hasProvider(for: TokenIssuer(spec.spec, uid: cluster.uid))
         let needed = try NeededRights(spec.spec, cluster: cluster, hasProvider: isProvided)
@@ -24,22 +24,22 @@ extension AWSCloud {
         let certain = denials.filter { $0.doubt == nil }
         var remarks: [String] = []
         for doubt in Set(denials.compactMap(\.doubt)).sorted() {
-            remarks.append("IAM does not confirm your right to \(list(denials.filter { $0.doubt == doubt })): \(doubt)")
+            remarks.append("IAM does not confirm your permission for \(list(denials.filter { $0.doubt == doubt })): \(doubt)")
         }
         guard !certain.isEmpty else { return remarks }
         let ofIAM = certain.contains { $0.action.hasPrefix("iam:") }
         let scope = ofIAM ? " (roles and instance profiles will be named slipway-\(cluster.uid)-*)" : ""
         throw SlipwayError(
-            .refused, at: Address(.cluster, spec.name), doing: "checking your rights on AWS",
+            .refused, at: Address(.cluster, spec.name), doing: "checking your permissions on AWS",
             cause: (["no policy of \(principal) allows \(list(certain))"] + remarks).joined(separator: "; "),
-            hint: "have these allowed\(scope), and run the same command again; docs/aws-reference.md has a whole policy")
+            hint: "get these actions allowed\(scope), and run the same command again; docs/aws-reference.md has a complete policy")
     }
 
     private static func unchecked(_ reason: String) -> String {
-        "your rights on AWS were not checked, so a missing one stops the create halfway: \(reason)"
+        "your permissions on AWS were not checked, so a missing one stops the create halfway: \(reason)"
     }
 
-    /// Nil for an account's root user, who has no policies and needs none.
+    /// Returns nil for the account's root user, which has no policies and needs none.
     private func simulationOfCaller(for cluster: ClusterIdentity) async throws -> RightsSimulation? {
         let caller: String = try await aws.send(STS.GetCallerIdentityRequest()).arn ?? ""
         // arn:PARTITION:SERVICE::ACCOUNT:KIND/NAME
@@ -54,7 +54,8 @@ extension AWSCloud {
             let role = try await aws.send(IAM.GetRoleRequest(roleName: path[1])).role
             principal = try answered(role?.arn, "the role's ARN")
         } else {
-            throw SlipwayError(.failed, doing: "checking your rights on AWS", cause: "IAM simulates only users and roles, not \(caller)")
+            throw SlipwayError(
+                .failed, doing: "checking your permissions on AWS", cause: "IAM simulates only users and roles, not \(caller)")
         }
         return RightsSimulation(aws: aws, principal: principal, partition: parts[1], account: parts[4], cluster: cluster)
     }

@@ -4,7 +4,7 @@ import ClusterModel
 import Synchronization
 
 extension AWSCloud {
-    /// Says of a refusal that only spot instances meet what it means, and what can be done: AWS' own words presume that one knows.
+    /// Runs `work` and explains errors that only spot instances get, because AWS's own messages assume background knowledge.
     func spot<Value>(_ request: MachineRequest, _ work: () async throws -> Value) async throws -> Value {
         do {
             return try await work()
@@ -15,8 +15,8 @@ extension AWSCloud {
         }
     }
 
-    /// Pools whose types differ in their processors: their pods' images, and a named image, may be for one kind only.
-    /// `noteArchitectures` comes first.
+    /// Reports pools that mix CPU architectures, since pod images and a custom machine image may support only one. Call `noteArchitectures`
+    /// first.
     func mixedPoolProblems(_ spec: ClusterSpec) -> [String] {
         let architectures = known.withLock { $0.architectures }
         var problems: [String] = []
@@ -31,8 +31,8 @@ extension AWSCloud {
         return problems
     }
 
-    /// The most that a cluster can come to: each machine that a pool of several types still lacks may get the largest of them.
-    /// - Parameter own: those that run.
+    /// Returns the cluster's worst-case machine counts, assuming that each missing machine of a multi-type pool gets the largest type.
+    /// - Parameter own: the cluster's running machines.
     func mostMachines(of spec: ClusterSpec, having own: [InstanceKind: Int]) async throws -> [InstanceKind: Int] {
         var plain = spec
         plain.pools.removeAll { $0.instanceTypes.count > 1 }
@@ -54,7 +54,7 @@ extension AWSCloud {
         return machines
     }
 
-    /// What the user should know of pools whose machines AWS can take back.
+    /// Returns a warning about pools whose machines AWS can reclaim.
     func spotRemarks(_ spec: ClusterSpec) -> [String] {
         let pools = spec.pools.filter { $0.spot && $0.count > 0 }
         guard !pools.isEmpty else { return [] }
@@ -62,15 +62,15 @@ extension AWSCloud {
         let workers = spec.pools.filter { $0.count > 0 }
         let all = pools.count == workers.count ? ", which is every worker," : ""
         return [
-            "the machines of \(names)\(all) are spot instances: AWS may end each with two minutes' notice"
+            "the machines of \(names)\(all) are spot instances: AWS may reclaim each with two minutes' notice"
         ]
     }
 }
 
 extension AWSError {
-    /// Nil for errors that have nothing to do with a machine being a spot instance.
+    /// Returns an explanation of the error, or nil if it is unrelated to spot instances.
     func spotRefusal(type: String, zone: String) -> SlipwayError? {
-        let doing = "asking for a spot instance"
+        let doing = "requesting a spot instance"
         switch code {
         case "InsufficientInstanceCapacity", "UnfulfillableCapacity", "SpotMaxPriceTooLow", "CapacityNotAvailable":
             return SlipwayError(
@@ -95,7 +95,7 @@ extension AWSError {
 }
 
 extension EC2.InstanceMarketOptionsRequest {
-    /// One-time: another machine, under another name, follows one that was taken back.
+    /// Creates a one-time request. A reclaimed machine is replaced by a new one with a new name.
     init(_ market: MachineMarket) {
         switch market {
         case .spot:

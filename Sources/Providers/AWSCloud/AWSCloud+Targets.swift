@@ -5,9 +5,9 @@ import Foundation
 import Synchronization
 
 extension AWSCloud {
-    /// How long an answer is true for those that wait side by side.
+    /// Seconds for which target states are cached, so that concurrent waiters share them.
     private static let targetsAge = 2.0
-    /// The same of Services' target groups, which come and go with these.
+    /// Seconds for which the list of Services' target groups is cached. The groups change as Services come and go.
     private static let groupsAge = 60.0
 
     public func targets(_ cluster: ClusterIdentity) async throws -> [String: TargetState] {
@@ -33,7 +33,7 @@ extension AWSCloud {
         }
     }
 
-    /// Target groups of the load balancers that controllers in the cluster have made.
+    /// Returns the target groups of load balancers created by controllers in the cluster.
     private func serviceGroups(_ cluster: ClusterIdentity) async throws -> [String] {
         let now = context.now()
         if let last = known.withLock({ $0.serviceGroups[cluster.uid] }), (0..<Self.groupsAge).contains(now.timeIntervalSince(last.asked)) {
@@ -58,7 +58,7 @@ extension AWSCloud {
 }
 
 extension TargetState {
-    /// Nil for a target that nobody is led to.
+    /// Returns nil for an unused target.
     init?(_ health: ELBv2.TargetHealth) {
         switch health.state {
         case nil, "unused": return nil

@@ -2,10 +2,10 @@ import AWSAPI
 import AWSRequests
 public import ClusterModel
 
-/// Volumes are encrypted with the spec's key, or the account's default. EC2 accepts a launch without asking whether the
-/// key may be used, and ends the instance a moment later.
+/// Checks the key that encrypts volumes: the spec's, or the account's default. EC2 accepts a launch with an unusable key, and terminates
+/// the instance a moment later.
 extension AWSCloud {
-    /// What EC2 does with the key in the name of whoever asks for a volume.
+    /// The KMS actions that EC2 performs on behalf of the caller who creates a volume.
     static let keyActions = ["CreateGrant", "Decrypt", "DescribeKey", "GenerateDataKeyWithoutPlaintext", "ReEncrypt*"].map { "kms:\($0)" }
     private static let usableKeyStates = ["Enabled", "Updating"]
 
@@ -24,7 +24,7 @@ extension AWSCloud {
         do {
             state = try await aws.send(KMS.DescribeKeyRequest(keyId: arn)).keyMetadata?.keyState
         } catch let error as AWSError {
-            // Who may use a key through EC2 alone may not ask KMS about it.
+            // A caller who may use the key only through EC2 isn't allowed to describe it.
             state = error.code == "NotFoundException" ? "unknown to KMS" : nil
         }
         guard let state, !Self.usableKeyStates.contains(state) else { return }
@@ -44,8 +44,8 @@ extension AWSCloud {
         ]
     }
 
-    /// Nil for AWS' own key, which everybody in the account may use, and for whoever may not ask. Its state is nil for whoever may not
-    /// ask KMS.
+    /// Returns the account's default EBS key. Returns nil for the AWS-managed key, which the whole account may use, or if the lookup is
+    /// denied. The state is nil if the caller can't query KMS.
     private func volumeKey() async -> (id: String, state: String?)? {
         guard let id = try? await aws.send(EC2.GetEbsDefaultKmsKeyIdRequest()).kmsKeyId, !id.hasSuffix("alias/aws/ebs") else { return nil }
         let key = try? await aws.send(KMS.DescribeKeyRequest(keyId: id)).keyMetadata
@@ -55,7 +55,7 @@ extension AWSCloud {
 }
 
 extension EC2.Instance {
-    /// What helps against the reason that EC2 has ended it for.
+    /// A hint based on the reason that EC2 terminated the instance.
     var remedy: String {
         let code = stateReason?.code ?? ""
         guard code == "Client.InternalError" || code.contains("KMS") else { return "fix that and run the same command again" }

@@ -2,8 +2,8 @@ import AWSAPI
 import AWSRequests
 public import ClusterModel
 
-/// Volumes of claims. A controller tags them with the cluster's name, which several clusters can have, and with its uid where it is
-/// told to: only by that a volume is known to be the cluster's own.
+/// Volumes of PersistentVolumeClaims. Controllers tag them with the cluster's name, which isn't unique, and with its uid if configured to.
+/// Only the uid proves ownership.
 extension AWSCloud {
     public func volumes(_ cluster: ClusterIdentity) async throws -> [VolumeRecord] {
         try await at(Address(.cluster, cluster.name), doing: "looking for its volumes") {
@@ -14,7 +14,7 @@ extension AWSCloud {
                 uniquingKeysWith: { first, _ in first })
             return all.sorted { $0.key < $1.key }.compactMap { id, volume in
                 let tags = AWSTags.read(volume.tags)
-                // Disks of machines go with these.
+                // Root volumes are deleted with their machines.
                 guard tags[AWSTags.machine] == nil else { return nil }
                 let claim = tags["kubernetes.io/created-for/pvc/name"].map { name in
                     [tags["kubernetes.io/created-for/pvc/namespace"], name].compactMap { $0 }.joined(separator: "/")

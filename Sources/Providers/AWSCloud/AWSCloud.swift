@@ -3,8 +3,8 @@ public import ClusterModel
 import Foundation
 import Synchronization
 
-/// Machines and networks on AWS. What belongs to a cluster is known by its tags; but for ids nothing is remembered here: a call
-/// begins with what AWS has, and makes what is missing.
+/// The AWS provider. It identifies a cluster's resources by their tags and caches little more than IDs: each call starts from what exists
+/// in AWS and creates what is missing.
 public final class AWSCloud: CloudWithDefaults, LoadBalancerService, VolumeService, IssuerService {
     public let provider = CloudProvider.aws
     public var loadBalancerService: (any LoadBalancerService)? { self }
@@ -13,43 +13,43 @@ public final class AWSCloud: CloudWithDefaults, LoadBalancerService, VolumeServi
     let aws: AWSAccount
     let context: RunContext
     let say: @Sendable (String) -> Void
-    /// What need not be asked again: names that were resolved, and ids, which never change.
+    /// A cache of resolved names and of IDs, which never change.
     let known = Mutex(Known())
 
     struct Known {
         var images: [AWSImages.Choice: AWSImages.Resolved] = [:]
         var architectures: [String: Architecture] = [:]
-        /// By the cluster's uid.
+        /// Network IDs by cluster uid.
         var networks: [String: NetworkIDs] = [:]
-        /// By the cluster's uid, and the machine's name.
+        /// Instance IDs by cluster uid, then by machine name.
         var instances: [String: [String: String]] = [:]
-        /// By the cluster's uid: what `observe` read last. Only remarks use it, and only once: whatever acts reads anew.
+        /// The last result of `observe`, by cluster uid. Used once, and only for warnings; anything that makes changes reads again.
         var observed: [String: AWSInventory] = [:]
-        /// By target group, for a moment.
+        /// Briefly cached healthy instances, by target group.
         var healthy: [String: (asked: Date, instances: Set<String>)] = [:]
-        /// By the cluster's uid, for a moment: those of Services.
+        /// Briefly cached target groups of Services, by cluster uid.
         var serviceGroups: [String: (asked: Date, groups: [String])] = [:]
-        /// By the cluster's uid, for a moment.
+        /// Briefly cached target states, by cluster uid.
         var targets: [String: (asked: Date, states: [String: TargetState])] = [:]
     }
 
-    /// For how long something that was just made may not be seen yet, or not be usable.
+    /// How long a new resource may take to become visible and usable.
     static let consistency: Duration = .seconds(30)
-    /// For how long a NAT gateway may take to its next state.
+    /// Timeout for a NAT gateway's state change.
     static let patience: Duration = .seconds(300)
-    /// The same for an instance. One without a hypervisor tests its hardware at each start and end.
+    /// Returns the timeout for an instance's state change. Bare-metal instances test their hardware on every start and stop.
     static func patience(for instanceType: String?) -> Duration { instanceType?.contains("metal") == true ? .seconds(1800) : patience }
-    /// Seconds from the moment that a control plane node is taken out of the API's load balancers until AWS calls it unused. New
-    /// connections are led to it for up to two minutes, whatever AWS is told.
+    /// Seconds from deregistering a control plane node from the API's load balancers until AWS reports it as unused. AWS keeps routing new
+    /// connections to it for up to two minutes, regardless of this setting.
     static let deregistrationDelay = 150
 
-    /// Pauses that are shorter are not told of.
+    /// The shortest retry delay that is reported.
     private static let toldPause: Duration = .seconds(4)
 
     /// - Parameters:
-    ///   - region: nil for the one that the settings name.
-    ///   - transport: nil is the network.
-    /// - Throws: `.usage` without a region, or for settings that are no use.
+    ///   - region: nil uses the region from the settings.
+    ///   - transport: nil uses the real network.
+    /// - Throws: `.usage` if no region is set or the settings are invalid.
     public init(
         settings: AWSSettings, region: String?, transport: (any AWSTransport)? = nil, context: RunContext = .live,
         say: @escaping @Sendable (String) -> Void
@@ -57,7 +57,6 @@ public final class AWSCloud: CloudWithDefaults, LoadBalancerService, VolumeServi
         aws = try AWSAccount(
             settings: settings, region: region, transport: transport, context: context,
             waiting: { refusal, pause in
-                // A moment's delay is nothing to tell of.
                 guard pause >= Self.toldPause else { return }
                 say("AWS: \(refusal.operation ?? "a call") is refused for now (\(refusal.code)), next try in \(pause.components.seconds) s")
             })
@@ -65,28 +64,28 @@ public final class AWSCloud: CloudWithDefaults, LoadBalancerService, VolumeServi
         self.say = say
     }
 
-    /// How often each operation was called, as `EC2.RunInstances`.
+    /// Number of calls per operation, keyed like `EC2.RunInstances`.
     public var calls: [String: Int]? { aws.calls }
 
-    /// Everything that AWS has of a cluster. Its ids are remembered.
+    /// Reads all of a cluster's AWS resources and caches their IDs.
     func inventory(_ cluster: ClusterIdentity) async throws -> AWSInventory {
         let inventory = try await AWSInventory.read(cluster, aws)
         known.withLock { known in
             known.networks[cluster.uid] = NetworkIDs(inventory)
-            // A look that began before a machine was made takes nothing from what is known since: a name is never given again.
+            // Merge, so that a read that started before a machine was created doesn't drop its ID. Names are never reused.
             known.instances[cluster.uid, default: [:]].merge(inventory.living) { _, new in new }
         }
         return inventory
     }
 
-    /// The network's ids, read when they are not known.
+    /// Returns the network's IDs, reading them if they aren't cached.
     func ids(_ cluster: ClusterIdentity) async throws -> NetworkIDs {
         if let ids = known.withLock({ $0.networks[cluster.uid] }), ids.vpc != nil { return ids }
         return NetworkIDs(try await inventory(cluster))
     }
 
-    /// A part of the network. EC2 lists what was just made a moment later: what is missing is looked for again before it is missed.
-    /// - Throws: `.notFound`, calling it `what`.
+    /// Returns a part of the network. EC2 lists new resources with a delay, so this polls for a while before giving up.
+    /// - Throws: `.notFound`, with `what` as the part's name.
     func part<Value: Sendable>(
         _ what: String, of cluster: ClusterIdentity, _ choose: @escaping @Sendable (NetworkIDs) -> Value?
     ) async throws -> Value {
@@ -98,7 +97,7 @@ public final class AWSCloud: CloudWithDefaults, LoadBalancerService, VolumeServi
         return found
     }
 
-    /// Does `work`, and gives every error of AWS an address and what was being done.
+    /// Runs `work`, adding `address` to its errors and `doing` to AWS errors.
     func at<Value>(_ address: Address?, doing: String, _ work: () async throws -> Value) async throws -> Value {
         do {
             return try await work()

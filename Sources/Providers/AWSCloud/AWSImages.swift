@@ -3,9 +3,9 @@ import AWSRequests
 public import ClusterModel
 import Synchronization
 
-/// Images as machines boot from them.
+/// Types for resolving machine images.
 enum AWSImages {
-    /// What an image was looked up for: one name may stand for an image of each architecture.
+    /// The cache key of an image lookup. One name may resolve to a different image for each architecture.
     struct Choice: Hashable {
         var image: AWSImage
         var architecture: Architecture
@@ -17,7 +17,7 @@ enum AWSImages {
         var architecture: Architecture?
         /// The device that the root volume is attached as.
         var rootDevice: String
-        /// What the image's own root volume has, in GiB: no other may be smaller.
+        /// The size of the image's root volume in GiB, which is the minimum for a machine's.
         var smallestVolume: Int
 
         init?(_ image: EC2.Image) {
@@ -32,13 +32,13 @@ enum AWSImages {
 }
 
 extension Architecture {
-    /// By EC2's name for it; nil for one that no upstream builds for.
+    /// Parses EC2's architecture name. Returns nil for architectures without upstream builds.
     init?(ec2 name: String) {
         guard let known = Self.allCases.first(where: { $0.ec2 == name }) else { return nil }
         self = known
     }
 
-    /// As EC2 calls it.
+    /// EC2's name for the architecture.
     var ec2: String {
         switch self {
         case .amd64: "x86_64"
@@ -48,9 +48,9 @@ extension Architecture {
 }
 
 extension AWSCloud {
-    /// The image that a machine of a type boots from. Each is looked up once.
-    /// - Parameter debian: the release for a spec that names no image.
-    /// - Throws: `.refused` when there is none, or it is for other processors than the type has.
+    /// Returns the image for a machine of the given type. Results are cached.
+    /// - Parameter debian: the Debian release to use if the spec names no image.
+    /// - Throws: `.refused` if the image doesn't exist or doesn't match the type's architecture.
     func image(_ named: AWSImage?, debian: Int = AWSImage.debianRelease, for instanceType: String) async throws -> AWSImages.Resolved {
         let architecture = try await architecture(of: instanceType)
         let wanted = named ?? .debian(debian, architecture)
@@ -93,7 +93,7 @@ extension AWSCloud {
                     AWSInventory.filter("name", name), AWSInventory.filter("architecture", architecture.ec2),
                     AWSInventory.filter("state", "available"),
                 ], owners: [owner])
-            // Dates in ISO 8601 sort as texts.
+            // ISO 8601 dates sort correctly as strings.
             return try await aws.pages(request).flatMap(\.images).max {
                 ($0.creationDate ?? "", $0.imageId ?? "") < ($1.creationDate ?? "", $1.imageId ?? "")
             }
@@ -108,7 +108,7 @@ extension AWSCloud {
         return found.flatMap(AWSImages.Resolved.init)
     }
 
-    /// Asks for several types in one call. Of one that is not there `architecture(of:)` says so.
+    /// Caches the architectures of several types with one call. Unknown types are reported later by `architecture(of:)`.
     func noteArchitectures(of types: [String]) async throws {
         let found = try await AWSInventory.missing("InvalidInstanceType") {
             try await self.aws.pages(EC2.DescribeInstanceTypesRequest(instanceTypes: types)).flatMap(\.instanceTypes)
@@ -119,8 +119,8 @@ extension AWSCloud {
         }
     }
 
-    /// The kind of processors that an instance type has.
-    /// - Throws: `.refused` for a type that the region does not have.
+    /// Returns an instance type's CPU architecture.
+    /// - Throws: `.refused` if the region doesn't offer the type.
     public func architecture(of instanceType: String) async throws -> Architecture {
         if let known = known.withLock({ $0.architectures[instanceType] }) { return known }
         let found = try await AWSInventory.missing("InvalidInstanceType") {

@@ -2,7 +2,7 @@ import AWSRequests
 import ClusterModel
 
 extension AWSInventory {
-    /// What the network consists of, named as `AWSNetworkDesign.parts` names it.
+    /// The network's observed parts, keyed like `AWSNetworkDesign.parts`.
     var parts: [String: String] {
         var parts: [String: String] = [:]
         let tables = tableOfSubnet
@@ -15,7 +15,7 @@ extension AWSInventory {
                 parts[AWSNetworkPart.subnet(zone, use)] = AWSNetworkPart.shared(id)
                 continue
             }
-            // Which one it has to be, the design says; a zone's own, or one for all.
+            // Check only the kind of table. The desired network decides between one per zone and one for all zones.
             let fits = tables[id].map { use == .edge ? $0 == .edge : $0 != .edge } ?? false
             parts[AWSNetworkPart.subnet(zone, use)] = fits ? cidr : "\(cidr), without its route table"
         }
@@ -49,17 +49,17 @@ extension AWSInventory {
         return parts
     }
 
-    /// As the network's tags have it.
+    /// The API record stored in the network's tags.
     var apiRecord: APIRecord? { AWSTags.read(home?.tags ?? [])[APIRecord.tag].flatMap(APIRecord.init(tag:)) }
 
-    /// How the record is; nil where there is none, or nothing but what somebody else has put into its place.
+    /// Describes the record's state, or returns nil if it is missing or belongs to another owner.
     private func condition(of sets: RecordSets) -> String? {
         let uid = AWSTags.read(home?.tags ?? [])[Tag.clusterUID]
         guard let owner = sets.owner, owner.uid == uid else { return nil }
         return sets.points(to: loadBalancers[sets.record.suffix]?.loadBalancer) ? AWSNetworkPart.pointsToAPI : "points elsewhere"
     }
 
-    /// Others' rules are among them.
+    /// Returns the group's rules, including those that Slipway didn't create.
     func allRules(of group: EC2.SecurityGroup, _ role: MachineRole) -> [SecurityRule] {
         let roles = Dictionary(
             groups.compactMap { role, group in group.groupId.map { ($0, role) } }, uniquingKeysWith: { first, _ in first })
@@ -69,7 +69,7 @@ extension AWSInventory {
 }
 
 extension SecurityRule {
-    /// Whether Slipway has made it: then it has a purpose.
+    /// True if Slipway created the rule. Only its rules have a purpose.
     var isOurs: Bool { !purpose.isEmpty }
 }
 
@@ -78,7 +78,7 @@ extension EC2.Route {
 }
 
 extension ELBv2.Listener {
-    /// Target groups that it forwards to.
+    /// The target groups that the listener forwards to.
     var targets: [String] {
         defaultActions.flatMap { action in
             [action.targetGroupArn].compactMap { $0 } + (action.forwardConfig?.targetGroups.compactMap(\.targetGroupArn) ?? [])
@@ -87,11 +87,11 @@ extension ELBv2.Listener {
 }
 
 extension EC2.IpPermission {
-    /// One for each peer.
+    /// Returns one rule per peer.
     func rules(_ role: MachineRole, _ direction: SecurityRule.Direction, groups: [String: MachineRole]) -> [SecurityRule] {
         let name = ipProtocol ?? "-1"
         let isICMP = name == "icmp"
-        // A range of ports is none of Slipway's.
+        // Slipway never creates port ranges.
         guard isICMP || fromPort == toPort else { return [] }
         // For ICMP the "ports" are type and code, -1 for all.
         let port = fromPort == -1 ? nil : fromPort
@@ -101,7 +101,7 @@ extension EC2.IpPermission {
             if let description, description.hasPrefix(SecurityRule.mark) {
                 purpose = String(description.dropFirst(SecurityRule.mark.count))
             } else if direction == .egress, name == "-1", peer == .range(.everywhere) {
-                // It comes with a group, and has no description.
+                // AWS adds this rule to every new group, without a description.
                 purpose = SecurityRule.egressPurpose
             }
             return SecurityRule(group: role, direction: direction, ipProtocol: name, port: port, code: code, peer: peer, purpose: purpose)

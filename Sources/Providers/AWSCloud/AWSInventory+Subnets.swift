@@ -2,7 +2,7 @@ import AWSRequests
 import ClusterModel
 
 extension AWSInventory {
-    /// A subnet of the cluster's without the tag is one of machines.
+    /// Returns a subnet's purpose. An untagged subnet of the cluster is for machines.
     func use(of subnet: EC2.Subnet) -> AWSSubnetUse {
         sharedSubnets?.use(of: subnet.subnetId ?? "")
             ?? AWSTags.read(subnet.tags)[AWSTags.subnet].flatMap(AWSSubnetUse.init(rawValue:)) ?? .machines
@@ -14,25 +14,25 @@ extension AWSInventory {
     var ownTables: [EC2.RouteTable] { routeTables.filter { !$0.key.isShared }.map(\.value) }
     var sharedTables: [EC2.RouteTable] { routeTables.filter(\.key.isShared).map(\.value) }
 
-    /// Whether nodes have no address outside.
+    /// True if nodes have no public addresses.
     var isPrivate: Bool { sharedSubnets?.isPrivate ?? subnets.contains { use(of: $0) == .edge } }
 
-    /// Those that machines' subnets use.
+    /// The route tables of the machines' subnets.
     var machineTables: [EC2.RouteTable] { routeTables.filter { $0.key != .edge }.map(\.value) }
 
-    /// By subnet id, the table that it is associated with.
+    /// The associated route table, by subnet ID.
     var tableOfSubnet: [String: AWSRouteTable] {
         var tables: [String: AWSRouteTable] = [:]
         for (kind, table) in routeTables { for id in table.associations.compactMap(\.subnetId) { tables[id] = kind } }
         return tables
     }
 
-    /// The gateway of a zone that works or is about to.
+    /// Returns the zone's pending or available NAT gateway.
     func natGateway(_ zone: String) -> EC2.NatGateway? {
         natGateways.first { $0.works && $0.zone == zone }
     }
 
-    /// What a table's default route leads to, as a part of the network is called; nil for none, or what is none of them.
+    /// Returns the name of the network part that a table's default route points to, or nil if there is no such route or part.
     func target(of table: AWSRouteTable) -> String? {
         guard let route = routeTables[table]?.routes.first(where: \.isDefault) else { return nil }
         if let id = route.gatewayId, id == gateway?.internetGatewayId { return AWSNetworkPart.gateway }
@@ -42,7 +42,7 @@ extension AWSInventory {
 }
 
 extension EC2.NatGateway {
-    /// Or is about to.
+    /// True if the gateway is pending or available.
     var works: Bool { ["pending", "available"].contains(state ?? "") }
     var zone: String? { AWSTags.read(tags)[AWSTags.nat] }
 }

@@ -2,38 +2,38 @@ import AWSAPI
 import AWSRequests
 import ClusterModel
 
-/// Everything that AWS has of one cluster, read by its tags and names in a number of calls that does not grow with it.
+/// All of a cluster's AWS resources, found by tag and name. The number of calls doesn't depend on the cluster's size.
 struct AWSInventory: Sendable {
-    /// A load balancer with what makes it work.
+    /// A load balancer with its target group and listener.
     struct LoadBalancer: Sendable {
         var loadBalancer: ELBv2.LoadBalancer?
         var group: ELBv2.TargetGroup?
         var listener: ELBv2.Listener?
-        /// By instance id.
+        /// Target health by instance ID.
         var health: [String: String] = [:]
     }
 
     var vpc: EC2.Vpc?
-    /// The VPC is somebody else's, and so is its gateway: nothing about them is changed.
+    /// True if the VPC and its gateway belong to the user. Slipway never modifies them.
     var sharesVPC = false
-    /// The cluster's own, and those that it shares.
+    /// Both the cluster's own and its shared subnets.
     var subnets: [EC2.Subnet] = []
     var sharedSubnets: SharedSubnets?
     var gateway: EC2.InternetGateway?
     var routeTables: [AWSRouteTable: EC2.RouteTable] = [:]
-    /// Those that are not deleted; and the addresses that they have outside.
+    /// NAT gateways that aren't deleted.
     var natGateways: [EC2.NatGateway] = []
     var addresses: [EC2.Address] = []
     var groups: [MachineRole: EC2.SecurityGroup] = [:]
-    /// Live ones and those that AWS still lists.
+    /// Live instances, and terminated ones that AWS still lists.
     var instances: [EC2.Instance] = []
-    /// By suffix.
+    /// Load balancers by name suffix.
     var loadBalancers: [String: LoadBalancer] = [:]
     var profiles: [MachineRole: IAM.InstanceProfile] = [:]
-    /// Nil where no record was ever made.
+    /// The API's record sets, or nil if no record was ever created.
     var dns: RecordSets?
 
-    /// What the control plane's machines have permissions for (`AWSNetworkDesign.permitted`).
+    /// The permissions granted to control plane machines (see `AWSNetworkDesign.permitted`).
     var permitted: [String] {
         let tags = AWSTags.read(iam: profiles[.controlPlane]?.tags ?? [])
         return (tags[AWSTags.permissions] ?? "").split(separator: " ").map(String.init)
@@ -41,7 +41,7 @@ struct AWSInventory: Sendable {
 
     static let suffixes = ["internal", "public"]
 
-    /// Reads it all, at once.
+    /// Reads the inventory with concurrent requests.
     static func read(_ cluster: ClusterIdentity, _ aws: AWSAccount) async throws -> AWSInventory {
         let names = AWSNames(cluster: cluster)
         let owned = [owned(cluster)]
@@ -73,17 +73,17 @@ struct AWSInventory: Sendable {
         if let shared = AWSTags.read(inventory.home?.tags ?? [])[AWSTags.sharedSubnets].flatMap(SharedSubnets.init(tag:)) {
             try await inventory.readShared(shared, aws)
         }
-        // Gateways and addresses are made after the subnets that they are for, and go before them.
+        // NAT gateways and their addresses are created after their subnets and deleted before them.
         if inventory.ownSubnets.contains(where: { inventory.use(of: $0) == .edge }) { try await inventory.readNAT(aws, owned) }
         if let record = inventory.apiRecord { inventory.dns = try await RecordSets.read(record, aws) }
         return inventory
     }
 
-    /// Adds a VPC that is there without the cluster: its parts in it say which.
+    /// Adds a VPC that exists independently of the cluster. Its ID is known from the cluster's resources in it.
     mutating func readShared(_ id: String, _ aws: AWSAccount, _ cluster: ClusterIdentity) async throws {
         let found = try await SharedVPC.read(id, aws)
         vpc = found.vpc
-        // One of the cluster's own that a list did not show yet.
+        // The VPC may be the cluster's own, and just too new to have been listed.
         guard AWSTags.read(vpc?.tags ?? [])[ClusterModel.Tag.clusterUID] != cluster.uid else { return }
         gateway = found.gateway
         sharesVPC = true
@@ -96,7 +96,7 @@ struct AWSInventory: Sendable {
         self.addresses = try await addresses
     }
 
-    /// What carries the tags of the network as a whole: the VPC, or where that is shared the control plane's group.
+    /// The resource that holds the network's tags: the VPC, or the control plane's security group if the VPC is shared.
     var home: (id: String, tags: [EC2.Tag])? {
         if !sharesVPC { return vpc.flatMap { vpc in vpc.vpcId.map { ($0, vpc.tags) } } }
         return groups[.controlPlane].flatMap { group in group.groupId.map { ($0, group.tags) } }
@@ -157,7 +157,7 @@ struct AWSInventory: Sendable {
         }
     }
 
-    /// Nil where AWS says, by this code, that there is no such thing.
+    /// Runs `ask`, and returns nil if it fails with the not-found error `code`.
     static func missing<Value: Sendable>(_ code: String, _ ask: @Sendable () async throws -> Value?) async throws -> Value? {
         do {
             return try await ask()
@@ -168,13 +168,13 @@ struct AWSInventory: Sendable {
 }
 
 extension AWSAccount {
-    /// All instances that fit.
+    /// Returns all instances that match the filters.
     func instances(_ filters: [EC2.Filter]) async throws -> [EC2.Instance] {
         try await pages(EC2.DescribeInstancesRequest(filters: filters)).flatMap(\.reservations).flatMap(\.instances)
     }
 
-    /// Those of the cluster that carry a tag, the one that counts first (`isBetter`).
-    /// - Parameter living: leaves out those that end or have ended.
+    /// Returns the cluster's instances with the given tag, best first (see `isBetter`).
+    /// - Parameter living: excludes instances that are shutting down or terminated.
     func instances(of cluster: ClusterIdentity, tag key: String, _ value: String, living: Bool = false) async throws -> [EC2.Instance] {
         var filters = [AWSInventory.owned(cluster), AWSInventory.filter("tag:\(key)", value)]
         if living { filters.append(AWSInventory.filter("instance-state-name", "pending", "running", "stopping", "stopped")) }

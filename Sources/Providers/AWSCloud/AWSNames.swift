@@ -1,15 +1,15 @@
 import ClusterModel
 
-/// What things of a cluster are called on AWS where a name has to be unique. By the cluster's uid, as two clusters of one name
-/// are told apart by it, and as names of load balancers and roles are short.
+/// Names of a cluster's AWS resources that must be unique. They use the cluster's uid, because clusters can share a name and because load
+/// balancer and role names must be short.
 struct AWSNames {
     let cluster: ClusterIdentity
 
     func group(_ role: MachineRole) -> String { "slipway-\(cluster.name)-\(cluster.uid)-\(role.groupName)" }
-    /// At most 32 characters. A target group has its load balancer's name.
+    /// Returns the name of a load balancer and its target group, at most 32 characters long.
     func loadBalancer(_ suffix: String) -> String { "slipway-\(cluster.uid)-\(suffix)" }
-    /// At most 64 characters. A role has its profile's name.
+    /// Returns the name of an instance profile and its role, at most 64 characters long.
     func profile(_ role: MachineRole) -> String { "slipway-\(cluster.uid)-\(role.groupName)" }
-    /// Clusters have one that were made when machines still got their keys by it.
+    /// The name of the key pair that only clusters created by older releases have.
     var keyPair: String { "slipway-\(cluster.name)-\(cluster.uid)" }
 }

@@ -1,46 +1,46 @@
 import AWSRequests
 import ClusterModel
 
-/// Tags as AWS holds them: values have at most 256 characters, so a longer one goes on in `KEY~2`, `KEY~3` and so on. EC2 takes any
-/// character; IAM and load balancers take letters, digits, blanks and `_.:/=+-@`, so there it is `KEY+2`.
+/// Encodes tags for AWS. Values are limited to 256 characters, so longer ones continue in `KEY~2`, `KEY~3` and so on. IAM and load
+/// balancers accept only letters, digits, spaces and `_.:/=+-@`, so they use `KEY+2`.
 enum AWSTags {
-    /// On machines: the name that Slipway knows it by.
+    /// On instances: the machine's name in Slipway.
     static let machine = "slipway.dev/machine"
-    /// On subnets and route tables where there are several kinds (`AWSSubnetUse`, `AWSRouteTable`), and on NAT gateways and their
-    /// addresses the zone.
+    /// On subnets and route tables: their kind, if there are several (`AWSSubnetUse`, `AWSRouteTable`). On NAT gateways and their
+    /// addresses: the zone.
     static let subnet = "slipway.dev/subnet"
     static let routeTable = "slipway.dev/route-table"
     static let nat = "slipway.dev/nat-gateway"
-    /// On the control plane's group of a cluster whose subnets are shared: which these are (`SharedSubnets`).
+    /// On the control plane's security group: the cluster's shared subnets, if any (`SharedSubnets`).
     static let sharedSubnets = "slipway.dev/shared-subnets"
-    /// On the control plane's instance profile: the add-ons that it has permissions for, with a blank between them.
+    /// On the control plane's instance profile: the space-separated add-ons that it has permissions for.
     static let permissions = "slipway.dev/permissions"
-    /// On the workers' group, as the network has no tag to spare: the release of Debian that machines get if the spec names no image.
+    /// On the workers' security group, since the network has no tag to spare: the Debian release to use if the spec names no image.
     static let debian = "slipway.dev/debian"
-    /// On the workers' group: the keys of the user's own tags (`TagNote`).
+    /// On the workers' security group: the keys of the user's custom tags (`TagNote`).
     static let ownKeys = "slipway.dev/own-tags"
-    /// On instance profiles, which do not show it themselves: the permissions boundary that Slipway has given the role.
+    /// On instance profiles: the permissions boundary that Slipway set on the role, which profiles don't otherwise report.
     static let boundary = "slipway.dev/boundary"
-    /// On the workers' group: the user's security groups that machines of a role are in (`TagNote`).
+    /// On the workers' security group: the user's security groups for machines with this role (`TagNote`).
     static func ownGroups(_ role: MachineRole) -> String { "slipway.dev/own-groups-\(role.groupName)" }
     /// On instance profiles: the user's managed policies that are attached to the role (`TagNote`).
     static let ownPolicies = "slipway.dev/own-policies"
-    /// On instance profiles: those of `AWSNetworkDesign.nodeRights` that the role has (`TagNote`).
+    /// On instance profiles: the entries of `AWSNetworkDesign.nodeRights` that were granted to the role (`TagNote`).
     static let nodeRights = "slipway.dev/node-rights"
-    /// Code points of a value.
+    /// The maximum length of a value, in code points.
     static let limit = 256
-    /// Of one thing.
+    /// The maximum number of tags per resource.
     static let mostTags = 50
 
-    /// On what belongs to a cluster of that name, as Kubernetes' own parts write and look for it.
+    /// Returns the tag key that Kubernetes components use to mark a cluster's resources.
     static func ofKubernetes(_ cluster: String) -> String { "kubernetes.io/cluster/\(cluster)" }
 
-    /// Whether tags say that a thing was made for a cluster of this name, as the cloud controller or the Load Balancer Controller say it.
+    /// Returns true if the tags mark a resource as created for `cluster` by the cloud controller or the Load Balancer Controller.
     static func claim(_ tags: [String: String], for cluster: String) -> Bool {
         tags[ofKubernetes(cluster)] == "owned" || tags["elbv2.k8s.aws/cluster"] == cluster
     }
 
-    /// Tags of Slipway's and those that Kubernetes' own parts look for.
+    /// Adds the ownership tags that Slipway and Kubernetes components rely on.
     static func owned(_ tags: [String: String], cluster: ClusterIdentity, name: String) -> [String: String] {
         tags.merging([
             ofKubernetes(cluster.name): "owned", "Name": name, ClusterModel.Tag.cluster: cluster.name,
@@ -60,7 +60,8 @@ enum AWSTags {
             repeat {
                 pieces.append((pieces.isEmpty ? key : "\(key)\(mark)\(pieces.count + 1)", String(rest.prefix(limit))))
                 rest = rest.dropFirst(limit)
-                // A full piece is followed by another, if only an empty one: else what a longer value has left would be read as its end.
+                // Always follow a full piece with another, even an empty one. Otherwise leftovers of a longer value would be read as its
+                // tail.
             } while pieces.last?.value.unicodeScalars.count == limit
             return pieces
         }
@@ -70,7 +71,7 @@ enum AWSTags {
     static func elb(_ tags: [String: String]) -> [ELBv2.Tag] { plain(tags).map { ELBv2.Tag(key: $0.key, value: $0.value) } }
     static func iam(_ tags: [String: String]) -> [IAM.Tag] { plain(tags).map { IAM.Tag(key: $0.key, value: $0.value) } }
 
-    /// Without the store: a URL holds what only EC2 takes, and it is read there alone.
+    /// Omits the store tag. Its URL has characters that only EC2 accepts, and it is only read from EC2.
     private static func plain(_ tags: [String: String]) -> [(key: String, value: String)] {
         pieces(tags.filter { $0.key != ClusterModel.Tag.store }, mark: plainMark)
     }
@@ -79,7 +80,7 @@ enum AWSTags {
         EC2.TagSpecification(resourceType: resourceType, tags: ec2(tags))
     }
 
-    /// The values whole again.
+    /// Decodes tags, rejoining values that were split.
     static func read(_ tags: [EC2.Tag]) -> [String: String] {
         var raw: [String: String] = [:]
         for tag in tags { if let key = tag.key { raw[key] = tag.value ?? "" } }
@@ -97,7 +98,7 @@ enum AWSTags {
         for (key, value) in raw where !isContinuation(key, after: mark) {
             var text = value
             var number = 2
-            // A shorter value may have been written over a longer one: what is left of that one is no part of it.
+            // A shorter value may have overwritten a longer one, so ignore leftover pieces.
             while text.unicodeScalars.count == limit * (number - 1), let more = raw["\(key)\(mark)\(number)"] {
                 text += more
                 number += 1

@@ -1,4 +1,4 @@
-/// Does the same for each, all at once.
+/// Runs `work` concurrently for every item.
 /// - Throws: the first error; the others are cancelled.
 func each<Items: Collection>(
     _ items: Items, _ work: @escaping @Sendable (Items.Element) async throws -> Void

@@ -1,16 +1,16 @@
 import AWSAPI
 import AWSRequests
 
-/// A load balancer of any kind, whoever has made it.
+/// A load balancer of any kind and any owner.
 struct FoundBalancer: Sendable {
     var name: String
-    /// Nil for a classic one, which has only its name.
+    /// The ARN, or nil for a classic load balancer, which has only a name.
     var arn: String?
     var subnets: [String]
     var groups: [String]
     var tags: [String: String] = [:]
 
-    /// Network and application load balancers.
+    /// Returns the VPC's network and application load balancers.
     static func current(in vpc: String?, _ aws: AWSAccount) async throws -> [FoundBalancer] {
         let listed = try await aws.pages(ELBv2.DescribeLoadBalancersRequest()).flatMap(\.loadBalancers).filter { $0.vpcId == vpc }
         let tags = try await readTags(of: listed.compactMap(\.loadBalancerArn)) { arns in
@@ -45,7 +45,7 @@ struct FoundBalancer: Sendable {
 
     private typealias TagsByName = [String: [String: String]]
 
-    /// One that was deleted since it was listed has none. AWS refuses a whole request for it, so then each is asked for alone.
+    /// Reads tags in batches. AWS rejects a whole batch if one load balancer has since been deleted, so it is then retried one by one.
     private static func readTags(of names: [String], _ ask: ([String]) async throws -> TagsByName) async throws -> TagsByName {
         var all: TagsByName = [:]
         var batches = names.batches(of: mostAtOnce)
@@ -59,6 +59,6 @@ struct FoundBalancer: Sendable {
         return all
     }
 
-    /// Of how many AWS tells the tags in one answer.
+    /// The maximum number of load balancers per DescribeTags request.
     private static let mostAtOnce = 20
 }

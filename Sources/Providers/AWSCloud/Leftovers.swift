@@ -2,28 +2,28 @@ import AWSAPI
 import AWSRequests
 import ClusterModel
 
-/// What others have made for a cluster and would leave behind: its controllers for Services, and GuardDuty for its VPC.
+/// Resources that other software created for a cluster and would leave behind: controllers for Services, and GuardDuty for the VPC.
 ///
-/// Controllers tag by the cluster's name, which a second cluster in the same VPC may have, too. So the name is never enough: a thing
-/// also has the uid, or is where only this cluster can have put it, or the cluster's own security groups let it in.
+/// Controllers tag by cluster name, which another cluster in the same VPC may share, so the name alone never proves ownership. A resource
+/// must also have the uid, be located where only this cluster could have put it, or be allowed in by the cluster's own security groups.
 struct Leftovers: Sendable {
     var loadBalancers: [FoundBalancer] = []
     var groups: [EC2.SecurityGroup] = []
-    /// GuardDuty's, by id.
+    /// IDs of GuardDuty's VPC endpoints.
     var endpoints: [String] = []
-    /// What GuardDuty has made for these.
+    /// The security groups that GuardDuty created for its endpoints.
     var endpointGroups: [EC2.SecurityGroup] = []
-    /// What has the cluster's name and nothing else that speaks for it, in words. It stays.
+    /// Descriptions of resources that have the cluster's name but no other proof of ownership. They are kept.
     var doubtful: [String] = []
 
-    /// What goes, in words.
+    /// Descriptions of the resources to delete.
     var words: [String] {
         let ofEndpoints: [String] = endpoints.map { "VPC endpoint \($0)" }
         let ofGroups: [String] = (groups + endpointGroups).map(\.words)
         return loadBalancers.map(\.words) + ofEndpoints + ofGroups
     }
 
-    /// What stays, in a sentence; none when nothing does.
+    /// A warning that lists the resources that are kept, if any.
     var doubts: [String] {
         guard !doubtful.isEmpty else { return [] }
         return ["these stay, as they carry the cluster's name and may be another cluster's: \(doubtful.joined(separator: ", "))"]
@@ -40,14 +40,14 @@ struct Leftovers: Sendable {
         if !hasNeighbours { hasNeighbours = try await hasMachinesOfOthers(inside, besides: cluster, aws) }
         var left = Evidence(cluster: cluster, found: found, allGroups: groups, hasNeighbours: hasNeighbours).sift(balancers)
         guard !hasNeighbours else { return left }
-        // GuardDuty adds these to every VPC with a machine that it watches, and does not always take them away.
+        // GuardDuty adds these to every VPC with a monitored instance, and doesn't always remove them.
         let endpoints = try await aws.pages(EC2.DescribeVpcEndpointsRequest(filters: inside)).flatMap(\.vpcEndpoints)
         left.endpoints = endpoints.filter { isGuardDutys($0.tags) && $0.state?.lowercased() != "deleted" }.compactMap(\.vpcEndpointId)
         left.endpointGroups = groups.filter { isGuardDutys($0.tags) }
         return left
     }
 
-    /// Others may have moved into a VPC that was made for the cluster. It stays then, and GuardDuty still watches them.
+    /// Returns true if the VPC has instances from outside the cluster. The VPC is then kept, and GuardDuty still monitors them.
     private static func hasMachinesOfOthers(_ inside: [EC2.Filter], besides cluster: ClusterIdentity, _ aws: AWSAccount) async throws
         -> Bool
     {
@@ -58,13 +58,13 @@ struct Leftovers: Sendable {
     private static func isGuardDutys(_ tags: [EC2.Tag]) -> Bool { AWSTags.read(tags)["GuardDutyManaged"] == "true" }
 }
 
-/// What tells the cluster's things from those of a namesake.
+/// Distinguishes the cluster's resources from those of another cluster with the same name.
 private struct Evidence {
     let cluster: ClusterIdentity
     let found: AWSInventory
-    /// Of the whole VPC.
+    /// All security groups in the VPC.
     let allGroups: [EC2.SecurityGroup]
-    /// The VPC is somebody else's, or has machines of others.
+    /// True if the VPC is shared or has instances from outside the cluster.
     let hasNeighbours: Bool
 
     func sift(_ balancers: [FoundBalancer]) -> Leftovers {
@@ -88,7 +88,7 @@ private struct Evidence {
         return left
     }
 
-    /// It has the cluster's name, and no other cluster's uid.
+    /// Returns true if the tags have the cluster's name and no other cluster's uid.
     private func isCandidate(_ tags: [String: String]) -> Bool {
         AWSTags.claim(tags, for: cluster.name) && (tags[ClusterModel.Tag.clusterUID] ?? cluster.uid) == cluster.uid
     }
@@ -96,18 +96,18 @@ private struct Evidence {
     private func owns(_ balancer: FoundBalancer) -> Bool {
         if balancer.tags[ClusterModel.Tag.clusterUID] == cluster.uid { return true }
         if admittedNames.contains(balancer.name) || !admittedGroups.isDisjoint(with: balancer.groups) { return true }
-        // A namesake's controller finds subnets by the name, and so may have chosen this cluster's.
+        // Controllers find subnets by cluster name, so a same-named cluster's controller may have chosen this cluster's subnets.
         guard isAlone else { return false }
         return !hasNeighbours || Set(balancer.subnets).isSubset(of: found.ownSubnets.compactMap(\.subnetId))
     }
 
-    /// Those with the cluster's name, but for the groups of its machines.
+    /// Security groups tagged with the cluster's name, except those of its machines.
     private var namedGroups: [EC2.SecurityGroup] {
         let own = Set(found.groups.values.compactMap(\.groupId))
         return allGroups.filter { !own.contains($0.groupId ?? "") && AWSTags.claim(AWSTags.read($0.tags), for: cluster.name) }
     }
 
-    /// No namesake has a group for machines in the VPC.
+    /// True if no other cluster with this name has a machine security group in the VPC.
     private var isAlone: Bool {
         !namedGroups.contains { group in
             if let uid = AWSTags.read(group.tags)[ClusterModel.Tag.clusterUID] { return uid != cluster.uid }
@@ -117,14 +117,14 @@ private struct Evidence {
 
     private var rules: [EC2.IpPermission] { found.groups.values.flatMap(\.ipPermissions) }
 
-    /// The cloud controller lets a network load balancer in to the machines by rules that it describes with the balancer's name.
+    /// Names of network load balancers that may reach the machines. The cloud controller puts each name in its rules' descriptions.
     private var admittedNames: Set<String> {
         let descriptions: [String] = rules.flatMap(\.ipRanges).compactMap(\.description)
         let marked = descriptions.filter { $0.hasPrefix("kubernetes.io/rule/nlb/") }
         return Set(marked.compactMap { $0.split(separator: "=").last }.map { String($0) })
     }
 
-    /// It lets a classic one in by a group that it has made for that one alone.
+    /// IDs of the groups through which classic load balancers reach the machines. The cloud controller creates one for each.
     private var admittedGroups: Set<String> {
         let admitted = Set(rules.flatMap(\.userIdGroupPairs).compactMap(\.groupId))
         return admitted.intersection(namedGroups.filter { $0.groupName?.hasPrefix("k8s-elb-") == true }.compactMap(\.groupId))
@@ -137,6 +137,6 @@ extension FoundBalancer {
 
 extension EC2.SecurityGroup {
     var words: String { "security group \(groupName ?? groupId ?? "")" }
-    /// Both controllers call theirs so.
+    /// True if the name has the prefix that both controllers use.
     fileprivate var isOfController: Bool { groupName?.hasPrefix("k8s-") == true }
 }

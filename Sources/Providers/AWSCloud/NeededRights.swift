@@ -1,24 +1,24 @@
 import ClusterModel
 
-/// What the operator must be allowed for the create of a cluster, by feature. A right stands here only if every create with that
-/// feature uses it: the preview refuses whoever lacks it. What the preview reads itself fails by itself.
+/// The permissions that the operator needs to create a cluster, by feature. The preview rejects a caller who lacks one, so list only those
+/// that every create with that feature uses. Reads that the preview performs itself need no entry.
 struct NeededRights: Sendable {
-    /// What a policy may limit a right to.
+    /// The resource that a policy may restrict a permission to.
     enum Resource: Sendable, Hashable {
-        /// The right is about nothing in particular.
+        /// The action isn't tied to a resource.
         case any
-        /// Slipway creates it, so a policy can't know its id: a made-up one is judged as the true one will be.
+        /// A resource that Slipway creates. A policy can't know its ID, so a placeholder is evaluated like the real one.
         case new(service: String, path: String)
-        /// It is there already. A policy may name it, or it may have a policy of its own, so a no for this stand-in proves nothing.
+        /// An existing resource. A policy may name it, or it may have its own policy, so a denial for the placeholder proves nothing.
         case existing(service: String, path: String)
 
         static func ec2(_ type: String, _ prefix: String) -> Resource { .new(service: "ec2", path: "\(type)/\(prefix)-0123456789abcdef0") }
     }
 
-    /// Actions, as policies call them.
+    /// IAM action names by resource.
     private(set) var actions: [Resource: Set<String>] = [:]
 
-    /// - Parameter hasProvider: whether IAM has an identity provider for the spec's issuer already.
+    /// - Parameter hasProvider: whether IAM already has an identity provider for the spec's issuer.
     init(_ spec: ClusterSpec, cluster: ClusterIdentity, hasProvider: Bool = false) throws {
         let design = try AWSNetworkDesign(spec)
         let names = AWSNames(cluster: cluster)
@@ -64,7 +64,7 @@ struct NeededRights: Sendable {
         for path in TokenIssuer.paths { need("PutObject", on: .existing(service: "s3", path: "\(folder)/\(path)")) }
     }
 
-    /// - Parameter operations: those without a service are of the resource's.
+    /// - Parameter operations: action names. Those without a service prefix use the resource's service.
     private mutating func need(_ operations: String..., on resource: Resource, if isUsed: Bool = true) {
         guard isUsed else { return }
         for operation in operations {
@@ -83,7 +83,7 @@ extension NeededRights.Resource {
         }
     }
 
-    /// Its service has no regions.
+    /// True if the resource's service is not regional.
     var isGlobal: Bool { ["iam", "route53"].contains(service) }
 
     var isExisting: Bool { if case .existing = self { true } else { false } }

@@ -3,18 +3,18 @@ import AWSRequests
 import ClusterModel
 
 extension NetworkBuild {
-    /// Of roles that were there. One that somebody else has set stays while the spec names none.
+    /// Updates the permissions boundaries of existing roles. A boundary set outside Slipway is kept as long as the spec names none.
     func changeBoundaries() async throws {
         for (role, profile) in found.profiles where profile.boundary != design.boundary {
             let name = names.profile(role)
             try await setBoundary(of: name)
-            // Only afterwards: who may not change it can go back to the spec of before.
+            // Record it only afterwards, so that a user who isn't allowed to change it can revert the spec.
             let note = AWSTags.iam([AWSTags.boundary: design.boundary ?? ""])
             _ = try await aws.send(IAM.TagInstanceProfileRequest(instanceProfileName: name, tags: note))
         }
     }
 
-    /// For a role that never got its profile, so that no machine has it. Who may not set a boundary may still make it again with one.
+    /// Sets the boundary of a leftover role that has no profile, so no machine uses it. If that is denied, recreates the role with one.
     func bound(leftOver role: String, by creation: IAM.CreateRoleRequest) async throws {
         do {
             try await setBoundary(of: role)
@@ -34,7 +34,7 @@ extension NetworkBuild {
 }
 
 extension IAM.InstanceProfile {
-    /// What Slipway has given its role.
+    /// The permissions boundary that Slipway set on the profile's role.
     var boundary: String? {
         let noted: String = AWSTags.read(iam: tags)[AWSTags.boundary] ?? ""
         return noted.isEmpty ? nil : noted

@@ -3,7 +3,7 @@ import AWSRequests
 import ClusterModel
 
 extension NetworkBuild {
-    /// Security groups with the rules of the design, and none of Slipway's besides.
+    /// Creates the security groups with the desired rules, and removes Slipway's obsolete rules.
     func groups(_ vpc: String) async throws {
         var ids: [MachineRole: String] = [:]
         for (role, group) in found.groups { ids[role] = group.groupId }
@@ -23,7 +23,7 @@ extension NetworkBuild {
         var tags = tags(name)
         if role == .controlPlane, let shared = SharedSubnets(design) {
             tags[AWSTags.sharedSubnets] = shared.tag
-            // What leads to pods is taken out of others' tables by it.
+            // Needed on delete, to remove pod routes from shared route tables.
             tags[ClusterModel.Tag.podCIDR] = "\(request.podCIDR)"
         }
         if role == .worker { tags[AWSTags.debian] = "\(AWSImage.debianRelease)" }
@@ -41,11 +41,11 @@ extension NetworkBuild {
             })
     }
 
-    /// Adds first and takes away then: nobody who may come in is locked out meanwhile.
+    /// Adds rules before removing any, so that allowed traffic is never blocked in between.
     private func rules(_ role: MachineRole, _ groups: [MachineRole: String]) async throws {
         guard let id = groups[role] else { return }
         let wanted = design.rules.filter { $0.group == role }
-        // A fresh group has the rule for everything that goes out.
+        // A new group already allows all outbound traffic.
         let existing =
             found.groups[role].map { found.allRules(of: $0, role) }
             ?? wanted.filter { $0.direction == .egress && $0.purpose == SecurityRule.egressPurpose }
@@ -73,8 +73,8 @@ extension NetworkBuild {
 }
 
 extension AWSCloud {
-    /// Sends rules of a group at once. EC2 refuses all of them with this code for one that is as it should be already: then each
-    /// goes alone.
+    /// Sends a group's rules in one request. EC2 rejects the whole request with `code` if one rule is already in the desired state, so they
+    /// are then sent one by one.
     func change(_ rules: [EC2.IpPermission], unlessDone code: String, _ send: ([EC2.IpPermission]) async throws -> Void) async throws {
         do {
             try await send(rules)
@@ -86,7 +86,7 @@ extension AWSCloud {
 }
 
 extension SecurityRule {
-    /// As EC2 takes it; nil while the group of its peer does not exist.
+    /// Returns the rule in EC2's format, or nil while its peer's group doesn't exist.
     func permission(_ groups: [MachineRole: String]) -> EC2.IpPermission? {
         let description = SecurityRule.mark + purpose
         // For ICMP the "ports" are type and code, -1 for all.

@@ -3,8 +3,8 @@ import AWSRequests
 import ClusterModel
 
 extension NetworkBuild {
-    /// A target group for each load balancer, by its suffix: the control plane nodes' API servers, asked for a connection every ten
-    /// seconds.
+    /// Ensures a target group for each load balancer and returns their ARNs by suffix. The targets are the API servers, which get a TCP
+    /// health check every ten seconds.
     func targetGroups(_ vpc: String) async throws -> [String: String] {
         try await withThrowingTaskGroup(of: (String, String).self) { tasks in
             for loadBalancer in design.loadBalancers {
@@ -63,8 +63,8 @@ extension NetworkBuild {
             _ = try await aws.send(ELBv2.SetSubnetsRequest(loadBalancerArn: arn, subnets: subnets))
         }
         if let target, known?.listener?.targets.contains(target) != true {
-            // Before the listener, whose absence has it done again after a kill. Without it a zone that has no healthy control
-            // plane node leaves the load balancer's name only, and clients that know its address go on to ask there.
+            // Set this before creating the listener, so that it is repeated after a kill. Without it, a zone with no healthy control plane
+            // node is only dropped from DNS, and clients that know its address keep connecting there.
             let crossZone = ELBv2.LoadBalancerAttribute(key: "load_balancing.cross_zone.enabled", value: "true")
             _ = try await aws.send(ELBv2.ModifyLoadBalancerAttributesRequest(attributes: [crossZone], loadBalancerArn: arn))
             try await cloud.unlessDone("DuplicateListener") {

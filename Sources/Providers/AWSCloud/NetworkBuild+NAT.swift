@@ -2,10 +2,10 @@ import AWSAPI
 import AWSRequests
 import ClusterModel
 
-/// The egress of private subnets.
+/// NAT gateways, which give private subnets outbound access.
 extension NetworkBuild {
-    /// Ids by zone, once they work: AWS takes a minute or two for that.
-    /// - Parameter subnets: the public ones, by zone.
+    /// Ensures the NAT gateways and returns their IDs by zone once they are available, which takes a minute or two.
+    /// - Parameter subnets: the public subnets, by zone.
     func natGateways(subnets: [String: String]) async throws -> [String: String] {
         try await withThrowingTaskGroup(of: (String, String).self) { tasks in
             for zone in design.natZones { tasks.addTask { (zone, try await natGateway(zone, subnet: subnets[zone])) } }
@@ -17,7 +17,7 @@ extension NetworkBuild {
         if let known = found.natGateway(zone), let id = known.natGatewayId {
             return known.state == "available" ? id : try await available(id, zone)
         }
-        // One that failed holds its address for as long as it is listed.
+        // A failed gateway holds its address for as long as it is listed.
         for failed in found.natGateways where failed.zone == zone && failed.state == "failed" {
             try await cloud.end([failed])
         }
@@ -36,7 +36,7 @@ extension NetworkBuild {
         return try await available(id, zone)
     }
 
-    /// The address that it has outside: an Elastic IP, of which an account has five in a region unless it asks for more.
+    /// Returns the allocation ID of the gateway's Elastic IP, allocating it if needed. The default quota is five per region.
     private func address(_ zone: String) async throws -> String {
         if let id = found.addresses.first(where: { $0.natZone == zone })?.allocationId { return id }
         let there = owned(zone)
@@ -50,12 +50,12 @@ extension NetworkBuild {
                 })
         } catch let error as AWSError where error.code == "AddressLimitExceeded" {
             throw SlipwayError(
-                .failed, doing: "asking for the address of the NAT gateway of \(zone)", cause: "\(error)",
+                .failed, doing: "allocating the address of the NAT gateway of \(zone)", cause: "\(error)",
                 hint: "ask for more in Service Quotas (EC2-VPC Elastic IPs), or have one gateway for all zones: natGateways: one")
         }
     }
 
-    /// What is on a zone's gateway and on its address, and how each is found again by it.
+    /// Returns the tags that identify a zone's gateway and its address.
     private func natTags(_ zone: String) -> [String: String] {
         tags("slipway-\(request.cluster.name)-\(zone)").merging([AWSTags.nat: zone]) { _, new in new }
     }
@@ -73,7 +73,7 @@ extension NetworkBuild {
             guard seen?.state == "failed" else { return seen?.state == "available" ? true : nil }
             throw SlipwayError(
                 .failed, doing: "creating the NAT gateway of \(zone)",
-                cause: "AWS gave it up: \(seen?.failureMessage ?? seen?.failureCode ?? "no reason given")",
+                cause: "the gateway failed: \(seen?.failureMessage ?? seen?.failureCode ?? "no reason given")",
                 hint: "fix that and run the same command again: it creates another")
         }
         guard there == true else {
@@ -87,7 +87,7 @@ extension NetworkBuild {
 }
 
 extension AWSCloud {
-    /// Deletes gateways and returns when they are gone: until then their addresses and subnets are in use.
+    /// Deletes gateways and waits until they are gone, because their addresses and subnets are in use until then.
     func end(_ gateways: [EC2.NatGateway]) async throws {
         let ids = gateways.compactMap(\.natGatewayId)
         guard !ids.isEmpty else { return }
@@ -105,7 +105,7 @@ extension AWSCloud {
         guard gone == true else {
             throw SlipwayError(
                 .failed, doing: "removing NAT gateways",
-                cause: "AWS did not let go of \(ids.joined(separator: ", ")) within \(Self.patience)",
+                cause: "AWS did not delete \(ids.joined(separator: ", ")) within \(Self.patience)",
                 hint: "run it again", retry: .transient)
         }
     }

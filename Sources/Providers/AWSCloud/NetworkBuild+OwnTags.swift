@@ -2,14 +2,14 @@ import AWSAPI
 import AWSRequests
 import ClusterModel
 
-/// Brings a change of the user's own tags to what is there. What is made gets them in the request that makes it.
+/// Applies changes to the user's custom tags to existing resources. New resources get the tags when they are created.
 extension NetworkBuild {
     func changeOwnTags() async throws {
         let note = found.note(AWSTags.ownKeys)
         let keys = Array(design.tags.keys)
         guard note != TagNote(keys) || found.ownTags != design.tags else { return }
         let gone = note.items.filter { design.tags[$0] == nil }
-        // Each takes away first: tags are limited in number, and IAM takes keys for the same that differ in case.
+        // Each step removes tags first, because the number of tags is limited and IAM's keys are case-insensitive.
         try await noting(AWSTags.ownKeys, keys) {
             try await retagEC2(without: gone)
             try await retagLoadBalancers(without: gone)
@@ -19,7 +19,7 @@ extension NetworkBuild {
 
     private func retagEC2(without gone: [String]) async throws {
         var ids = found.resources(of: request.cluster)
-        // No machine was ever made without it.
+        // Without the workers' group, no machine can have been created.
         if found.groups[.worker] != nil {
             let owned = [AWSInventory.owned(request.cluster)]
             let volumes: [EC2.Volume] = try await aws.pages(EC2.DescribeVolumesRequest(filters: owned)).flatMap(\.volumes)
@@ -34,7 +34,7 @@ extension NetworkBuild {
         }
     }
 
-    /// One at a time, as AWS takes them.
+    /// Retags one resource per request, as AWS requires.
     private func retagLoadBalancers(without gone: [String]) async throws {
         for its in found.loadBalancers.values {
             let arns: [String?] = [its.loadBalancer?.loadBalancerArn, its.group?.targetGroupArn, its.listener?.listenerArn]
@@ -61,7 +61,7 @@ extension NetworkBuild {
 }
 
 extension AWSInventory {
-    /// The user's own, as the workers' group has them: it stands for all.
+    /// The user's custom tags. Those on the workers' security group represent all resources.
     var ownTags: [String: String] {
         let noted = note(AWSTags.ownKeys)
         let tags = AWSTags.read(groups[.worker]?.tags ?? [])
@@ -70,7 +70,7 @@ extension AWSInventory {
         return own
     }
 
-    /// Of what EC2 has that was made for the cluster: not of what it shares.
+    /// Returns the IDs of the EC2 resources created for the cluster, excluding shared ones.
     fileprivate func resources(of cluster: ClusterIdentity) -> [String] {
         var ids: [String] = []
         func add(_ id: String?, _ tags: [EC2.Tag]) {

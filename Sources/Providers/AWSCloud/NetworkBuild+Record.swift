@@ -3,11 +3,11 @@ import AWSRequests
 import ClusterModel
 
 extension NetworkBuild {
-    /// For how long resolvers may keep the text beside the record.
+    /// TTL of the owner's TXT record.
     private static let ownerSeconds = 300
 
-    /// Makes the record that the spec asks for, and takes away one that it asks for no more.
-    /// - Parameter made: with the load balancers that it is to lead to.
+    /// Creates the DNS record that the spec requests, and deletes one that it no longer requests.
+    /// - Parameter made: the inventory, including the load balancers that the record may point to.
     func record(_ made: AWSInventory) async throws -> AWSInventory {
         var made = made
         var target: APIRecord?
@@ -23,7 +23,7 @@ extension NetworkBuild {
         if let target {
             let read = made.dns?.record == target ? made.dns : nil
             let now = if let read { read } else { try await RecordSets.read(target, aws) }
-            // Before the old one goes: a name that is somebody else's leaves the API with the one that it has.
+            // Check before deleting the old record, so that the API keeps its name if the new one is taken.
             if let foreign = now.foreign({ $0 == owner }) { throw foreign }
             sets = now
         }
@@ -35,7 +35,7 @@ extension NetworkBuild {
         }
         guard let target, let sets else { return made }
         if made.dns == nil {
-            // Known before it is there: a delete finds it after a kill, too.
+            // Tag before creating the record, so that a delete finds it even after a kill.
             _ = try await aws.send(EC2.CreateTagsRequest(resources: [home], tags: AWSTags.ec2([APIRecord.tag: target.tag])))
             made.dns = sets
         }
@@ -48,14 +48,14 @@ extension NetworkBuild {
         return made
     }
 
-    /// Private zones answer only in a VPC that names its hosts, and a VPC of one's own does not from the start.
+    /// Enables DNS hostnames. Private zones require them, and a newly created VPC has them disabled.
     private func nameHosts(_ vpc: String?) async throws {
         let known = try await aws.send(EC2.DescribeVpcAttributeRequest(attribute: "enableDnsHostnames", vpcId: vpc))
         guard known.enableDnsHostnames?.value != true else { return }
         _ = try await aws.send(EC2.ModifyVpcAttributeRequest(enableDnsHostnames: EC2.AttributeBooleanValue(value: true), vpcId: vpc))
     }
 
-    /// All of it or nothing: whoever sees the record sees whose it is. What else has come to stand under a name of ours goes.
+    /// Builds one atomic change, so that the record never exists without its owner. Conflicting records under the name are deleted.
     private func change(
         _ target: APIRecord, _ owner: RecordOwner, to loadBalancer: ELBv2.LoadBalancer?, besides sets: RecordSets
     ) -> Route53.ChangeResourceRecordSetsRequest {
@@ -76,7 +76,7 @@ extension NetworkBuild {
 }
 
 extension AWSCloud {
-    /// Removes what stands under a name that is the cluster's, and the text that says so. Of others nothing is.
+    /// Deletes the record sets and their owner record, but only if the cluster owns them.
     func remove(_ sets: RecordSets, of cluster: ClusterIdentity) async throws {
         guard sets.owner == RecordOwner(cluster) else { return }
         let changes = (sets.addresses + sets.texts).map { set in
@@ -90,7 +90,7 @@ extension AWSCloud {
         do {
             _ = try await aws.send(request)
         } catch let error as AWSError where error.code == "InvalidChangeBatch" {
-            // What is not there cannot go. An earlier try may have been applied, its answer lost.
+            // Deleting a missing record fails. An earlier attempt may have succeeded even though its response was lost.
             guard try await RecordSets.read(sets.record, aws).owner != RecordOwner(cluster) else { throw error }
         }
     }

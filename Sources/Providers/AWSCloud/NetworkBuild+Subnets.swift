@@ -3,7 +3,7 @@ import AWSRequests
 import ClusterModel
 
 extension NetworkBuild {
-    /// Ids of each use, by zone.
+    /// Ensures the subnets and returns their IDs by purpose and zone.
     func subnets(_ vpc: String) async throws -> [AWSSubnetUse: [String: String]] {
         try await withThrowingTaskGroup(of: (AWSNetworkDesign.Subnet, String).self) { tasks in
             for wanted in design.subnets { tasks.addTask { (wanted, try await subnet(wanted, vpc)) } }
@@ -15,7 +15,7 @@ extension NetworkBuild {
         guard case .own(let cidr) = wanted.place else { return wanted.sharedID ?? "" }
         let roles = balancerRoles(wanted.use)
         if let known = found.subnets(for: wanted.use).first(where: { $0.availabilityZone == wanted.zone }), let id = known.subnetId {
-            // Older releases gave public subnets none.
+            // Older releases didn't add these tags to public subnets.
             let present = AWSTags.read(known.tags)
             if roles.keys.allSatisfy({ present[$0] == nil }) {
                 _ = try await aws.send(EC2.CreateTagsRequest(resources: [id], tags: AWSTags.ec2(roles)))
@@ -38,14 +38,14 @@ extension NetworkBuild {
             })
     }
 
-    /// By these tags a controller finds where its load balancers may be. Without them it prefers others' subnets that have them.
+    /// Returns the tags that controllers use to choose subnets for load balancers. Without them, other tagged subnets are preferred.
     private func balancerRoles(_ use: AWSSubnetUse) -> [String: String] {
         let (outside, inside) = ("kubernetes.io/role/elb", "kubernetes.io/role/internal-elb")
         guard design.isPrivate else { return [outside: "1", inside: "1"] }
         return use == .edge ? [outside: "1"] : [inside: "1"]
     }
 
-    /// A group that is made has the note from the start; a zone that comes later adds to it.
+    /// Updates the shared-subnets tag when a zone is added. A new security group is created with the tag.
     func noteSharedSubnets() async throws {
         guard let shared = SharedSubnets(design), let group = found.groups[.controlPlane], found.sharedSubnets != shared else { return }
         _ = try await aws.send(
@@ -54,7 +54,7 @@ extension NetworkBuild {
 
     // MARK: Route tables
 
-    /// Each leads to the outside, and those of machines to the pods of each machine, which is not done here.
+    /// Ensures the route tables and their default routes. Pod routes are added elsewhere.
     func routeTables(
         _ vpc: String, subnets: [AWSSubnetUse: [String: String]], gateway: String, natGateways: [String: String]
     ) async throws {
@@ -87,7 +87,7 @@ extension NetworkBuild {
             })
     }
 
-    /// A subnet that uses another table of the cluster's leaves that one first.
+    /// Associates a subnet with a table, first disassociating it from any other table of the cluster.
     private func associate(_ subnet: String, _ table: String) async throws {
         let old = found.routeTables.values.flatMap(\.associations).filter { $0.subnetId == subnet && $0.main != true }
         for association in old {

@@ -2,8 +2,8 @@ import AWSAPI
 import AWSRequests
 import ClusterModel
 
-/// Makes what is missing of a cluster's network. Every part is looked for before it is made, by name or by tag, so that a run
-/// that goes on after a kill finds what an earlier one has made.
+/// Creates the missing parts of a cluster's network. Each part is first looked up by name or tag, so a run that resumes after a kill finds
+/// what the earlier run created.
 struct NetworkBuild: Sendable {
     let cloud: AWSCloud
     let request: NetworkRequest
@@ -17,7 +17,7 @@ struct NetworkBuild: Sendable {
         AWSTags.owned(request.tags.merging(design.tags) { ours, _ in ours }, cluster: request.cluster, name: name)
     }
 
-    /// All of it, as AWS has it afterwards.
+    /// Creates everything that is missing and returns the resulting inventory.
     func complete() async throws -> AWSInventory {
         try await changeOwnTags()
         try await changeOwnGroups()
@@ -29,7 +29,7 @@ struct NetworkBuild: Sendable {
         async let targets = targetGroups(vpc)
         let ids = try await subnets
         let targetIDs = try await targets
-        // Without it AWS accepts a NAT gateway and then gives it up, and refuses a load balancer that faces the internet.
+        // Without an attached gateway, AWS accepts a NAT gateway but then fails it, and rejects an internet-facing load balancer.
         let attached = try await gateway
         async let loadBalancers: Void = loadBalancers(subnets: ids, targets: targetIDs)
         let doors = try await natGateways(subnets: ids[.edge] ?? [:])
@@ -41,7 +41,7 @@ struct NetworkBuild: Sendable {
         return try await record(try await shown())
     }
 
-    /// What AWS has, once it shows all that the design asks for, or has had its time to.
+    /// Returns the inventory once AWS lists every desired part, or once the consistency timeout has passed.
     private func shown() async throws -> AWSInventory {
         let wanted = design.parts.filter { !AWSNetworkPart.isRecord($0.key) }
         let whole = try await cloud.context.poll(every: .seconds(2), for: AWSCloud.consistency, ridingOut: { _ in }) {
@@ -61,7 +61,7 @@ struct NetworkBuild: Sendable {
                 throw SlipwayError(
                     .refused, doing: "creating the network",
                     cause: found.vpc?.vpcId.map { "the cluster is in \($0), not in \(shared)" } ?? "there is no VPC \(shared)",
-                    hint: "list those that there are: aws ec2 describe-vpcs")
+                    hint: "list the existing VPCs: aws ec2 describe-vpcs")
             }
             return shared
         }
@@ -108,8 +108,8 @@ struct NetworkBuild: Sendable {
 
     // MARK: Roles
 
-    /// A role for each kind of machine. Slipway's own programs on machines ask AWS for nothing, so they permit nothing: kubelet,
-    /// add-ons on the control plane, and what people install, may be given more.
+    /// Ensures a role for each kind of machine. Roles start with no permissions, because Slipway's own programs on machines don't call AWS.
+    /// The kubelet, control plane add-ons and the user's software may be granted more.
     private func profiles() async throws {
         try await roles()
         try await changeBoundaries()
@@ -120,7 +120,7 @@ struct NetworkBuild: Sendable {
         try await grant(design.permitted.filter { !found.permitted.contains($0) }, to: name)
         let wanted = Set(design.permitted.map(RolePermissions.name))
         try await cloud.revoke(found.permitted.filter { !wanted.contains(RolePermissions.name($0)) }, from: name)
-        // Last: it says that all of it is done.
+        // Write the tag last, because it marks the change as complete.
         _ = try await aws.send(
             IAM.TagInstanceProfileRequest(
                 instanceProfileName: name, tags: AWSTags.iam([AWSTags.permissions: design.permitted.joined(separator: " ")])))
@@ -136,7 +136,7 @@ struct NetworkBuild: Sendable {
             do {
                 _ = try await aws.send(creation)
             } catch let error as AWSError where error.code == "EntityAlreadyExists" {
-                // A run that was killed has made it, perhaps by another spec. Only a profile tells which boundary it has.
+                // A killed run created the role, perhaps from another spec. Only a profile records which boundary it has.
                 if design.boundary != nil, found.profiles[role] == nil { try await bound(leftOver: name, by: creation) }
                 if !design.tags.isEmpty { _ = try await aws.send(IAM.TagRoleRequest(roleName: name, tags: AWSTags.iam(design.tags))) }
             }
@@ -151,7 +151,7 @@ struct NetworkBuild: Sendable {
         }
     }
 
-    /// Instances may use the role. A region without a known partition is that of a double.
+    /// The policy that lets instances assume the role. A region with no known partition belongs to a mock.
     private var trustPolicy: String {
         let service = "ec2.\(AWSPartition(assumedFor: aws.region).domain)"
         return

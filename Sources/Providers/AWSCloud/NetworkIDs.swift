@@ -1,25 +1,26 @@
 import AWSRequests
 import ClusterModel
 
-/// What AWS calls the parts of a cluster's network.
+/// The AWS IDs of a cluster's network resources.
 struct NetworkIDs: Sendable {
     var vpc: String?
-    /// What the network's tags are on.
+    /// The resource that holds the network's tags.
     var home: String?
-    /// Of each use, by zone.
+    /// Subnet IDs by purpose and zone.
     var subnets: [AWSSubnetUse: [String: String]] = [:]
     var groups: [MachineRole: String] = [:]
-    /// Those that machines' subnets use.
+    /// The route tables of the machines' subnets.
     var routeTables: [String] = []
-    /// Of each load balancer.
+    /// The target group ARN of each load balancer.
     var targetGroups: [String] = []
 
-    /// Machines are in private subnets.
+    /// True if machines are in private subnets.
     var isPrivate = false
-    /// The release that the cluster was created with. It keeps it: another would bring another etcd with the next machine.
+    /// The Debian release that the cluster was created with. It is pinned, because another release would give new machines a different
+    /// etcd.
     var debian: Int?
 
-    /// Where a machine of a role is: in private subnets, but for the bastion, where there are public ones besides.
+    /// Returns the kind of subnet for a role. In a private cluster, only the bastion is in a public subnet.
     func place(of role: MachineRole) -> (use: AWSSubnetUse, isPublic: Bool) {
         guard isPrivate else { return (.machines, true) }
         return role == .bastion ? (.edge, true) : (.machines, false)
@@ -40,12 +41,12 @@ struct NetworkIDs: Sendable {
 }
 
 extension EC2.SecurityGroup {
-    /// What the workers' group notes. Clusters without the tag are from the time of Debian 12.
+    /// The Debian release recorded on the workers' group. Clusters without the tag were created with Debian 12.
     var debian: Int { Int(AWSTags.read(tags)[AWSTags.debian] ?? "") ?? 12 }
 }
 
 extension AWSInventory {
-    /// Instance id by machine name, of those that live.
+    /// Instance IDs of live machines, by name.
     var living: [String: String] {
         var ids: [String: String] = [:]
         for instance in instances.sorted(by: { $0.isBetter(than: $1) }) where instance.status != .terminated {

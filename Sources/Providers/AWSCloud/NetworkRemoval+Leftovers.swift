@@ -2,16 +2,16 @@ import AWSAPI
 import AWSRequests
 import ClusterModel
 
-/// What others have made for the cluster: its controllers, which would remove it, do not run any more.
+/// Deletes resources that other software created for the cluster. The controllers that would delete them are no longer running.
 extension NetworkRemoval {
-    /// Gives groups the uid before the load balancers and rules go that prove whose they are: a run after a kill still knows it.
+    /// Tags groups with the uid before the load balancers and rules that prove ownership are deleted, so a resumed run still finds them.
     func mark(_ groups: [EC2.SecurityGroup]) async throws {
         guard !groups.isEmpty else { return }
         let uid = AWSTags.ec2([ClusterModel.Tag.clusterUID: cluster.uid])
         _ = try await aws.send(EC2.CreateTagsRequest(resources: groups.compactMap(\.groupId), tags: uid))
     }
 
-    /// With their target groups.
+    /// Deletes load balancers and their target groups.
     func remove(loadBalancers: [FoundBalancer]) async throws {
         for loadBalancer in loadBalancers {
             tell(loadBalancer.words)
@@ -28,8 +28,8 @@ extension NetworkRemoval {
         }
     }
 
-    /// One that AWS keeps all the same is named by the error of the subnet that it holds.
-    /// - Returns: false for whoever may not, as under the policy of older releases. GuardDuty may yet take it away itself.
+    /// Deletes VPC endpoints. If AWS keeps one anyway, the error for the subnet that it blocks will name it.
+    /// - Returns: false if permission is denied, as with the policy of older releases. GuardDuty may still delete the endpoint itself.
     func remove(endpoints: [String]) async throws -> Bool {
         for id in endpoints {
             tell("VPC endpoint \(id)")
@@ -43,7 +43,7 @@ extension NetworkRemoval {
         return true
     }
 
-    /// Once nothing has them, and no rule names them.
+    /// Deletes security groups. They must no longer be in use or referenced by any rule.
     func remove(leftGroups: [EC2.SecurityGroup]) async throws {
         for group in leftGroups {
             tell(group.words)

@@ -2,7 +2,7 @@ import AWSAPI
 import AWSRequests
 import ClusterModel
 
-/// Takes a network apart, in the order in which its parts use each other. What AWS is still letting go of is waited for.
+/// Deletes a network in dependency order, waiting for resources that AWS is still releasing.
 struct NetworkRemoval: Sendable {
     let cloud: AWSCloud
     let cluster: ClusterIdentity
@@ -21,10 +21,10 @@ struct NetworkRemoval: Sendable {
         try await mark(left.groups)
         try await remove(loadBalancers: left.loadBalancers)
         let endpointsGo = try await remove(endpoints: left.endpoints)
-        // Before the group whose tags tell of them.
+        // Delete the routes before the security group whose tags are needed to find them.
         try await podRoutes()
         try await rulesThatNameGroups()
-        // Before the cluster's own, by which a shared VPC is found.
+        // Delete these before the cluster's own groups, which are needed to find a shared VPC.
         try await remove(leftGroups: left.groups)
         for group in found.groups.values { try await remove(group: group) }
         try await natGateways()
@@ -39,7 +39,7 @@ struct NetworkRemoval: Sendable {
     private func loadBalancers() async throws {
         try await each(found.loadBalancers.values) { loadBalancer in
             if let arn = loadBalancer.loadBalancer?.loadBalancerArn {
-                // Its listeners go with it.
+                // This also deletes its listeners.
                 _ = try await aws.send(ELBv2.DeleteLoadBalancerRequest(loadBalancerArn: arn))
             }
             if let group = loadBalancer.group?.targetGroupArn { try await remove(targetGroup: group) }
@@ -54,7 +54,7 @@ struct NetworkRemoval: Sendable {
         }
     }
 
-    /// Groups that name each other in rules cannot go: the rules go first.
+    /// Revokes rules that reference other groups, because a referenced group can't be deleted.
     private func rulesThatNameGroups() async throws {
         for group in found.groups.values {
             let naming = group.ipPermissions.filter { !$0.userIdGroupPairs.isEmpty }
@@ -65,7 +65,7 @@ struct NetworkRemoval: Sendable {
                     only.ipRanges = []
                     only.ipv6Ranges = []
                     only.prefixListIds = []
-                    // Outside of a default VPC a group is known by its id alone.
+                    // Outside a default VPC, a group can only be referenced by ID.
                     only.userIdGroupPairs = [EC2.UserIdGroupPair(description: pair.description, groupId: pair.groupId)]
                     return only
                 }
@@ -117,7 +117,7 @@ struct NetworkRemoval: Sendable {
         }
     }
 
-    /// What leads to the cluster's pods from tables that stay. Machines that are gone have left it there.
+    /// Deletes the pod routes that terminated machines left in shared route tables.
     private func podRoutes() async throws {
         guard let pods = AWSTags.read(found.home?.tags ?? [])[Tag.podCIDR].flatMap({ IPv4CIDR($0) }) else { return }
         for table in found.sharedTables {
@@ -133,7 +133,7 @@ struct NetworkRemoval: Sendable {
     private func gateway() async throws {
         guard !found.sharesVPC, let id = found.gateway?.internetGatewayId else { return }
         for attachment in found.gateway?.attachments ?? [] {
-            // Public addresses that were just given back hold it for a while.
+            // Recently released public addresses block the detach for a while.
             try await insist("DependencyViolation", on: "internet gateway") {
                 try await cloud.unlessDone("Gateway.NotAttached") {
                     _ = try await aws.send(EC2.DetachInternetGatewayRequest(internetGatewayId: id, vpcId: attachment.vpcId))
@@ -162,12 +162,12 @@ struct NetworkRemoval: Sendable {
         try await each(MachineRole.ofNodes) { role in
             let name = names.profile(role)
             if let profile = found.profiles[role] {
-                // Before the profile, whose tags tell of them.
+                // Revoke these before deleting the profile whose tags list them.
                 try await cloud.revoke(profile.nodeRights.items, from: name)
                 if role == .controlPlane, hasKeeper { try await cloud.revoke(keepers, from: name) }
                 let policies = profile.ownPolicies.items
                 if !policies.isEmpty {
-                    // A role that is in no profile may well be gone: it is not waited for as a new one is.
+                    // A role outside any profile may already be deleted, so don't wait for it to propagate like a new one.
                     let patience: Duration? = profile.roles.isEmpty ? Duration.zero : nil
                     try await cloud.unlessDone("NoSuchEntity") { _ = try await cloud.detach(policies, from: name, patience: patience) }
                 }
@@ -182,12 +182,12 @@ struct NetworkRemoval: Sendable {
                 }
             }
             if role == .controlPlane { try await permissions(of: name) }
-            // A role without its profile is what a run has left that was killed in between. Permissions that people gave it
-            // are theirs to take away, and AWS says so.
+            // A killed run can leave a role without its profile. Policies that users added are theirs to remove, as AWS's error explains.
             do {
                 try await deleteRole(name, patience: role == .controlPlane ? Duration.zero : nil)
             } catch let error as AWSError where error.code == "DeleteConflict" && role == .controlPlane {
-                // A run may have been killed before it noted them. Waiting cannot help with those, so only the second try waits.
+                // A run may have been killed before recording the keeper's policies. Waiting won't remove them, so only the second try
+                // waits.
                 try await cloud.revoke(keepers, from: name)
                 try await deleteRole(name)
             }
@@ -198,12 +198,12 @@ struct NetworkRemoval: Sendable {
         try await cloud.unlessDone("NoSuchEntity") { _ = try await aws.send(IAM.DeleteRoleRequest(roleName: name), patience: patience) }
     }
 
-    /// Also those that a run has left that was killed before it noted them.
+    /// Revokes all add-on and backup policies, including any that a killed run never recorded.
     private func permissions(of role: String) async throws {
         try await cloud.revoke(AWSNetworkDesign.askingAddons + [AWSNetworkDesign.backups], from: role)
     }
 
-    /// Says what uses a thing that AWS calls in use for longer than its users take to go.
+    /// Runs `work`. If AWS still reports the resource as in use after the usual wait, the error lists what may be using it.
     func insist(_ code: String, on what: String, _ work: () async throws -> Void) async throws {
         do {
             try await work()
@@ -214,11 +214,11 @@ struct NetworkRemoval: Sendable {
             throw SlipwayError(
                 .failed, doing: "removing the \(what)",
                 cause: "\(error)" + (blockers.isEmpty ? "" : "; in its VPC there are still: \(blockers.joined(separator: ", "))"),
-                hint: "remove what is not Slipway's, and run the same again")
+                hint: "remove the resources that Slipway did not create, and run the same command again")
         }
     }
 
-    /// Groups of others in a VPC that is to go.
+    /// Describes the security groups from outside the cluster in a VPC that is being deleted.
     private func foreignGroups() async -> [String] {
         guard let id = found.vpc?.vpcId, !found.sharesVPC else { return [] }
         let seen = try? await aws.pages(EC2.DescribeSecurityGroupsRequest(filters: [AWSInventory.filter("vpc-id", id)]))
@@ -227,10 +227,10 @@ struct NetworkRemoval: Sendable {
         return foreign.map { "\($0.words) (\($0.groupId ?? ""))" }.sorted()
     }
 
-    /// What still has a network interface where the cluster's network is.
+    /// Describes the network interfaces that remain in the cluster's network.
     private func interfaces() async -> [String] {
         guard let id = found.vpc?.vpcId else { return [] }
-        // Of a shared VPC what is in the cluster's own subnets.
+        // In a shared VPC, list only the cluster's subnets.
         let place =
             found.sharesVPC
             ? EC2.Filter(name: "subnet-id", values: found.subnets.compactMap(\.subnetId)) : AWSInventory.filter("vpc-id", id)

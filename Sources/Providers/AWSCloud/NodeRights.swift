@@ -3,7 +3,7 @@ import AWSRequests
 import ClusterModel
 
 extension NetworkBuild {
-    /// Gives both roles of nodes a policy for each of the design's `nodeRights`, and takes away those that it no longer has.
+    /// Gives both node roles a policy for each entry in the desired `nodeRights`, and removes obsolete policies.
     func changeNodeRights() async throws {
         let wanted: [String] = design.nodeRights
         for role in MachineRole.ofNodes {
@@ -17,7 +17,7 @@ extension NetworkBuild {
         }
     }
 
-    /// Puts Slipway's policies for these into a role.
+    /// Adds Slipway's inline policy for each permission to a role.
     func grant(_ rights: [String], to role: String) async throws {
         for right in rights {
             let document = try RolePermissions.document(for: right, cluster: request.cluster, region: aws.region)
@@ -28,7 +28,7 @@ extension NetworkBuild {
 }
 
 extension AWSCloud {
-    /// Deletes Slipway's policies for these from a role, as far as they are there.
+    /// Deletes Slipway's inline policy for each permission from a role, ignoring missing ones.
     func revoke(_ rights: [String], from role: String) async throws {
         for right in rights {
             try await unlessDone("NoSuchEntity") {

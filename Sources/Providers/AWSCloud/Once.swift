@@ -2,14 +2,14 @@ import AWSAPI
 import ClusterModel
 
 extension AWSCloud {
-    /// Makes what must not be made twice, and was looked for just now. A request whose answer was lost is not sent again before AWS had its time to show
-    /// what it may have made: tokens that would tell the second from the first are not everywhere honoured.
-    /// - Parameter make: is to send with the account that it is given, which tries once.
+    /// Creates a resource that must not be duplicated, after the caller has checked that it doesn't exist. If the response is lost, this
+    /// polls `find` until AWS has had time to list the resource instead of resending, because not every API honors idempotency tokens.
+    /// - Parameter make: must send its request through the given account, which doesn't retry.
     func once<Value: Sendable>(
         find: @Sendable () async throws -> Value?, make: @Sendable (OnceAccount) async throws -> Value?
     ) async throws -> Value {
         do {
-            return try answered(try await make(OnceAccount(aws: aws)), "what was to be created")
+            return try answered(try await make(OnceAccount(aws: aws)), "the created resource")
         } catch let error where Self.leavesOpen(error) {
             let there = try await context.poll(every: .seconds(2), for: Self.consistency, ridingOut: { _ in }) { try await find() }
             if let there { return there }
@@ -17,17 +17,17 @@ extension AWSCloud {
         }
     }
 
-    /// True where it may have taken effect all the same.
+    /// Returns true if the request may have taken effect despite the error.
     static func leavesOpen(_ error: any Error) -> Bool {
         switch error {
-        // Want of capacity is told with status 500, and is a plain no.
+        // Insufficient capacity has status 500 but is a definite rejection.
         case let error as AWSError: error.status >= 500 && !error.code.hasPrefix("Insufficient")
         case let error as SlipwayError: error.retry == .transient
         default: false
         }
     }
 
-    /// For requests that AWS answers with this code when all is as it should be already.
+    /// Runs `work`, ignoring the error `code` with which AWS reports that there is nothing to do.
     func unlessDone(_ code: String, _ work: () async throws -> Void) async throws {
         do {
             try await work()
@@ -38,14 +38,14 @@ extension AWSCloud {
     func answered<Value>(_ value: Value?, _ what: String) throws -> Value {
         guard let value else {
             throw SlipwayError(
-                .failed, doing: "asking AWS", cause: "its answer does not hold \(what)", hint: "does the endpoint speak as AWS does?",
+                .failed, doing: "calling AWS", cause: "the response lacks \(what)", hint: "check that the endpoint is compatible with AWS",
                 retry: .transient)
         }
         return value
     }
 }
 
-/// Sends each request once, but for those that AWS has said that it did not take up.
+/// Sends each request once, retrying only if AWS reports that it wasn't carried out.
 struct OnceAccount: Sendable {
     let aws: AWSAccount
 

@@ -3,7 +3,7 @@ import AWSRequests
 import ClusterModel
 
 extension NetworkBuild {
-    /// Puts machines that are there into the user's security groups, and takes them out of those that the spec no longer names.
+    /// Adds existing machines to the user's security groups, and removes them from groups that the spec no longer lists.
     func changeOwnGroups() async throws {
         for role in MachineRole.ofNodes {
             let wanted: [String] = design.ownGroups[role] ?? []
@@ -32,7 +32,7 @@ extension AWSCloud {
         return ids.compactMap { id -> String? in
             guard let group = groups.first(where: { $0.groupId == id }) else { return "the VPC \(vpc) has no security group \(id)" }
             let tags = AWSTags.read(group.tags)
-            // The cloud controller fails on a machine with two such groups, and a delete would take this for one left over.
+            // The cloud controller fails on a machine with two such groups, and a delete would mistake this one for a leftover.
             guard tags[AWSTags.ofKubernetes(cluster.name)] != nil || AWSTags.claim(tags, for: cluster.name) else { return nil }
             return "the security group \(id) is tagged as the cluster's, which only one of a machine's groups may be"
         }

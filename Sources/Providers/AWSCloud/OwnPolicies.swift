@@ -11,7 +11,7 @@ extension NetworkBuild {
             let noted = found.profiles[role]?.ownPolicies ?? TagNote([])
             guard noted != TagNote(wanted) else { continue }
             try await write(noted.onTheWay(to: wanted), as: AWSTags.ownPolicies, on: name)
-            // First, as a role has room for only so many.
+            // Detach first, because the number of policies per role is limited.
             let attached = try await cloud.detach(noted.items.filter { !wanted.contains($0) }, from: name)
             for arn in wanted where !attached.contains(arn) {
                 _ = try await aws.send(IAM.AttachRolePolicyRequest(policyArn: arn, roleName: name))
@@ -27,8 +27,8 @@ extension NetworkBuild {
 }
 
 extension AWSCloud {
-    /// Only those that are attached: one that might not be attached might not be detached either.
-    /// - Returns: all that were attached before.
+    /// Detaches the policies, skipping unattached ones: a caller who wasn't allowed to attach a policy may not be allowed to detach it.
+    /// - Returns: all policies that were attached beforehand.
     func detach(_ policies: [String], from role: String, patience: Duration? = nil) async throws -> [String] {
         let pages = try await aws.pages(IAM.ListAttachedRolePoliciesRequest(roleName: role), patience: patience)
         let attached: [String] = pages.flatMap(\.attachedPolicies).compactMap(\.policyArn)

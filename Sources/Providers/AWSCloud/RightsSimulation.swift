@@ -2,11 +2,11 @@ import AWSAPI
 import AWSRequests
 import ClusterModel
 
-/// Asks IAM's simulator what a user or role may do. It knows less than a true request does, so only one kind of no is certain.
+/// Queries IAM's policy simulator for a user or role. It has less context than a real request, so only one kind of denial is certain.
 struct RightsSimulation: Sendable {
     struct Denial: Sendable, Hashable {
         var action: String
-        /// Why the true request may be allowed all the same; nil when it will not be.
+        /// The reason that the real request may still be allowed, or nil if the denial is certain.
         var doubt: String?
     }
 
@@ -17,13 +17,14 @@ struct RightsSimulation: Sendable {
     let account: String
     let cluster: ClusterIdentity
 
-    /// Conditions of the documented policy ask for them, and a create has them only where `simulate` tells them: their lack is no doubt.
+    /// Returns true for condition keys of the documented policy that a create has only if `simulate` passes them. Their absence doesn't
+    /// make a denial uncertain.
     private static func isAbsent(_ key: String) -> Bool {
         let others: [String] = ["iam:awsservicename", "aws:resourcetag/guarddutymanaged", "aws:resourcetag/\(ClusterModel.Tag.clusterUID)"]
         return key.hasPrefix("kms:") || others.contains(key)
     }
 
-    /// One call answers for all that is allowed on everything. The rest is asked for again, resource by resource.
+    /// Returns the denied actions. One call covers those that are allowed on all resources; the rest are simulated per resource.
     func denials(of needed: NeededRights) async throws -> [Denial] {
         let everywhere = try await simulate(needed.allActions, on: .any)
         let allowed = Set(everywhere.filter { $0.evalDecision == "allowed" }.compactMap(\.evalActionName))
@@ -42,14 +43,14 @@ struct RightsSimulation: Sendable {
         var request = IAM.SimulatePrincipalPolicyRequest(
             actionNames: actions.sorted(), policySourceArn: principal,
             resourceArns: [resource.arn(partition: partition, region: aws.region, account: account)])
-        // Where other partitions have their global services differs by service. A key that is left out makes a no doubtful.
+        // In other partitions, the region of a global service varies by service. Omitting the key makes a denial uncertain.
         if !resource.isGlobal || partition == "aws" {
             let region = resource.isGlobal ? "us-east-1" : aws.region
             request.contextEntries = [
                 IAM.ContextEntry(contextKeyName: "aws:RequestedRegion", contextKeyType: "string", contextKeyValues: [region])
             ]
         }
-        // What Slipway creates has the cluster's tag before anything else is done to it.
+        // Resources that Slipway creates have the cluster's tag before any other action is performed on them.
         if case .new = resource {
             let key = "aws:ResourceTag/\(ClusterModel.Tag.clusterUID)"
             request.contextEntries.append(IAM.ContextEntry(contextKeyName: key, contextKeyType: "string", contextKeyValues: [cluster.uid]))
@@ -64,8 +65,8 @@ struct RightsSimulation: Sendable {
         }
     }
 
-    /// Certain is only that no statement allows it. The simulator does not say which keys the conditions of an organization or a
-    /// boundary have missed, and a statement that denies often does so for want of a key.
+    /// Converts a result to a denial, which is certain only if no statement allows the action. The simulator doesn't report missing
+    /// condition keys for organizations or boundaries, and an explicit deny is often caused by a missing key.
     static func denial(_ result: IAM.EvaluationResult, on resource: NeededRights.Resource) -> Denial? {
         let details = result.resourceSpecificResults
         guard let action = result.evalActionName, let decision = details.first?.evalResourceDecision ?? result.evalDecision,

@@ -1,9 +1,9 @@
 import ClusterModel
 
-/// The keeper's part of what a run may do. It changes only what has the cluster's uid, and of machines only workers.
+/// The keeper's subset of a run's permissions. It may change only resources with the cluster's uid, and no machines except workers.
 extension RolePermissions {
-    /// Nil for a permission that is not the keeper's.
-    /// - Parameter arn: what ARNs of the region's partition begin with.
+    /// Returns the policy statements for a keeper permission, or nil for any other permission.
+    /// - Parameter arn: the ARN prefix of the region's partition.
     static func ofKeeper(_ permission: String, cluster: ClusterIdentity, arn: String) throws -> [JSONValue]? {
         let name = String(permission.prefix { $0 != ":" })
         let value = String(permission.dropFirst(name.count + 1))
@@ -20,7 +20,7 @@ extension RolePermissions {
             let groups: [String] = ids.filter { $0.hasPrefix("sg-") }.map { "\(arn):ec2:*:*:security-group/\($0)" }
             let launching: JSONValue = allow(["ec2:RunInstances"], on: subnets + groups)
             guard !subnets.isEmpty, let vpc = ids.first else { return [launching] }
-            // The spec does not say which tables those subnets have.
+            // The spec doesn't name those subnets' route tables.
             let inside: JSONValue = ["ArnLike": ["ec2:Vpc": .string("\(arn):ec2:*:*:vpc/\(vpc)")]]
             return [launching, allow(routing, on: ec2(["route-table"], arn), where: inside)]
         case .record:
@@ -30,7 +30,7 @@ extension RolePermissions {
 
     private static let routing = ["ec2:CreateRoute", "ec2:DeleteRoute", "ec2:ReplaceRoute"]
 
-    /// Not `ec2:Describe*`, which also reads the user data of every instance of the account.
+    /// Lists actions individually, because `ec2:Describe*` would also expose the user data of every instance in the account.
     private static func observing(_ cluster: ClusterIdentity, arn: String) -> [JSONValue] {
         let described: [String] = [
             "Addresses", "AvailabilityZones", "Images", "InstanceTypeOfferings", "InstanceTypes", "Instances", "InternetGateways",
@@ -65,7 +65,7 @@ extension RolePermissions {
         return [
             allow(["ec2:RunInstances"], on: ec2(["instance", "network-interface", "volume"], arn), where: worker("aws:RequestTag")),
             allow(["ec2:RunInstances"], on: ec2(["image", "spot-instances-request"], arn)),
-            // The network's tags have the highest ordinals.
+            // The network's tags store the highest machine ordinals.
             allow(["ec2:CreateTags", "ec2:RunInstances"], on: ec2(["security-group", "subnet", "vpc"], arn), where: own),
             allow(["ec2:CreateTags"], where: equal(["ec2:CreateAction": "RunInstances"])),
             allow(changing, where: worker("aws:ResourceTag")),
@@ -76,7 +76,7 @@ extension RolePermissions {
         ]
     }
 
-    /// S3 answers "no such object" only to those who may list the bucket.
+    /// Returns the state store's statements. S3 reports a missing object as missing only to callers who may list the bucket.
     private static func keeping(_ cluster: ClusterIdentity, in store: S3Folder, arn: String) -> [JSONValue] {
         let bucket = "\(arn):s3:::\(store.bucket)"
         let root: String = store.prefix.isEmpty ? bucket : "\(bucket)/\(store.prefix)"
@@ -86,7 +86,7 @@ extension RolePermissions {
             allow(["s3:DeleteObject", "s3:GetObject", "s3:PutObject"], on: written),
             allow(["s3:GetObject"], on: "\(root)/.images/\(cluster.name)/*"),
             allow(["s3:ListBucket"], on: bucket),
-            // For a bucket that a key of the account's own encrypts.
+            // Needed if the bucket is encrypted with a customer-managed key.
             allow(["kms:Decrypt", "kms:GenerateDataKey"], where: throughS3),
         ]
     }

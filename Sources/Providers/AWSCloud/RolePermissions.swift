@@ -2,13 +2,13 @@ import AWSAPI
 import ClusterModel
 import Foundation
 
-/// What the machines of a control plane may ask AWS for (`AWSNetworkDesign.permitted`). What add-ons change belongs to the cluster by its
-/// tag, and backups have a folder of the cluster's own. Workers share with them what is in `AWSNetworkDesign.nodeRights`.
+/// IAM policies for control plane machines (`AWSNetworkDesign.permitted`). Add-ons may change only resources tagged as the cluster's, and
+/// backups are limited to the cluster's folder. Workers also get the policies in `AWSNetworkDesign.nodeRights`.
 enum RolePermissions {
-    /// Of a policy in the role of the control plane's machines.
+    /// Returns the name of the inline policy for a permission.
     static func name(_ permission: String) -> String { "slipway-\(permission.prefix { $0 != ":" })" }
 
-    /// A policy as IAM takes it.
+    /// Returns the JSON policy document for a permission.
     static func document(for permission: String, cluster: ClusterIdentity, region: String) throws -> String {
         let own: JSONValue = ["StringEquals": ["aws:ResourceTag/\(AWSTags.ofKubernetes(cluster.name))": "owned"]]
         let backups = "\(AWSNetworkDesign.backups):"
@@ -32,7 +32,7 @@ enum RolePermissions {
         case "load-balancer":
             [
                 allow(looking + making),
-                // Tags come with the group: nothing else can be made the cluster's by them.
+                // Allow tagging only when a group is created, so that existing resources can't be tagged as the cluster's.
                 allow(["ec2:CreateTags"], where: ["StringEquals": ["ec2:CreateAction": "CreateSecurityGroup"]]),
                 allow(changing, where: own),
             ]
@@ -42,11 +42,11 @@ enum RolePermissions {
                 allow(["ec2:CreateVolume"], where: made),
                 allow(["ec2:CreateTags"], where: ["StringEquals": ["ec2:CreateAction": "CreateVolume"]]),
                 allow(["ec2:AttachVolume", "ec2:DeleteVolume", "ec2:DetachVolume", "ec2:ModifyVolume"], where: own),
-                // For an account whose default key for volumes is its own.
+                // Needed if the account's default EBS key is customer-managed.
                 allow(AWSCloud.keyActions, where: ["StringLike": ["kms:ViaService": "ec2.*.amazonaws.com"]]),
             ]
         case "snapshots":
-            // AWS asks for the volume and the snapshot apart.
+            // AWS authorizes the volume and the snapshot separately.
             [
                 allow(lookingAtVolumes), allow(["ec2:CreateSnapshot"], on: "\(arn):ec2:*:*:volume/*", where: own),
                 allow(["ec2:CreateSnapshot"], on: "\(arn):ec2:*:*:snapshot/*", where: made),
@@ -54,13 +54,13 @@ enum RolePermissions {
                 allow(["ec2:CreateVolume", "ec2:DeleteSnapshot"], on: "\(arn):ec2:*:*:snapshot/*", where: own),
             ]
         case AWSNetworkDesign.ecr:
-            // On every repository: one of another account decides by its own policy.
+            // Allow all repositories. Those in other accounts apply their own policies.
             [allow(["ecr:BatchCheckLayerAvailability", "ecr:BatchGetImage", "ecr:GetAuthorizationToken", "ecr:GetDownloadUrlForLayer"])]
         default: []
         }
     }
 
-    /// Machines need not read what they sent.
+    /// Returns the statements for uploading backups. Machines don't need to read them back.
     private static func sending(to folder: S3Folder, of cluster: ClusterIdentity, region: String) -> [JSONValue] {
         let bucket = "arn:\(partition(region)):s3:::\(folder.bucket)"
         let objects = "\(folder.backups(of: cluster))*"

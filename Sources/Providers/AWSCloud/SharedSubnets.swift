@@ -2,20 +2,20 @@ import AWSAPI
 import AWSRequests
 import ClusterModel
 
-/// Subnets that were there before the cluster, and are there after it, as a tag of the cluster's names them.
+/// Existing subnets that the cluster uses but doesn't own, as recorded in one of its tags.
 struct SharedSubnets: Sendable, Equatable {
     var isPrivate: Bool
-    /// Ids, sorted, by what they are used for.
+    /// Sorted subnet IDs by purpose.
     var ids: [AWSSubnetUse: [String]]
 
-    /// Nil for a cluster that has some of its own.
+    /// Returns nil if the cluster has its own subnets.
     init?(_ design: AWSNetworkDesign) {
         guard design.sharesSubnets else { return nil }
         isPrivate = design.isPrivate
         ids = Dictionary(grouping: design.subnets, by: \.use).mapValues { $0.compactMap(\.sharedID).sorted() }
     }
 
-    /// `private machines:ID,ID edge:ID`.
+    /// The tag value, in the form `private machines:ID,ID edge:ID`.
     var tag: String {
         let kinds = ids.filter { !$0.value.isEmpty }.sorted { $0.key.rawValue > $1.key.rawValue }
         let lists = kinds.map { "\($0.key.rawValue):\($0.value.joined(separator: ","))" }
@@ -37,10 +37,10 @@ struct SharedSubnets: Sendable, Equatable {
     func use(of id: String) -> AWSSubnetUse? { ids.first { $0.value.contains(id) }?.key }
     var all: [String] { ids.values.flatMap { $0 } }
 
-    /// What AWS has of them.
+    /// The subnets and route tables as read from AWS.
     struct Found: Sendable {
         var subnets: [EC2.Subnet] = []
-        /// By subnet id: the table that it is associated with, or its VPC's main one.
+        /// Each subnet's associated route table, or else the VPC's main one, by subnet ID.
         var tables: [String: EC2.RouteTable] = [:]
     }
 
@@ -56,8 +56,8 @@ struct SharedSubnets: Sendable, Equatable {
         return found
     }
 
-    /// Why machines cannot be in them; empty when they can.
-    /// - Parameter instances: ids of the cluster's own: what leads to these is no obstacle.
+    /// Returns the reasons that machines can't use the subnets, if any.
+    /// - Parameter instances: IDs of the cluster's own instances. Routes to them aren't conflicts.
     static func problems(_ design: AWSNetworkDesign, _ found: Found, podCIDR: IPv4CIDR, instances: Set<String>) -> [String] {
         var problems: [String] = []
         for wanted in design.subnets {
@@ -69,7 +69,7 @@ struct SharedSubnets: Sendable, Equatable {
             if let zone = subnet.availabilityZone, zone != wanted.zone { problems.append("\(id) is in \(zone), not in \(wanted.zone)") }
             if let range = subnet.cidrBlock.flatMap({ IPv4CIDR($0) }), !design.vpcCIDR.contains(range) {
                 problems.append(
-                    "\(id), \(range), is not within vpcCIDR, \(design.vpcCIDR): what is to be let in from the cluster's network")
+                    "\(id), \(range), is not within vpcCIDR, \(design.vpcCIDR), the range that is allowed in as the cluster's network")
             }
             let routes = found.tables[id]?.routes ?? []
             let way = routes.first { $0.isDefault && $0.state != "blackhole" }
@@ -80,11 +80,11 @@ struct SharedSubnets: Sendable, Equatable {
             }
             guard wanted.use == .machines else { continue }
             for route in routes {
-                // One that leads nowhere any more is replaced.
+                // A blackhole route will simply be replaced.
                 guard let range = route.destinationCidrBlock.flatMap({ IPv4CIDR($0) }), range.prefix > 0, range.overlaps(podCIDR),
                     route.state != "blackhole", !instances.contains(route.instanceId ?? "")
                 else { continue }
-                problems.append("the route table of \(id) has a route to \(range) already, which are addresses of pods, \(podCIDR)")
+                problems.append("the route table of \(id) already has a route to \(range), which overlaps the pod range \(podCIDR)")
             }
         }
         return Set(problems).sorted()
@@ -92,7 +92,7 @@ struct SharedSubnets: Sendable, Equatable {
 }
 
 extension AWSInventory {
-    /// Adds the subnets that the cluster shares, with the route tables that these use.
+    /// Adds the cluster's shared subnets and their route tables.
     mutating func readShared(_ shared: SharedSubnets, _ aws: AWSAccount) async throws {
         guard let vpc = vpc?.vpcId else { return }
         sharedSubnets = shared

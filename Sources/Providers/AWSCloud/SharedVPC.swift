@@ -2,11 +2,11 @@ import AWSAPI
 import AWSRequests
 import ClusterModel
 
-/// A VPC that was there before the cluster, and is there after it.
+/// An existing VPC that the cluster uses but doesn't own.
 enum SharedVPC {
-    static let gatewayHint = "attach one: machines have public addresses, and get what they need from outside"
+    static let gatewayHint = "attach one: machines have public addresses, and download what they need from the internet"
 
-    /// The VPC, and the internet gateway that is attached to it; each nil where there is none.
+    /// Returns the VPC and its attached internet gateway. Each is nil if it doesn't exist.
     static func read(_ id: String, _ aws: AWSAccount) async throws -> (vpc: EC2.Vpc?, gateway: EC2.InternetGateway?) {
         async let vpc = AWSInventory.missing("InvalidVpcID.NotFound") {
             try await aws.pages(EC2.DescribeVpcsRequest(vpcIds: [id])).flatMap(\.vpcs).first
@@ -16,10 +16,10 @@ enum SharedVPC {
         return (try await vpc, try await gateway)
     }
 
-    /// Why the cluster's subnets cannot be made in it; empty when they can.
+    /// Returns the reasons that the cluster's subnets can't be created in the VPC, if any.
     /// - Parameters:
-    ///   - ranges: those of the VPC.
-    ///   - subnets: those that are in it already, the cluster's own not among them, by id.
+    ///   - ranges: the VPC's CIDR blocks.
+    ///   - subnets: the ranges of the VPC's existing subnets by ID, excluding the cluster's own.
     static func problems(
         _ design: AWSNetworkDesign, id: String, ranges: [IPv4CIDR], subnets: [String: IPv4CIDR], hasGateway: Bool, podCIDR: IPv4CIDR
     ) -> [String] {
@@ -28,7 +28,7 @@ enum SharedVPC {
             problems.append(
                 "vpcCIDR \(design.vpcCIDR) is not within \(id), which has \(ranges.map { "\($0)" }.joined(separator: ", "))")
         }
-        for range in ranges where range.overlaps(podCIDR) { problems.append("pods, \(podCIDR), would have addresses of \(id), \(range)") }
+        for range in ranges where range.overlaps(podCIDR) { problems.append("the pod range \(podCIDR) overlaps \(id), \(range)") }
         for wanted in design.subnets {
             guard case .own(let cidr) = wanted.place else { continue }
             for (other, range) in subnets.sorted(by: { $0.key < $1.key }) where range.overlaps(cidr) {
@@ -41,9 +41,9 @@ enum SharedVPC {
 }
 
 extension AWSCloud {
-    /// What is wrong with the VPC and the subnets that a spec names; empty when nothing is, or when it names none.
+    /// Returns the problems with the shared VPC and subnets that the spec names, if any.
     func sharedVPCProblems(_ cluster: Cluster) async throws -> [String] {
-        // A zone that has no part of the range is no zone that there is: that is told anyway.
+        // This fails only for a zone that doesn't exist, which is reported separately.
         guard let design = try? AWSNetworkDesign(cluster.spec), let id = design.sharedVPC else { return [] }
         async let its = SharedVPC.read(id, aws)
         async let others = design.sharesSubnets ? [:] : ranges(in: id, besides: cluster.name)
@@ -59,8 +59,8 @@ extension AWSCloud {
                 hasGateway: gateway != nil, podCIDR: cluster.spec.network.podCIDR)
     }
 
-    /// An account that a VPC is shared with can start machines in it, but cannot give their pods routes. Nothing else needs STS, which
-    /// a network without a way out may not reach.
+    /// Reports a VPC that another account owns, where machines can be launched but pod routes can't be added. STS errors are ignored:
+    /// nothing else needs STS, and a network without internet access may not reach it.
     private func ownerProblems(_ vpc: EC2.Vpc) async -> [String] {
         guard let owner = vpc.ownerId, let own = try? await aws.send(STS.GetCallerIdentityRequest()).account, owner != own else {
             return []
@@ -71,7 +71,7 @@ extension AWSCloud {
         ]
     }
 
-    /// Those of a VPC's subnets, by id, but for the cluster's own.
+    /// Returns the ranges of a VPC's subnets by ID, excluding the cluster's own.
     private func ranges(in vpc: String, besides cluster: String) async throws -> [String: IPv4CIDR] {
         let inside = [AWSInventory.filter("vpc-id", vpc)]
         let subnets = try await aws.pages(EC2.DescribeSubnetsRequest(filters: inside)).flatMap(\.subnets)

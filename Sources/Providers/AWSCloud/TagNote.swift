@@ -2,16 +2,16 @@ import AWSAPI
 import AWSRequests
 import ClusterModel
 
-/// What Slipway has added for the user, noted in a tag: only that is taken away again, never what others have added. During a change
-/// it holds the old and the new, so that a run after a kill knows all that may be there, whatever the spec says by then.
+/// A list, stored in a tag, of the items that Slipway added for the user, so that it never removes items added by others. During a change
+/// it holds both old and new items, so a run that resumes after a kill knows everything that may exist, even if the spec has changed.
 struct TagNote: Sendable, Equatable {
-    /// Sorted.
+    /// The items, sorted.
     let items: [String]
     let isSettled: Bool
 
-    /// Stands among the items during a change. It is no tag's key, no id and no ARN.
+    /// A marker among the items during a change. It can't be a tag key, an ID or an ARN.
     private static let unsettled = "="
-    /// What a part of the network is meanwhile.
+    /// The value of the network part during a change.
     static let changing = "being changed"
 
     init(_ items: [String]) {
@@ -24,7 +24,7 @@ struct TagNote: Sendable, Equatable {
         self.init(text.split(separator: ",").map { String($0) })
     }
 
-    /// IAM takes no comma, and ARNs hold no blank.
+    /// Parses an IAM tag, which is space-separated: IAM rejects commas, and ARNs contain no spaces.
     init(_ key: String, iam tags: [IAM.Tag]) {
         let text: String = AWSTags.read(iam: tags)[key] ?? ""
         self.init(text.split(separator: " ").map { String($0) })
@@ -33,7 +33,7 @@ struct TagNote: Sendable, Equatable {
     var ec2Text: String { words.joined(separator: ",") }
     var iamText: String { words.joined(separator: " ") }
 
-    /// As a part of the network; nil for nothing.
+    /// The value of the network part, or nil if the list is empty.
     var part: String? {
         guard isSettled else { return Self.changing }
         return items.isEmpty ? nil : items.joined(separator: ", ")
@@ -45,12 +45,12 @@ struct TagNote: Sendable, Equatable {
 }
 
 extension AWSInventory {
-    /// Of the workers' group, as the network has no tag to spare.
+    /// Returns a list stored on the workers' security group, since the network has no tag to spare.
     func note(_ key: String) -> TagNote { TagNote(key, ec2: groups[.worker]?.tags ?? []) }
 }
 
 extension NetworkBuild {
-    /// Does `work` between two notes. A workers' group that is yet to be made has its notes from the start.
+    /// Marks the list as changing, runs `work`, then stores `wanted`. A workers' group that doesn't exist yet gets its lists at creation.
     func noting(_ key: String, _ wanted: [String], _ work: () async throws -> Void) async throws {
         try await note(key, found.note(key).onTheWay(to: wanted))
         try await work()

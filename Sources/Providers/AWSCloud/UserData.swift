@@ -1,17 +1,16 @@
 import ClusterModel
 
-/// What cloud-init does on a machine before the first login: the host key for it, and who may log in.
+/// The cloud-init configuration that prepares a machine for the first login: its host key and authorized keys.
 ///
-/// Whoever may read an instance's user data can read this. The host key in it serves for the first login only, which gives the
-/// machine one of its own; there is no other secret in it.
+/// Anyone who may read the instance's user data can read this. The host key is its only secret, and is replaced during the first login.
 struct UserData: Sendable {
     var machine: String
     var hostKey: Secret
     var authorizedKeys: [String]
-    /// As `MachineRequest.toolsCheck`.
+    /// See `MachineRequest.toolsCheck`.
     var toolsCheck: String?
 
-    /// As cloud-config.
+    /// The user data in cloud-config format.
     var text: String {
         var lines = [
             "#cloud-config",
@@ -25,30 +24,30 @@ struct UserData: Sendable {
             "  ed25519_private: |",
         ]
         lines += hostKey.revealText().split(separator: "\n").map { "    \($0)" }
-        // Without a password already, and sshd lets nobody in to an account that is locked.
+        // Root has no password anyway, and sshd rejects all logins to a locked account.
         lines += ["users:", "  - name: root", "    lock_passwd: false", "    ssh_authorized_keys:"]
         lines += authorizedKeys.map { "      - \(Self.quoted($0))" }
         lines += toolsCheck.map(Self.nodeLines) ?? Self.bastionLines
         return lines.joined(separator: "\n") + "\n"
     }
 
-    /// An image without the programs of a node gets them from its distribution; one that has them waits for nothing.
+    /// Returns lines that install missing node programs from the distribution. An image that has them all boots without delay.
     private static func nodeLines(_ check: String) -> [String] {
         var lines = ["write_files:", "  - path: \(MachineRequest.packageInstaller)", "    permissions: '0755'", "    content: |"]
         lines += packagesScript(check).split(separator: "\n", omittingEmptySubsequences: false).map { $0.isEmpty ? "" : "      \($0)" }
         return lines + ["runcmd:", "  - [\(MachineRequest.packageInstaller)]"]
     }
 
-    /// Logins to all machines come at once, and sshd drops some of more than ten unless it is told otherwise.
+    /// Logins to all machines arrive at once, and by default sshd starts dropping connections above ten.
     private static let bastionLines = [
         "write_files:", "  - path: /etc/ssh/sshd_config.d/slipway-bastion.conf", "    permissions: '0644'",
         "    content: |", "      MaxStartups 200:30:1000", "      AllowTcpForwarding local",
     ]
 
-    /// A YAML string in single quotes.
+    /// Returns a single-quoted YAML string.
     private static func quoted(_ text: String) -> String { "'\(text.replacing("'", with: "''"))'" }
 
-    /// Installs what the check names. What is looked for, and how, is the check's affair alone: the machine meets it again later.
+    /// Returns a script that installs the packages that `check` reports. Only the check defines what is needed, and it runs again later.
     static func packagesScript(_ check: String, units: String = "/etc/systemd/system") -> String {
         """
         #!/bin/sh

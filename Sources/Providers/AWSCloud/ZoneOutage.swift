@@ -2,9 +2,9 @@ import AWSAPI
 import AWSRequests
 import ClusterModel
 
-/// While a zone is out, EC2 answers only requests for instances that name ids, and none of that zone.
+/// During a zone outage, EC2 describes instances only by ID, and only those outside the affected zone.
 extension AWSAccount {
-    /// All instances of a cluster. Those of a zone that is out have their tags, and an unknown state.
+    /// Returns all of a cluster's instances. Those in an unavailable zone have their tags but an unknown state.
     func instances(of cluster: ClusterIdentity) async throws -> [EC2.Instance] {
         do {
             return try await instances([AWSInventory.owned(cluster)])
@@ -14,8 +14,8 @@ extension AWSAccount {
         }
     }
 
-    /// Nil unless some zones answer and others do not. So one machine at least is unknown, and no plan is made from a list of tags,
-    /// which may lack some.
+    /// Queries each zone separately. Returns nil unless some zones respond and others don't. At least one machine is then unknown, so no
+    /// plan is built from the tag listing, which may be incomplete.
     private func instancesByZone(_ cluster: ClusterIdentity) async throws -> [EC2.Instance]? {
         let zones = Dictionary(grouping: try await tagged(cluster), by: { $0.zone })
         var answered: [EC2.Instance] = []
@@ -31,7 +31,7 @@ extension AWSAccount {
         return answered.isEmpty || silent.isEmpty ? nil : answered + silent
     }
 
-    /// The cluster's machines, as far as their tags tell of them.
+    /// Returns the cluster's instances, reconstructed from their tags alone.
     private func tagged(_ cluster: ClusterIdentity) async throws -> [EC2.Instance] {
         let owned = [
             AWSInventory.filter("resource-type", "instance"), AWSInventory.filter("key", ClusterModel.Tag.clusterUID),
@@ -47,7 +47,7 @@ extension AWSAccount {
         }
         return ids.compactMap { id -> EC2.Instance? in
             var instance = EC2.Instance(instanceId: id, tags: tags[id] ?? [])
-            // A machine's name ends with its zone's end and an ordinal: `1a-7`.
+            // A machine's name ends with its zone's suffix and an ordinal, as in `1a-7`.
             guard let letter = instance.machineName?.split(separator: "-").dropLast().last?.last else { return nil }
             instance.placement = EC2.Placement(availabilityZone: "\(region)\(letter)")
             return instance
@@ -56,6 +56,6 @@ extension AWSAccount {
 }
 
 extension AWSError {
-    /// EC2 says with status 503, too, that too much is asked for.
+    /// True for server errors, except throttling, which EC2 also reports with status 503.
     fileprivate var mayBeOutage: Bool { status >= 500 && code != "RequestLimitExceeded" }
 }
