@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// The way to machines that are people's hosts. Drivers name a machine as on any cloud; the login is that of its line in the spec.
+/// Access to machines on the user's own hosts. Drivers name a machine as on any cloud, and the login comes from its host's spec entry.
 struct BorrowedHosts: HostAccess {
     let cloud: HostsCloud
 
@@ -11,7 +11,7 @@ struct BorrowedHosts: HostAccess {
         guard result.exitStatus != 77 || !result.errorText.contains(Self.otherMachine) else {
             throw SlipwayError(
                 .refused, at: Address(.host, host.machine), doing: "running a script on \(host.address)", cause: Self.otherMachine,
-                hint: "run the same command again: it plans by what is there now")
+                hint: "run the same command again: it will plan from the current state")
         }
         return result
     }
@@ -31,8 +31,8 @@ struct BorrowedHosts: HostAccess {
 
     func close() async { await cloud.logins.ssh.close() }
 
-    /// An address outlives a machine: its host may be another machine by now, even of another cluster. So every script reads the receipt
-    /// before it does anything.
+    /// Returns a root endpoint whose scripts check the claim file first. An address outlives its machine, so the host may now be another
+    /// machine, even in another cluster.
     private func root(_ host: HostEndpoint, _ timeout: Duration) async throws -> HostEndpoint {
         var endpoint = try await cloud.root(on: line(of: host), timeout: timeout)
         endpoint.machine = host.machine

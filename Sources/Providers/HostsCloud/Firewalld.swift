@@ -1,10 +1,10 @@
 import ClusterModel
 
-/// What Slipway asks of firewalld, and what it tells a host's owner to type. Slipway itself changes none of its settings.
+/// Queries for firewalld, and commands to suggest to a host's owner. Slipway never changes firewalld's settings itself.
 enum Firewalld {
     static let trustingPods: String = command(zone: "trusted", ["--change-interface=cni0", "--change-interface=slipway0"])
 
-    /// Changes the running rules and the stored ones. A reload would drop what the owner has not stored, and all rules of iptables.
+    /// Returns a command that changes both runtime and permanent rules. A reload would drop unsaved rules and all iptables rules.
     static func command(zone: String, _ options: [String]) -> String {
         "for how in '' --permanent; do firewall-cmd $how --zone=\(zone) \(options.joined(separator: " ")); done"
     }
@@ -17,7 +17,7 @@ enum Firewalld {
         return command(zone: zone, rules)
     }
 
-    /// Where firewalld runs, it prints `zone NAME` for the link with this address.
+    /// Returns a script that prints `zone NAME` for the link with this address, if firewalld is running.
     static func zoneScript(of address: IPv4Address) -> String {
         """
         if systemctl is-active --quiet firewalld.service; then
@@ -27,7 +27,7 @@ enum Firewalld {
         """
     }
 
-    /// From the output of `zoneScript`. People paste it into a shell, so only a name that firewalld allows counts.
+    /// Parses the output of `zoneScript`. Users paste the name into a shell, so only valid zone names are accepted.
     static func zone(in output: String) -> String? {
         guard let name = HostLines(output).first("zone"), !name.isEmpty else { return nil }
         return name.allSatisfy { $0.isLetter || $0.isNumber || "-_/".contains($0) } ? name : nil

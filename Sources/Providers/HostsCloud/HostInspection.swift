@@ -1,16 +1,16 @@
 import Bootstrap
 import ClusterModel
 
-/// What decides whether a host can become a node (`host-inspect.sh`).
+/// The facts that determine whether a host can become a node (`host-inspect.sh`).
 struct HostInspection: Sendable {
     var lines: HostLines
     var survey: HostSurvey
     /// Programs that a node needs and the host lacks.
     var missing: [RequiredTools.Missing]
-    /// How far its clock is ahead of this machine's, at least and at most, in seconds: the answer took its time.
+    /// Bounds on how many seconds the host's clock is ahead of this machine's. The range reflects the round-trip time.
     var clockOffset: ClosedRange<Double>
 
-    /// - Parameter asked: from the question to the answer, in seconds since 1970.
+    /// - Parameter asked: the interval from request to response, in seconds since 1970.
     init(_ output: String, survey: HostSurvey, asked: ClosedRange<Double>) {
         lines = HostLines(output)
         self.survey = survey
@@ -19,7 +19,7 @@ struct HostInspection: Sendable {
         clockOffset = (time - asked.upperBound)...(time - asked.lowerBound)
     }
 
-    /// `SHA256:...` of each, the one that a login would see first.
+    /// The host keys' `SHA256:...` fingerprints, starting with the one that a login would see.
     var hostKeys: [String] { lines.all("key") }
     var addresses: [IPv4Address] { lines.rows("address").compactMap { $0.first.flatMap { IPv4Address($0) } } }
 

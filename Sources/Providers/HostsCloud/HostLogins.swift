@@ -1,10 +1,10 @@
 public import ClusterModel
 
-/// Logs in to hosts as the person would, and becomes root there. One serves a whole command, so that nobody is asked anything twice.
+/// Logs in to hosts with the user's own credentials and becomes root. One instance serves a whole command, so no prompt is repeated.
 public actor HostLogins {
-    /// What errors say was being done when the login worked and sudo did not.
+    /// The `doing` of errors where the login succeeded but sudo failed.
     static let becomingRoot = "becoming root"
-    /// Where nobody has asked for a silent host for this long, what is known of it is too old to act on.
+    /// A cached failure is considered stale once the host hasn't been requested for this long.
     private static let staleSilence: Duration = .seconds(120)
 
     private struct Way: Hashable {
@@ -14,11 +14,12 @@ public actor HostLogins {
 
     nonisolated let ssh: any HostAccess
     private let person: Operator
-    /// A command asks each host many times. One that is silent is waited for once, and then tried in the background after each such time.
+    /// How long a failure is cached. A command contacts each host many times, so it waits for an unreachable host only once and then
+    /// retries in the background at this interval.
     private let silenceMemory: Duration
     private var endpoints: [Way: HostEndpoint] = [:]
     private var jumpHosts: [JumpHostSpec: HostEndpoint] = [:]
-    /// A refusal is kept, too: further tries with a wrong password could lock the account.
+    /// Sudo results, including failures, because more attempts with a wrong password could lock the account.
     private var sudo: [Way: Result<PersonalLogin.Sudo?, SlipwayError>] = [:]
     private var sudoTurns: [Way: SerialQueue] = [:]
     private var silences: [Way: (error: SlipwayError, until: ContinuousClock.Instant)] = [:]
@@ -39,8 +40,8 @@ public actor HostLogins {
         self.person = person
     }
 
-    /// Connects to nothing.
-    /// - Parameter claimedKey: the host key that the state has. The spec's counts before it, and `known_hosts` only without either.
+    /// Returns the host's endpoint without connecting to it.
+    /// - Parameter claimedKey: the host key from the state. The spec's key takes precedence, and `known_hosts` is used only without either.
     func endpoint(of host: HostSpec, claimedKey: String?) async throws -> HostEndpoint {
         let way = Way(host: host, claimedKey: claimedKey)
         if let known = endpoints[way] { return known }
@@ -60,7 +61,7 @@ public actor HostLogins {
         return endpoint
     }
 
-    /// The same with what makes its scripts root's.
+    /// Returns the host's endpoint, set up to run scripts as root.
     func root(on host: HostSpec, claimedKey: String?, timeout: Duration) async throws -> HostEndpoint {
         let way = Way(host: host, claimedKey: claimedKey)
         if let error = knownSilence(of: way, timeout: timeout) { throw error }
@@ -81,7 +82,8 @@ public actor HostLogins {
         sudo[way] = found
     }
 
-    /// - Parameter hasAnswered: earlier in this command. It may be rebooting, and a step's attempts end before `silenceMemory` does.
+    /// - Parameter hasAnswered: whether the host responded earlier in this command. If so it may be rebooting, and a step would run out of
+    ///   attempts before `silenceMemory` has passed.
     func noteSilence(of host: HostSpec, claimedKey: String?, hasAnswered: Bool, _ error: SlipwayError) {
         let way = Way(host: host, claimedKey: claimedKey)
         guard silences[way].map({ $0.until <= .now }) ?? true else { return }
@@ -99,7 +101,7 @@ public actor HostLogins {
         return silence.error
     }
 
-    /// Any answer ends the silence, also a refusal.
+    /// Probes the host. Any response clears the cached failure, even a rejection.
     private func tryAgain(_ way: Way, timeout: Duration) async {
         do {
             let host = try await endpoint(of: way.host, claimedKey: way.claimedKey)
@@ -114,7 +116,7 @@ public actor HostLogins {
         let port = hop.port ?? HostLogin.defaultPort
         let pins =
             if let key = hop.hostKey { [key] } else { await KnownHosts.fingerprints(of: hop.address, port: port, in: person.knownHosts) }
-        // A search that was broken off has found no key, and that must not be kept.
+        // A cancelled search finds no keys, and that result must not be cached.
         try Task.checkCancellation()
         let (key, login) = try person.key(hop.identity)
         let resolved = try await address(of: hop.address)
@@ -125,7 +127,7 @@ public actor HostLogins {
         return endpoint
     }
 
-    /// All hosts behind a jump host ask for its name at once, and wait for one answer.
+    /// Resolves a jump host's name. All hosts behind it need the name at once, and share one lookup.
     private func address(of name: String) async throws -> IPv4Address {
         if let address = IPv4Address(name) { return address }
         await lookupTurns.run { await self.noteAddress(of: name) }
@@ -141,7 +143,8 @@ public actor HostLogins {
 
     // MARK: sudo
 
-    /// A password is only sent where sudo wants one, or the script would get it as its input. And it is tried alone first.
+    /// Determines how to become root. A password is sent only if sudo needs one, because it would otherwise reach the script's stdin. It is
+    /// verified on its own first.
     private func findSudo(on host: HostEndpoint, timeout: Duration) async throws -> Result<PersonalLogin.Sudo?, SlipwayError> {
         func refusal(_ cause: String, _ hint: String) -> Result<PersonalLogin.Sudo?, SlipwayError> {
             .failure(SlipwayError(.refused, at: Address(.host, host.machine), doing: Self.becomingRoot, cause: cause, hint: hint))
@@ -177,7 +180,7 @@ public actor HostLogins {
 }
 
 extension HostResult {
-    /// Why a script failed, in one line.
+    /// A one-line reason for the script's failure.
     var lastWords: String {
         errorText.split(separator: "\n").last.map(String.init) ?? "the command ended with status \(exitStatus)"
     }

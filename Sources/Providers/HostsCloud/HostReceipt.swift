@@ -1,7 +1,7 @@
 import ClusterModel
 import Foundation
 
-/// What a host says of whose it is. It is written before anything else on the host, and removed after everything else.
+/// The file that records which machine and cluster a host belongs to. It is written first on a claim and removed last on release.
 struct HostReceipt: Codable, Sendable, Equatable {
     static let path = "/etc/slipway/host.json"
     static let currentFormatVersion = 1
@@ -9,30 +9,31 @@ struct HostReceipt: Codable, Sendable, Equatable {
     var formatVersion = HostReceipt.currentFormatVersion
     var cluster: ClusterIdentity
     var machine: String
-    /// Scripts look for it in the text.
+    /// The machine's token. Scripts search the file's text for it.
     var token: String
     var role: MachineRole
     var zone: String
-    /// Where the other hosts reach it.
+    /// The address at which the other hosts reach this one.
     var address: IPv4Address
-    /// When it was claimed, in ISO 8601.
+    /// The time of the claim, in ISO 8601.
     var since: String
     var tags: [String: String]
 
-    /// Whose it is, for a person.
+    /// A description of the owner, for display.
     var owner: String {
         "it is \(machine) of the cluster \(cluster.name) (\(cluster.uid)) since \(since)"
             + (tags[Tag.store].map { ", kept in \($0)" } ?? "")
     }
 }
 
-/// The tags of a cluster's network. There is no network to carry them, so hosts keep copies.
+/// The tags of a cluster's network. There is no network resource to hold them, so hosts keep copies.
 struct NetworkTags: Codable, Sendable, Equatable {
-    /// Counts changes.
+    /// A counter that increases with each change.
     var serial = 0
     var tags: [String: String] = [:]
 
-    /// The later copy counts. But a host that was silent may have been written to from an earlier one, so marks only go forward.
+    /// Merges two copies, preferring the later one. After a host was unreachable, the later copy may derive from an outdated one, so marks
+    /// never move backwards.
     func merged(with other: NetworkTags) -> NetworkTags {
         let (earlier, later) = serial < other.serial ? (self, other) : (other, self)
         var merged = later
@@ -50,7 +51,7 @@ struct NetworkTags: Codable, Sendable, Equatable {
 }
 
 extension Encodable {
-    /// JSON in one line, as hosts keep it.
+    /// The value as single-line JSON, the format stored on hosts.
     var line: String {
         get throws {
             let encoder = JSONEncoder()

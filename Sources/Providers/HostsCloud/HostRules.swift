@@ -1,25 +1,25 @@
 import Bootstrap
 import ClusterModel
 
-/// What is wrong with one host that is to become a node. Pure.
+/// Checks whether a host can become a node. Performs no I/O.
 struct HostRules {
     typealias Finding = HostReport.Finding
 
-    /// `ID VERSION_ID` of os-release(5).
+    /// Supported systems, as `ID VERSION_ID` from os-release(5).
     static let systems = ["debian 12", "debian 13", "ubuntu 22.04", "ubuntu 24.04"]
-    /// Certificates are issued by this machine's clock, and are valid from five minutes before.
+    /// The maximum clock offset in seconds. Certificates are issued by this machine's clock, backdated by five minutes.
     static let clockLimit = 60.0
-    /// A host that was sold with 2 GB shows less: its kernel has the rest.
+    /// The minimum memory. A 2 GB host reports less than that, because the kernel reserves some.
     static let leastMemoryMiB = 1700
     static let leastDiskMiB = 10 << 10
-    /// Their packages start services at once, which is for the host's owner to allow.
+    /// Packages that start services on installation, so the host's owner must install them.
     private static let servicePackages: Set<String> = ["containerd", "etcd-server"]
 
     let host: HostSpec
     let role: MachineRole
     let inventory: HostInventory
     let facts: HostInspection
-    /// Of the cluster's other hosts; nil for the first one.
+    /// The architecture of the cluster's other hosts, or nil for the first host.
     let architecture: Architecture?
 
     var findings: [Finding] {
@@ -30,10 +30,10 @@ struct HostRules {
         return all.flatMap(\.self)
     }
 
-    /// What a host that is still another machine of the cluster can be asked already.
+    /// The errors that can be detected while the host is still another machine of the cluster.
     var findingsBeforeMove: [Finding] { (address + size).filter { $0.severity == .error } }
 
-    /// Where the other hosts are to reach it; nil unless exactly one of its addresses qualifies.
+    /// The address that other hosts will use, or nil unless exactly one of the host's addresses qualifies.
     var clusterAddress: IPv4Address? { candidates.count == 1 ? candidates.first : nil }
 
     private var candidates: [IPv4Address] {
@@ -41,7 +41,7 @@ struct HostRules {
         return facts.addresses.filter { $0 == host.clusterAddress ?? host.address }
     }
 
-    /// Those of TCP that other hosts connect to.
+    /// Returns the TCP ports on a `role` host that a `peer` host connects to.
     static func ports(of role: MachineRole, askedBy peer: MachineRole) -> [Int] {
         guard role == .controlPlane else { return peer == .controlPlane ? [NodePorts.kubelet] : [] }
         return [NodePorts.api] + (peer == .controlPlane ? [NodePorts.etcdClient, NodePorts.etcdPeer, NodePorts.kubelet] : [])
@@ -54,7 +54,7 @@ struct HostRules {
             all.append(Finding(.error, "system", "it does not run systemd 247 or later", remedy: supported))
         } else if !Self.systems.contains(facts.lines.first("release") ?? "") {
             all.append(
-                Finding(.warning, "system", "Slipway is not made for \(facts.lines.first("system") ?? "its system")", remedy: supported))
+                Finding(.warning, "system", "Slipway does not support \(facts.lines.first("system") ?? "its system")", remedy: supported))
         }
         if facts.survey.architecture == nil {
             all.append(Finding(.error, "system", "its processor is \(facts.survey.processor)", remedy: "use an amd64 or arm64 host"))
@@ -65,7 +65,7 @@ struct HostRules {
                     remedy: "use hosts of one architecture"))
         }
         if facts.lines.first("selinux") != nil {
-            all.append(Finding(.warning, "system", "SELinux is enforcing, and Slipway brings no policy", remedy: "setenforce 0"))
+            all.append(Finding(.warning, "system", "SELinux is enforcing, and Slipway provides no policy", remedy: "setenforce 0"))
         }
         return all
     }
@@ -103,7 +103,7 @@ struct HostRules {
         let own = [NodePorts.etcdClient, NodePorts.etcdPeer, NodePorts.etcdMetrics, NodePorts.controllerManager, NodePorts.scheduler]
         let tcp = [NodePorts.api, NodePorts.kubelet, NodePorts.kubeletHealth, NodePorts.proxyHealth] + (role == .controlPlane ? own : [])
         let needed = Set(tcp.map { "tcp \($0)" } + (inventory.network.connectsPods ? ["udp \(inventory.settings.tunnel.port)"] : []))
-        // The probe of a check that was interrupted ends by itself.
+        // Ignore the probe of an interrupted check, which exits by itself.
         let taken = facts.lines.rows("port").filter { needed.contains($0.prefix(2).joined(separator: " ")) && $0.last != ReachProbe.name }
         return Set(taken).sorted { $0.lexicographicallyPrecedes($1) }.map { row in
             Finding(
@@ -113,7 +113,7 @@ struct HostRules {
     }
 
     private var ranges: [Finding] {
-        // Wider ones are default routes, or the halves of one that VPNs set.
+        // Wider routes are default routes, or the two halves of one that VPNs install.
         let routes = facts.lines.all("route").compactMap { IPv4CIDR($0) ?? IPv4CIDR("\($0)/32") }.filter { $0.prefix > 8 }
         return [("podCIDR", inventory.network.podCIDR), ("serviceCIDR", inventory.network.serviceCIDR)].compactMap { field, range in
             routes.first { $0.overlaps(range) }.map { route in
@@ -138,7 +138,7 @@ struct HostRules {
         }
     }
 
-    /// iptables keeps a node's rules in nftables, beside those of the host's owner.
+    /// Conflicts with the owner's nftables rules. iptables stores a node's rules in nftables too.
     private var sharedRules: [Finding] {
         let unreadable: [Finding] = facts.lines.all("unreadable-table").map { table in
             Finding(
@@ -154,7 +154,7 @@ struct HostRules {
         return unreadable + [flush]
     }
 
-    /// Only warnings: such a host serves for now, and one that is replaced in place has been wiped when it is asked.
+    /// Warnings only: the host works for now, and one that is replaced in place is already wiped by the time it is checked.
     private var firewalld: [Finding] {
         var all: [Finding] = []
         if facts.lines.first("firewalld-forgets") != nil, inventory.network.connectsPods {
@@ -182,7 +182,7 @@ struct HostRules {
         let bridges = facts.lines.all("bridge").map { bridge in
             Finding(
                 .warning, "firewall",
-                "Kubernetes needs br_netfilter, with which the firewall also judges what crosses the bridge \(bridge)",
+                "Kubernetes needs br_netfilter, with which the firewall also filters traffic on the bridge \(bridge)",
                 remedy: "iptables -I FORWARD -i \(bridge) -o \(bridge) -j ACCEPT")
         }
         guard inventory.network.connectsPods else { return bridges }
@@ -222,7 +222,7 @@ struct HostRules {
                         + units.map { "/var/lib/\($0)" }.joined(separator: " and "))
             ]
         }
-        // Without `ip` nobody can tell its addresses.
+        // Without `ip`, the host's addresses can't be determined.
         guard facts.has("apt-get"), facts.has("ip") else {
             let programs = facts.missing.map(\.program).joined(separator: ", ")
             return [Finding(.error, "packages", "it lacks \(programs)", remedy: "install them; on Debian: apt-get install \(list)")]
@@ -233,8 +233,8 @@ struct HostRules {
         ]
     }
 
-    /// Of the system's own programs, where they are used. Ubuntu 22.04 has etcd 3.3, which knows no learners; containerd 2 has dropped the
-    /// interface that kubelet 1.20 speaks.
+    /// Version problems of the distribution's own programs, if they are used. Ubuntu 22.04 has etcd 3.3, which lacks learners, and
+    /// containerd 2 dropped the interface that kubelet 1.20 uses.
     private var versions: [Finding] {
         facts.lines.rows("version").compactMap { row -> Finding? in
             guard row.count == 2 else { return nil }
@@ -246,7 +246,7 @@ struct HostRules {
             let needed = isEtcd ? "3.4 or later" : "version 1"
             return Finding(
                 .error, "packages", "it has \(row[0]) \(row[1]), and this release of Kubernetes needs \(needed)",
-                remedy: "choose a later spec.kubernetesVersion, for which Slipway brings \(row[0]) itself")
+                remedy: "choose a later spec.kubernetesVersion, for which Slipway installs \(row[0]) itself")
         }
     }
 
@@ -268,7 +268,7 @@ extension HostReport.Finding {
         Self(.error, "owner", receipt.owner, remedy: "remove it from that cluster first, or use another host")
     }
 
-    /// For a host that nobody can look at.
+    /// Creates the finding for a host that can't be inspected.
     init(_ error: SlipwayError) {
         self.init(
             .error, error.doing == HostLogins.becomingRoot ? "sudo" : "login", error.cause,

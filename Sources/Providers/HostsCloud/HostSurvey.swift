@@ -1,27 +1,27 @@
 import ClusterModel
 import Foundation
 
-/// What every look at a cluster reads of a host (`host-survey.sh`).
+/// The facts that every observation of a cluster reads from a host (`host-survey.sh`).
 struct HostSurvey: Sendable, Equatable {
-    static let readingReceipt = "reading its receipt"
+    static let readingReceipt = "reading its claim file"
 
-    /// Nil on a host that is nobody's.
+    /// The claim file, or nil if the host is unclaimed.
     var receipt: HostReceipt?
     var tags: NetworkTags?
-    /// Of its table of peers, with the scripts that apply it.
+    /// Digest of the host's peer table and the scripts that apply it.
     var peersDigest: String?
     var machineID: String?
     var isStopped = false
-    /// As `uname -m` has it.
+    /// The output of `uname -m`.
     var processor = ""
-    /// Those of its links. Empty on a host without `ip`.
+    /// The addresses of the host's links. Empty if the host lacks `ip`.
     var addresses: [IPv4Address] = []
-    /// Those that it has only for the time of a lease.
+    /// The addresses that are DHCP leases.
     var dynamicAddresses: [IPv4Address] = []
 
     var architecture: Architecture? { ["x86_64": Architecture.amd64, "aarch64": .arm64][processor] }
 
-    /// - Throws: `.refused` for a receipt that cannot be read: such a host is neither free nor known.
+    /// - Throws: `.refused` if the claim file is unreadable, since such a host is neither free nor identifiable.
     init(_ output: String) throws {
         let facts = HostLines(output)
         if let text = facts.first("receipt") {
@@ -59,6 +59,6 @@ struct HostLines: Sendable {
     func all(_ key: Substring) -> [String] { values[key] ?? [] }
     func first(_ key: Substring) -> String? { values[key]?.first }
     func number(_ key: Substring) -> Int? { first(key).flatMap { Int($0) } }
-    /// The words of each value.
+    /// Returns each value of `key`, split into words.
     func rows(_ key: Substring) -> [[String]] { all(key).map { $0.split(separator: " ").map(String.init) } }
 }

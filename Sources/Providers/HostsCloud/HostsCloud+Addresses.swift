@@ -9,22 +9,22 @@ extension HostsCloud {
             do {
                 var endpoint = try await logins.endpoint(of: line, claimedKey: first)
                 endpoint.acceptedFingerprints = keys
-                // Everybody may read the receipt, so no sudo password is sent to a host that isn't identified yet.
+                // The claim file is world-readable, so no sudo password has to be sent to an unidentified host.
                 let answer = try await logins.ssh.run("cat \(HostReceipt.path)", on: endpoint, timeout: Self.patience)
                 guard answer.exitStatus == 0, let receipt = try HostSurvey("receipt \(answer.text)").receipt else { return nil }
                 return members.first { cluster.token(of: $0.design.name) == receipt.token }?.hostKey.map { (line.address, $0) }
             } catch is SlipwayError {
-                // It counts as a new host, whose checks report what is wrong with it.
+                // Treat it as a new host, whose checks will report the problem.
                 return nil
             }
         }
         try Task.checkCancellation()
-        // A host that answers on two lines gets the first. The checks report the second.
+        // If a host matches two spec entries, the first one wins. The checks report the second.
         var taken: Set<String> = []
         return Dictionary(uniqueKeysWithValues: found.compactMap(\.self).sorted { $0.0 < $1.0 }.filter { taken.insert($0.1).inserted })
     }
 
-    /// What is wrong with the address that a machine has in the cluster.
+    /// Returns the problems with a machine's cluster address.
     func addressFindings(of member: HostInventory.Member, in spec: ClusterSpec) -> [HostReport.Finding] {
         guard let survey = try? surveys[member.host.address]?.get(), let receipt = survey.receipt, receipt.machine == member.design.name,
             receipt.cluster == inventory.cluster, let line = inventory.listed[member.host.address]

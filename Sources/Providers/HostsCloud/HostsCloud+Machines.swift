@@ -3,14 +3,14 @@ import Foundation
 import Templates
 
 extension HostsCloud {
-    /// Packages may have to be installed.
+    /// A long timeout, because a claim may have to install packages.
     private static let claimPatience: Duration = .seconds(900)
 
-    /// Claims the host of the design, or goes on with a claim that a run began.
-    /// - Throws: `.refused` for a host that is somebody else's, or that cannot be a node.
+    /// Claims the machine's host, or resumes an interrupted claim.
+    /// - Throws: `.refused` if the host has another owner or can't be a node.
     public func createMachine(_ request: MachineRequest) async throws -> MachineRecord {
         let design = request.design
-        guard let line = design.host else { throw SlipwayError(.bug, doing: "claiming a host", cause: "\(design.name) names none") }
+        guard let line = design.host else { throw SlipwayError(.bug, doing: "claiming a host", cause: "\(design.name) has no host") }
         let host = inventory.listed[line.address] ?? line
         try await survey([host])
         let found = try (surveys[host.address] ?? .success(HostSurvey(""))).get()
@@ -37,7 +37,7 @@ extension HostsCloud {
         return MachineRecord(receipt, at: host.address, isStopped: false)
     }
 
-    /// The preflight may be minutes old, or was not asked for: a host is looked at again just before it is claimed.
+    /// Inspects the host just before it is claimed, because the preflight may be minutes old or may have been skipped.
     private func newReceipt(for request: MachineRequest, on host: HostSpec, _ survey: HostSurvey) async throws -> HostReceipt {
         if let other = survey.receipt { throw HostReport.Finding.owned(other).refusal(of: host) }
         let inspection = try await inspect(host, survey, tools: request.toolsCheck ?? ":")
@@ -52,7 +52,7 @@ extension HostsCloud {
             zone: request.zone, address: rules.clusterAddress ?? host.address, since: Date().formatted(.iso8601), tags: tags)
     }
 
-    /// Gives the host back, and says what differs from how it was.
+    /// Releases the host and reports how it differs from its state before the claim.
     public func deleteMachine(_ cluster: ClusterIdentity, name: String) async throws {
         guard let host = try await host(of: name, in: cluster) else { return }
         if try await answers(host, as: name, in: cluster, doing: "giving the host back"),
@@ -97,7 +97,7 @@ extension HostsCloud {
         return "\(host.address) is given back" + (parts.isEmpty ? " as it was" : ". Since its claim, " + parts.joined(separator: "; "))
     }
 
-    /// Stops Kubernetes and its pods, also for the next boot. The host itself goes on: nobody could switch it on again.
+    /// Stops Kubernetes and its pods, and keeps them stopped across reboots. The host stays on, since Slipway couldn't power it on again.
     public func stopMachine(_ cluster: ClusterIdentity, name: String) async throws {
         guard let member = members[name], try await answers(member.host, as: name, in: cluster, doing: "stopping it") else { return }
         let host = member.host
@@ -108,7 +108,7 @@ extension HostsCloud {
         amendSurvey(of: host) { $0.isStopped = true }
     }
 
-    /// The steps that follow start its services, in their order.
+    /// Clears the stopped marker. Later steps start the services in order.
     public func startMachine(_ cluster: ClusterIdentity, name: String) async throws -> MachineRecord {
         let (host, receipt) = try await claimed(name, in: cluster, doing: "starting it")
         try await run("lock_ours\nrm -f \"$kept/stopped\"\nsync \"$kept\"", on: host, token: receipt.token, doing: "starting it")
@@ -126,23 +126,23 @@ extension HostsCloud {
 
     public func resizeMachine(_ cluster: ClusterIdentity, name: String, instanceType: String) throws {
         throw SlipwayError(
-            .refused, at: Address(.machine, name), doing: "resizing it", cause: "a host has the size that it has",
+            .refused, at: Address(.machine, name), doing: "resizing it", cause: "an existing host cannot be resized",
             hint: "list a larger host in its place")
     }
 
-    /// The receipt, read just now.
+    /// Returns the machine's host and its freshly read claim file.
     private func claimed(_ name: String, in cluster: ClusterIdentity, doing: String) async throws -> (HostSpec, HostReceipt) {
         if let host = try await host(of: name, in: cluster) {
             try await survey([host])
             _ = try surveys[host.address]?.get()
             if let receipt = receipt(on: host, of: name, in: cluster) { return (host, receipt) }
         }
-        throw SlipwayError(.failed, at: Address(.machine, name), doing: doing, cause: "no host says that it is this machine")
+        throw SlipwayError(.failed, at: Address(.machine, name), doing: doing, cause: "no host is claimed as this machine")
     }
 
-    /// Asks the host now.
-    /// - Returns: false for one that is silent and that the person has given up.
-    /// - Throws: `.unreachable` for any other that is silent.
+    /// Surveys the host now and returns true if it responds.
+    /// - Returns: false if the host is unreachable and the user has given up on it.
+    /// - Throws: `.unreachable` for any other unreachable host.
     private func answers(_ host: HostSpec, as name: String, in cluster: ClusterIdentity, doing: String) async throws -> Bool {
         try await survey([host])
         guard case .failure(let error)? = surveys[host.address] else { return true }

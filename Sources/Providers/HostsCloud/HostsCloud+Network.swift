@@ -1,6 +1,6 @@
 public import ClusterModel
 
-/// The network of hosts is a table of peers on each of them, and tags on those of the control plane.
+/// On existing hosts, the network consists of a peer table on every host and tags on the control plane hosts.
 extension HostsCloud {
     public func ensureNetwork(_ request: NetworkRequest) async throws -> NetworkRecord {
         try await tagNetwork(request.cluster, tags: request.tags)
@@ -8,10 +8,10 @@ extension HostsCloud {
         return network(of: request.cluster)
     }
 
-    /// It has gone with the last host.
+    /// Does nothing, because the network disappears with the last host.
     public func deleteNetwork(_ cluster: ClusterIdentity) {}
 
-    /// A claim has put the machine into the table. So the first of many routes brings all of them to every host, in one call each.
+    /// Publishes the peer table. Claims have already added the machines, so the first route delivers all routes with one call per host.
     public func setRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR, machine: String) async throws {
         if unrouted.remove(machine) != nil { isPublished = false }
         try await publish(cluster)
@@ -19,7 +19,7 @@ extension HostsCloud {
         try await publishing.run { try await self.insist(on: member, in: cluster) }
     }
 
-    /// Others may be passed over. The machine of a route has to say why it has no table.
+    /// Sends the table if the route's own machine has none, and throws on failure. Failures on other hosts are tolerated.
     private func insist(on member: HostInventory.Member, in cluster: ClusterIdentity) async throws {
         guard (try? surveys[member.host.address]?.get().peersDigest) == nil else { return }
         try await send(table(of: cluster), to: member, in: cluster)
@@ -31,7 +31,7 @@ extension HostsCloud {
         try await publish(cluster)
     }
 
-    /// Each node reaches the API on its own loopback address. The range is the one that Slipway adds to the hosts' networks.
+    /// Returns the network's record. Nodes reach the API over loopback, and the pod range is the only range that Slipway adds.
     func network(of cluster: ClusterIdentity) -> NetworkRecord {
         let pods = inventory.network.podCIDR
         return NetworkRecord(id: "hosts-\(cluster.uid)", cidr: pods, gateway: pods.base, apiAddress: "127.0.0.1")
@@ -43,7 +43,7 @@ extension HostsCloud {
 
     func table(of cluster: ClusterIdentity) -> PeerTable { PeerTable(routed, of: cluster, inventory: inventory) }
 
-    /// Those that answer, and have another table. One that is silent gets it from the first run after its return.
+    /// Returns the reachable hosts with an outdated table. An unreachable host is updated by the first run after it returns.
     func hostsBehind(_ table: PeerTable, in cluster: ClusterIdentity) -> [HostInventory.Member] {
         routed.filter { member in
             receipt(on: member.host, of: member.design.name, in: cluster) != nil
@@ -58,7 +58,7 @@ extension HostsCloud {
 
     private func publishInTurn(_ cluster: ClusterIdentity) async throws {
         guard !isPublished else { return }
-        // Before the wait: what changes meanwhile is for the next turn.
+        // Set this before suspending, so that changes made in the meantime trigger another round.
         isPublished = true
         let table = table(of: cluster)
         do {
@@ -66,7 +66,7 @@ extension HostsCloud {
                 do {
                     try await self.send(table, to: member, in: cluster)
                 } catch let error as SlipwayError {
-                    // One full disk must not hold up every plan. Validation goes on naming the host.
+                    // One full disk must not block every plan. Validation keeps reporting the host.
                     self.say("\(member.design.name) keeps an old table of peers until the next update: \(error.cause)")
                 }
             }
@@ -91,7 +91,7 @@ extension HostsCloud {
 
     // MARK: Tags
 
-    /// Before the first claim they are only remembered: each claim brings them along.
+    /// Stores the network's tags. Before the first claim they are only kept in memory; each claim writes them to its host.
     public func tagNetwork(_ cluster: ClusterIdentity, tags: [String: String]) async throws {
         try await surveyOnce()
         try await tagging.run { try await self.tagInTurn(cluster, tags: tags) }
@@ -104,7 +104,7 @@ extension HostsCloud {
             .reduce(NetworkTags()) { $0.merged(with: $1) }
     }
 
-    /// One copy is enough, so that a full disk on one host holds up nothing.
+    /// Writes the tags to the control plane hosts. One copy is enough, so a full disk on one host blocks nothing.
     private func tagInTurn(_ cluster: ClusterIdentity, tags: [String: String]) async throws {
         var next = mergedTags(of: cluster)
         if tags.contains(where: { next.tags[$0.key] != $0.value }) {
@@ -114,7 +114,7 @@ extension HostsCloud {
         networkTags = next
         let keepers = surveys.compactMap { address, answer -> (host: HostSpec, token: String, tags: NetworkTags?)? in
             guard let survey = try? answer.get(), let receipt = survey.receipt, receipt.cluster == cluster, receipt.role == .controlPlane,
-                // One whose claim is not finished has no folder for them.
+                // A host with an unfinished claim has no folder for the tags.
                 inventory.cluster == nil || members[receipt.machine]?.address != nil,
                 let host = members[receipt.machine]?.host ?? inventory.listed[address]
             else { return nil }
@@ -123,7 +123,7 @@ extension HostsCloud {
         let script = "lock_ours\nput \"$kept/tags.json\" 600 \(try next.line.shellQuoted)"
         let failures = try await keepers.filter { $0.tags != next }.concurrentMap { [next] keeper -> SlipwayError? in
             do {
-                try await self.run(script, on: keeper.host, token: keeper.token, doing: "noting the cluster's tags")
+                try await self.run(script, on: keeper.host, token: keeper.token, doing: "recording the cluster's tags")
                 await self.note(next, on: keeper.host)
                 return nil
             } catch let error as SlipwayError {

@@ -9,7 +9,7 @@ extension HostsCloud {
         try await survey(allHosts.values.filter { !asked.contains($0.address) })
         if inventory.needsEveryAnswer, let (address, error) = silentHosts.min(by: { $0.key < $1.key }) {
             throw SlipwayError(
-                .unreachable, at: Address(.host, "\(address)"), doing: "asking whose it is", cause: error.cause,
+                .unreachable, at: Address(.host, "\(address)"), doing: "checking who owns it", cause: error.cause,
                 hint: (error.hint.map { "\($0); " } ?? "") + "if the host is gone for good, remove its line from the spec")
         }
         return observation(of: cluster)
@@ -35,16 +35,16 @@ extension HostsCloud {
         try await surveyOnce()
         let receipts = surveys.values.compactMap { try? $0.get().receipt }.sorted { $0.machine < $1.machine }
         return Dictionary(grouping: receipts, by: \.cluster).map { cluster, receipts in
-            // A host that was silent when the state moved still names the old store.
+            // A host that was unreachable when the state moved still names the old store.
             let tags = (receipts.first?.tags ?? [:]).merging(storedTags(of: cluster).tags) { _, network in network }
             return ClusterFootprint(
                 identity: cluster, store: tags[Tag.store], storeID: tags[Tag.storeID], machines: receipts.map(\.machine))
         }.sorted { $0.identity.uid < $1.identity.uid }
     }
 
-    // MARK: Asking
+    // MARK: Surveys
 
-    /// Those of the spec, and those of machines whose lines are gone.
+    /// The spec's hosts, plus the hosts of machines that were removed from the spec.
     private var allHosts: [IPv4Address: HostSpec] {
         members.values.reduce(into: inventory.listed) { all, member in all[member.host.address] = all[member.host.address] ?? member.host }
     }
@@ -53,7 +53,7 @@ extension HostsCloud {
         surveys.compactMapValues { if case .failure(let error) = $0 { error } else { nil } }
     }
 
-    /// Asks all at once. What keeps one from answering is its answer.
+    /// Surveys the hosts concurrently. A failure is stored as the host's result.
     func survey(_ hosts: [HostSpec]) async throws {
         for (address, answer) in try await hosts.concurrentMap(atOnce: Self.atOnce, { ($0.address, try await self.answer(of: $0)) }) {
             surveys[address] = answer
@@ -61,7 +61,7 @@ extension HostsCloud {
         }
     }
 
-    /// Asks those that were not asked yet.
+    /// Surveys the hosts that haven't been surveyed yet.
     func surveyOnce() async throws {
         try await surveying.run { try await self.surveyTheRest() }
     }
@@ -75,27 +75,27 @@ extension HostsCloud {
     private func answer(of host: HostSpec) async throws -> Result<HostSurvey, SlipwayError> {
         do {
             return .success(
-                try HostSurvey(await run(HostTemplates.surveyScript, on: host, doing: "asking whose it is", timeout: Self.patience)))
+                try HostSurvey(await run(HostTemplates.surveyScript, on: host, doing: "checking who owns it", timeout: Self.patience)))
         } catch let error as SlipwayError {
             await logins.noteSilence(of: host, claimedKey: claimedKey(of: host), hasAnswered: heard.contains(host.address), error)
             return .failure(error)
         }
     }
 
-    /// The host of a machine that the state has, or that a host says it is.
+    /// Returns a machine's host according to the state, or else according to the hosts' claim files.
     func host(of machine: String, in cluster: ClusterIdentity) async throws -> HostSpec? {
         if let member = members[machine] { return member.host }
         try await surveyOnce()
         return inventory.listed.values.first { receipt(on: $0, of: machine, in: cluster) != nil }
     }
 
-    /// Nil unless the host has said that it is this machine.
+    /// Returns the host's claim file, or nil unless its survey identified it as this machine.
     func receipt(on host: HostSpec, of machine: String, in cluster: ClusterIdentity) -> HostReceipt? {
         guard let receipt = try? surveys[host.address]?.get().receipt else { return nil }
         return receipt.token == cluster.token(of: machine) ? receipt : nil
     }
 
-    // MARK: What follows from the answers
+    // MARK: Building the observation
 
     private func observation(of cluster: ClusterIdentity) -> CloudObservation {
         var records: [String: MachineRecord] = [:]
@@ -124,8 +124,8 @@ extension HostsCloud {
             endpointMachines: machines.filter { $0.role == .controlPlane }.map(\.name))
     }
 
-    /// Whether the person has said that a silent host is gone. That does not count for one that has answered in this run, nor for one that
-    /// lets them in and only lacks sudo or has a receipt of a later release: these would stay as they are, and go on running.
+    /// Returns true if the user has declared an unreachable host gone. Removing it from the spec doesn't count if it responded in this run,
+    /// only lacks sudo or has a claim file from a later release, because such a host would keep running unchanged.
     func isGivenUp(_ host: HostSpec) -> Bool {
         guard case .failure(let error)? = surveys[host.address] else { return false }
         if inventory.forgetsSilentHosts { return true }
@@ -133,7 +133,8 @@ extension HostsCloud {
             && ![HostLogins.becomingRoot, HostSurvey.readingReceipt].contains(error.doing)
     }
 
-    /// Silence never makes a machine lost. Only a person does, by removing its line. A worker is drained even then: its pods may still run.
+    /// Returns the record of an unreachable machine. It counts as lost only once the user removes its host from the spec. Even then a
+    /// worker is drained, because its pods may still be running.
     private func record(ofSilent member: HostInventory.Member, in cluster: ClusterIdentity) -> MachineRecord? {
         let design = member.design
         guard let address = member.address, design.role == .worker || !isGivenUp(member.host) else { return nil }

@@ -4,18 +4,18 @@ import Foundation
 import Templates
 
 extension HostsCloud: HostChecking {
-    /// A line of the spec, and what was found of its host.
+    /// A host's spec entry and the results of its checks.
     private struct Line: Sendable {
         var host: HostSpec
         var role: MachineRole
         var report: HostReport.Host
         var inspection: HostInspection?
-        /// Where the other hosts reach it, or would.
+        /// The address that other hosts use, or would use, to reach it.
         var address: IPv4Address?
     }
 
-    /// Of a new cluster the hosts that it is going to get are checked, so that nothing is stored of one that cannot be made. Of any other,
-    /// only what would make every plan wrong.
+    /// Checks all the hosts that a new cluster will get, so that nothing is stored for a cluster that can't be created. For an existing
+    /// cluster, checks only for problems that would invalidate every plan.
     public func preflight(_ spec: Cluster) async throws {
         guard inventory.cluster != nil else {
             let counts = [(MachineRole.controlPlanePool, spec.spec.controlPlane.count)] + spec.spec.pools.map { ($0.name, $0.count) }
@@ -26,9 +26,9 @@ extension HostsCloud: HostChecking {
         preflighted = (hosts: Set(claimed.map(\.host.address)), until: ContinuousClock.now + Self.patience)
         let silent = silentHosts
         let errors = claimed.filter { inventory.listed[$0.host.address] != nil }.compactMap { silent[$0.host.address] }
-        // Another host key or a wrong password is no silence, and does not pass by itself.
+        // A changed host key or a wrong password is not an outage and won't clear by itself.
         if let refusal = errors.first(where: { $0.code == .refused }) { throw refusal }
-        // Where none answers, the reason is on this side.
+        // If no host responds, the problem is on this side.
         if let error = errors.first, claimed.allSatisfy({ silent[$0.host.address] != nil }) { throw error }
         for member in claimed {
             for finding in addressFindings(of: member, in: spec.spec) where finding.severity == .error {
@@ -44,12 +44,12 @@ extension HostsCloud: HostChecking {
         try await checkMoves(of: claimed, in: spec.spec)
     }
 
-    /// Spares are not looked at.
+    /// Checks the hosts of the given machines. Spare hosts aren't checked.
     public func preflight(_ machines: [MachineDesign], of spec: Cluster) async throws {
         try await refuseFaults(of: machines.compactMap(\.host), in: spec)
     }
 
-    /// A host that gets another pool, zone or address is wiped before it is claimed again. A mistake in its line has to show before.
+    /// Checks hosts that change pool, zone or address. They are wiped before being claimed again, so spec errors must be caught first.
     private func checkMoves(of claimed: [HostInventory.Member], in spec: ClusterSpec) async throws {
         let pools = Dictionary(spec.poolNames.map { ($0, PoolHosts($0, of: spec)) }, uniquingKeysWith: { first, _ in first })
         let controlPlane = Set((spec.controlPlane.hosts ?? []).map(\.address))
@@ -147,16 +147,16 @@ extension HostsCloud: HostChecking {
     func inspect(_ host: HostSpec, _ survey: HostSurvey, tools: String) async throws -> HostInspection {
         let script = HostTemplates.inspectScript + "sh -c \"$MISSING\" | sed 's/^/missing /'"
         let asked = Date().timeIntervalSince1970
-        let output = try await run(script, on: host, [("MISSING", tools)], doing: "looking at it")
+        let output = try await run(script, on: host, [("MISSING", tools)], doing: "inspecting it")
         return HostInspection(output, survey: survey, asked: asked...max(asked, Date().timeIntervalSince1970))
     }
 
-    /// A copied disk, or one host under two addresses, has the machine-id or the host key of another.
+    /// Detects a cloned disk, or one host listed under two addresses, by a duplicate machine-id or host key.
     private func findClones(among lines: inout [Line]) {
         var owners: [String: IPv4Address] = [:]
         for member in members.values where member.address != nil {
             let id = try? surveys[member.host.address]?.get().machineID
-            // One that was reinstalled is about to be replaced.
+            // A reinstalled host is about to be replaced.
             guard (try? surveys[member.host.address]?.get()).map({ $0.receipt != nil }) ?? true else { continue }
             for sign in [id, member.hostKey, member.address.map { "\($0)" }].compactMap(\.self) { owners[sign] = member.host.address }
         }
@@ -177,8 +177,8 @@ extension HostsCloud: HostChecking {
         }
     }
 
-    /// Hosts with other errors are left out: their ports may be somebody else's, and nothing is sent to those. A firewall's faults are
-    /// no such error, and its owner wants all of them at once.
+    /// Tests connectivity between hosts. Hosts with other errors are skipped, because their ports may belong to other software that must
+    /// not get traffic. Firewall errors don't count, so that the owner sees all of those at once.
     private func probe(_ lines: inout [Line]) async throws {
         var peers: [ReachProbe.Peer] = []
         for index in lines.indices where lines[index].report.errors.allSatisfy({ $0.check == "firewall" }) {
@@ -186,7 +186,7 @@ extension HostsCloud: HostChecking {
             guard let address = line.address else { continue }
             guard line.inspection?.has("perl") == true else {
                 lines[index].report.findings.append(
-                    HostReport.Finding(.warning, "reach", "its ports were not tried", remedy: "install perl for that"))
+                    HostReport.Finding(.warning, "reach", "its ports were not tested", remedy: "install perl for that"))
                 continue
             }
             peers.append(ReachProbe.Peer(host: line.host, address: address, role: line.role, isNew: true))
@@ -205,7 +205,7 @@ extension HostsCloud: HostChecking {
             return (peer.address, Set((ports?.text ?? "").split(separator: "\n").compactMap { Int($0) }))
         }
         let ports = Dictionary(listening, uniquingKeysWith: { first, _ in first })
-        // All at the same time: each one answers only while it tries.
+        // Run all probes at once, because each host listens only while its own probe runs.
         let outputs = try await peers.concurrentMap(atOnce: peers.count) { peer in
             let script = probe.script(for: peer, listening: ports) + "\n" + Firewalld.zoneScript(of: peer.address)
             return (peer.address, try await self.attempt(script, on: peer.host, timeout: .seconds(60)).text)
@@ -214,7 +214,7 @@ extension HostsCloud: HostChecking {
         for index in lines.indices {
             lines[index].report.findings += lines[index].address.flatMap { found.removeValue(forKey: $0) } ?? []
         }
-        // What is left is about hosts that the cluster has.
+        // The remaining findings are about the cluster's existing hosts.
         for (address, findings) in found.sorted(by: { $0.key < $1.key }) {
             guard let host = peers.first(where: { $0.address == address })?.host else { continue }
             if let index = lines.firstIndex(where: { $0.host.address == host.address }) {

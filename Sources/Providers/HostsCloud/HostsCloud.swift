@@ -1,13 +1,13 @@
 public import ClusterModel
 import Templates
 
-/// Hosts that people already have, as a cloud. To create a machine is to claim a host, and to delete it is to give the host back.
+/// The provider for the user's existing hosts. Creating a machine claims a host, and deleting the machine releases it.
 ///
-/// There is no service to ask: spec and state say which hosts there are, and each host says whose it is.
+/// There is no cloud API: the spec and the state list the hosts, and each host records its own owner.
 public actor HostsCloud: CloudWithDefaults {
-    /// How long a host may take to answer before it counts as silent.
+    /// How long a host may take to respond before it counts as unreachable.
     static let patience: Duration = .seconds(15)
-    /// A jump host opens the ways to them one after the other, and the last one still has to answer in time.
+    /// The concurrency limit. A jump host opens connections one at a time, and the last host must still respond in time.
     static let atOnce = 64
 
     nonisolated let inventory: HostInventory
@@ -18,23 +18,23 @@ public actor HostsCloud: CloudWithDefaults {
     public nonisolated var volumeService: (any VolumeService)? { nil }
     public nonisolated var issuerService: (any IssuerService)? { nil }
 
-    /// Those of the state, with what was claimed and given back since.
+    /// The state's machines, updated with later claims and releases.
     var members: [String: HostInventory.Member]
-    /// The host keys that they were claimed with.
+    /// The host keys that the members were claimed with.
     var claimedKeys: [IPv4Address: String] = [:]
-    /// The last word of each host, by the address of its login.
+    /// Each host's latest survey, by login address.
     var surveys: [IPv4Address: Result<HostSurvey, SlipwayError>] = [:]
     var isSurveyed = false
-    /// Those that the preflight has asked. The observation that follows it at once takes their answers.
+    /// The hosts that the preflight surveyed. An observation that immediately follows reuses their results.
     var preflighted: (hosts: Set<IPv4Address>, until: ContinuousClock.Instant)?
-    /// Those that have answered at some time.
+    /// The hosts that have responded at least once.
     var heard: Set<IPv4Address> = []
-    /// Members that are on their way out, and in no table any more.
+    /// Members that are being removed and are no longer in the peer table.
     var unrouted: Set<String> = []
-    /// Whether the hosts have been sent the table as it is now.
+    /// True if the current peer table has been sent to the hosts.
     var isPublished = false
     var networkTags = NetworkTags()
-    /// Looks and changes that concern all hosts take turns, so that the second one finds its work done.
+    /// Operations on all hosts are serialized, so that a second caller finds the work already done.
     nonisolated let surveying = SerialQueue()
     nonisolated let publishing = SerialQueue()
     nonisolated let tagging = SerialQueue()
@@ -50,16 +50,16 @@ public actor HostsCloud: CloudWithDefaults {
     }
 
     public nonisolated var provider: CloudProvider { .hosts }
-    /// The way to its machines.
+    /// Access to this provider's machines.
     public nonisolated var access: any HostAccess { BorrowedHosts(cloud: self) }
 
-    /// They are the same from everywhere: their keys prove it.
+    /// Returns a constant, because host keys prove that the hosts are the same wherever Slipway runs.
     public func account() -> String? { "the hosts of its spec" }
     public func remarks(on spec: Cluster) -> [String] { [] }
     public func instanceTypes() -> [InstanceOffer] { [InstanceOffer(.host)] }
     public func consoleTail(_ cluster: ClusterIdentity, name: String, lines: Int) -> [String] { [] }
 
-    /// All hosts of a cluster have the same: a host with another is not claimed.
+    /// Returns the architecture shared by all of the cluster's hosts. A host with a different one is never claimed.
     public func architecture(of instanceType: String) async throws -> Architecture {
         if memberArchitecture == nil { try await surveyOnce() }
         return memberArchitecture ?? surveys.sorted { $0.key < $1.key }.lazy.compactMap { try? $0.value.get().architecture }.first ?? .host
@@ -77,8 +77,8 @@ public actor HostsCloud: CloudWithDefaults {
         try await logins.root(on: host, claimedKey: claimedKey(of: host), timeout: min(timeout, Self.patience))
     }
 
-    /// Runs one of the scripts that begin with `host-common.sh`.
-    /// - Parameter token: of the machine that the host is taken for.
+    /// Runs a script with `host-common.sh` prepended.
+    /// - Parameter token: the token of the machine that the host is expected to be.
     func attempt(
         _ script: String, on host: HostSpec, token: String = "", _ environment: [(String, String)] = [], timeout: Duration
     ) async throws -> HostResult {
@@ -87,7 +87,7 @@ public actor HostsCloud: CloudWithDefaults {
         return try await logins.ssh.run(text, on: root(on: host, timeout: timeout), timeout: timeout)
     }
 
-    /// The same where any status but zero is a failure.
+    /// Runs a script like `attempt`, but throws on a nonzero exit status.
     @discardableResult
     func run(
         _ script: String, on host: HostSpec, token: String = "", _ environment: [(String, String)] = [], doing: String,

@@ -3,9 +3,9 @@ import Crypto
 import Foundation
 import Subprocess
 
-/// The host keys that OpenSSH knows on this machine. Its own program searches the files, with their hashed names and patterns.
+/// Looks up host keys in OpenSSH's known_hosts files. It uses `ssh-keygen`, which handles hashed names and patterns.
 enum KnownHosts {
-    /// `SHA256:...` of each key of the host; none where `ssh-keygen` is not installed.
+    /// Returns the `SHA256:...` fingerprints of the host's keys, or none if `ssh-keygen` isn't installed.
     static func fingerprints(of host: String, port: Int, in files: [String]) async -> [String] {
         var lines = ""
         for file in files where FileManager.default.isReadableFile(atPath: file) {
@@ -17,7 +17,7 @@ enum KnownHosts {
         return fingerprints(in: lines)
     }
 
-    /// Of lines that are all about one host. A revoked key counts on none of them, and an authority is no host's key.
+    /// Parses known_hosts lines for one host, skipping certificate authorities and keys that any line revokes.
     static func fingerprints(in lines: String) -> [String] {
         var known: [String] = []
         var revoked: Set<String> = []

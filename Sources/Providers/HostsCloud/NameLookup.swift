@@ -2,13 +2,13 @@ import ClusterModel
 import Foundation
 import Glibc
 
-/// Finds the address of a jump host's name.
+/// Resolves a jump host's name.
 struct NameLookup: Sendable {
-    /// Blocks for as long as name servers are silent.
+    /// The resolver. It blocks while name servers don't respond.
     var ask: @Sendable (String) -> Result<IPv4Address, SlipwayError> = { NameLookup.askSystem($0) }
 
-    /// Asks on a thread of its own, which nobody waits for after a cancellation.
-    /// - Returns: nil then.
+    /// Resolves the name on a separate thread, which is abandoned on cancellation.
+    /// - Returns: nil if the task is cancelled.
     func answer(for name: String) async -> Result<IPv4Address, SlipwayError>? {
         guard !Task.isCancelled else { return nil }
         let (answers, sink) = AsyncStream<Result<IPv4Address, SlipwayError>>.makeStream()

@@ -1,7 +1,7 @@
 import Bootstrap
 import ClusterModel
 
-/// All that a node puts on its host's disk. What is there at the claim is kept, and put back at the end.
+/// Everything that a node writes to its host's disk. Existing files are saved when the host is claimed and restored on release.
 struct NodeFootprint {
     private static let networkUnits = [
         "slipway-pod-tunnel.timer", "slipway-pod-tunnel.service", "slipway-api-proxy.socket", "slipway-api-proxy.service",
@@ -10,7 +10,7 @@ struct NodeFootprint {
     /// The name sorts after the host's own files, so its values win.
     static let kernelSettings = "/etc/sysctl.d/zz-slipway.conf"
 
-    /// Folders that others use, too. They go if they were not there before, and are empty.
+    /// Folders shared with other software. They are removed only if they are empty and didn't exist before.
     static let parents = [
         "/etc/systemd/logind.conf.d", "\(NodePaths.units)/sockets.target.wants", "\(NodePaths.units)/timers.target.wants", "/usr/libexec",
         "\(NodePaths.units)/kubelet.service.d", "/var/lib/slipway", "/run/slipway", "/run/netns",
@@ -18,7 +18,7 @@ struct NodeFootprint {
 
     private let role: MachineRole
 
-    /// An etcd on a worker is its owner's.
+    /// The role matters because an etcd on a worker belongs to the host's owner.
     init(_ role: MachineRole) { self.role = role }
 
     private var units: [String] {
@@ -29,7 +29,7 @@ struct NodeFootprint {
         return NodeService.node.map(\.unit) + (role == .controlPlane ? controlPlane : [])
     }
 
-    /// Patterns of the shell. The API's audit log is not among them: it stays.
+    /// The node's paths, as shell patterns. The API server's audit log is left out so that it is kept.
     var paths: [String] {
         let unitFiles = (units + Self.networkUnits).flatMap { unit in
             ["", ".new", ".slipway-new"].map { "\(NodePaths.units)/\(unit)\($0)" } + ["\(NodePaths.units)/*.wants/\(unit)"]
@@ -49,7 +49,7 @@ struct NodeFootprint {
         return unitFiles + node + (role == .controlPlane ? controlPlane : [])
     }
 
-    /// For the scripts that claim, stop and release a host.
+    /// Variables for the scripts that claim, stop and release a host.
     var environment: [(String, String)] {
         [("ROLE", [role.rawValue]), ("UNITS", units), ("NETWORK_UNITS", Self.networkUnits), ("PATHS", paths), ("PARENTS", Self.parents)]
             .map { ($0, $1.joined(separator: " ")) }

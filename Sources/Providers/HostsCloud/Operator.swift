@@ -1,18 +1,18 @@
 public import ClusterModel
 
-/// What the person who runs Slipway has for logging in to their hosts.
+/// The credentials that the user running Slipway has for logging in to their hosts.
 public struct Operator: Sendable {
     public var home: String?
-    /// The socket of their SSH agent.
+    /// The socket of the user's SSH agent.
     public var agent: String?
-    /// Files in which OpenSSH looks host keys up.
+    /// Paths of OpenSSH's known_hosts files.
     public var knownHosts: [String]
-    /// Reads a private key, and refuses one that others may read.
+    /// Reads a private key, rejecting one that other users can read.
     public var readKey: @Sendable (_ path: String) throws -> Secret
-    /// Asked once, and only if a host wants one. Nil where nobody can say it.
+    /// Returns the sudo password, or nil if there is no way to get it. Called at most once, and only if a host needs it.
     public var sudoPassword: @Sendable () async throws -> Secret?
 
-    /// Names a file with that password.
+    /// The environment variable that names a file with the sudo password.
     public static let sudoPasswordVariable = "SLIPWAY_SUDO_PASSWORD_FILE"
 
     public init(
@@ -26,7 +26,7 @@ public struct Operator: Sendable {
         self.sudoPassword = sudoPassword
     }
 
-    /// The key that a login names, or else the first of OpenSSH's usual ones that can be read. Empty for none.
+    /// Returns the named key, or else the first readable one of OpenSSH's default keys. The key is empty if there is none.
     func key(_ named: String?) throws -> (key: Secret, login: PersonalLogin) {
         guard let named else {
             let usual = ["id_ed25519", "id_ecdsa"].lazy.compactMap { name in home.flatMap { try? readKey("\($0)/.ssh/\(name)") } }

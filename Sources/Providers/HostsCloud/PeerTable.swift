@@ -3,17 +3,17 @@ import ClusterModel
 import Crypto
 import Templates
 
-/// What each host knows of the others, and the units that make the pods' tunnel and the way to the API of it.
+/// The table of peers on each host, and the units that set up the pod tunnel and the API proxy from it.
 struct PeerTable: Sendable {
     private static let folder = "/var/lib/slipway-host"
 
     private let cluster: ClusterIdentity
     private let inventory: HostInventory
     private let text: String
-    /// Over all that is the same on every host.
+    /// Digest of everything that is identical on all hosts.
     private let shared: String
 
-    /// - Parameter members: those that packets may be sent to.
+    /// - Parameter members: the machines that may receive traffic.
     init(_ members: [HostInventory.Member], of cluster: ClusterIdentity, inventory: HostInventory) {
         self.cluster = cluster
         self.inventory = inventory
@@ -55,10 +55,10 @@ struct PeerTable: Sendable {
             """
     }
 
-    /// What the host reports once `script(for:)` has run to its end.
+    /// Returns the digest that the host reports once `script(for:)` has completed.
     func digest(for member: HostInventory.Member) -> String { Self.digest([shared, settings(of: member)]) }
 
-    /// Brings a host up to date. A proxy that runs goes on as it is: it reads the table when it needs another API server.
+    /// Returns a script that updates a host. A running proxy isn't restarted, since it rereads the table when it needs another API server.
     func script(for member: HostInventory.Member) -> String {
         let hasTunnel = inventory.network.connectsPods
         let hasProxy = member.design.role == .worker
@@ -66,7 +66,7 @@ struct PeerTable: Sendable {
             [("\(Self.folder)/peers", "644", text), ("\(Self.folder)/settings", "644", settings(of: member)), Self.kernelSettings]
             + (hasTunnel ? Self.tunnelFiles : []) + (hasProxy ? Self.proxyFiles : [])
         let lasting = (hasTunnel ? ["slipway-pod-tunnel.timer"] : []) + (hasProxy ? ["slipway-api-proxy.socket"] : [])
-        // Without a digest an earlier run has ended early, and systemd may not have read the units.
+        // A missing digest means that an earlier run was interrupted, and systemd may not have loaded the units.
         var lines = ["lock_ours", "[ -e \"$kept/digest\" ] || changed=\(NodePaths.units)", "rm -f \"$kept/digest\""]
         lines += files.map { "put \($0.path) \($0.mode) \(($0.text.hasSuffix("\n") ? String($0.text.dropLast()) : $0.text).shellQuoted)" }
         lines.append("case $changed in *\(NodePaths.units)*) systemctl daemon-reload ;; esac")

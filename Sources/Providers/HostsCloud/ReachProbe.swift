@@ -1,33 +1,34 @@
 import ClusterModel
 import Templates
 
-/// Has new hosts and the cluster's other hosts try each other on the ports that they need (`host-probe.pl`).
+/// Tests the required ports between new hosts and the cluster's other hosts (`host-probe.pl`).
 struct ReachProbe: Sendable {
-    /// What its process is called on a host.
+    /// The probe's process name on a host.
     static let name = "slipway-probe"
-    /// How long a way may take to work. It is only waited out where one does not.
+    /// Timeout for each connection, in seconds. The probe waits this long only if one fails.
     static let seconds = 6
 
     struct Peer: Sendable {
         var host: HostSpec
         var address: IPv4Address
         var role: MachineRole
-        /// Kubernetes has the ports of the others. Their tunnel is closed to strangers, so it is only tried from their side.
+        /// True if the host isn't a member yet. On members, Kubernetes holds the ports and the tunnel rejects unknown hosts, so the tunnel
+        /// is tested only from the member's side.
         var isNew: Bool
     }
 
     let peers: [Peer]
-    /// Nil where Slipway does not connect pods.
+    /// The tunnel settings, or nil if Slipway doesn't provide the pod network.
     let tunnel: TunnelSpec?
 
-    /// `KIND:PORT`
+    /// Returns the connections to test, each as `KIND:PORT`.
     private func ways(from one: Peer, to other: Peer) -> [String] {
         guard one.address != other.address, other.isNew else { return [] }
         return HostRules.ports(of: other.role, askedBy: one.role).map { "tcp:\($0)" }
             + (tunnel.map { ["udp:\($0.port)", "large:\($0.port)"] } ?? [])
     }
 
-    /// - Parameter listening: the TCP ports of the hosts that are not new, by their addresses. A service that is down cannot be tried.
+    /// - Parameter listening: the open TCP ports of existing hosts, by address. A service that is down can't be tested.
     func script(for own: Peer, listening: [IPv4Address: Set<Int>]) -> String {
         var orders = peers.flatMap { other in
             ways(from: own, to: other).map { "try:\(other.address):\($0)" }
@@ -41,21 +42,21 @@ struct ReachProbe: Sendable {
                 orders += ports.map { "try:\(other.address):tcp:\($0)" }
             }
         }
-        // A packet of the tunnel without its headers of IP and UDP.
+        // The size of a tunnel packet without its IP and UDP headers.
         let large = (tunnel?.mtu ?? 0) + TunnelSpec.overhead - 28
         let program = "$0 = '\(Self.name)';\n" + HostTemplates.probeScript
         return "perl -e \(program.shellQuoted) \(own.address) \(Self.seconds) \(large) \(orders.joined(separator: " "))"
     }
 
-    /// What is wrong, by the address of the host that could not be reached.
-    /// - Parameter outputs: of each host's script and of `Firewalld.zoneScript`, by its address.
+    /// Returns the problems, keyed by the address of the host that couldn't be reached.
+    /// - Parameter outputs: the output of each host's script and of `Firewalld.zoneScript`, by address.
     func findings(_ outputs: [IPv4Address: String]) -> [IPv4Address: [HostReport.Finding]] {
         var failed: [IPv4Address: [Way: [IPv4Address]]] = [:]
         for (source, output) in outputs {
             let lines = Set(output.split(separator: "\n"))
             for words in lines.map({ $0.split(separator: " ") }) where words.count == 3 {
                 guard let target = IPv4Address(words[0]), let port = Int(words[2]) else { continue }
-                // Where no packet arrives, the size is not the reason.
+                // If no packets arrive at all, their size isn't the problem.
                 if words[1] == "large", lines.contains("\(target) udp \(port)") { continue }
                 failed[target, default: [:]][Way(kind: String(words[1]), port: port), default: []].append(source)
             }
@@ -74,7 +75,7 @@ struct ReachProbe: Sendable {
         var port: Int
     }
 
-    /// - Parameter zone: of firewalld, on the host that was not reached; nil where that does not run.
+    /// - Parameter zone: the firewalld zone of the unreachable host, or nil if firewalld isn't running there.
     private func finding(_ way: Way, from sources: [IPv4Address], zone: String?) -> HostReport.Finding {
         let names = sources.prefix(3).map { "\($0)" }.joined(separator: ", ") + (sources.count > 3 ? " and \(sources.count - 3) more" : "")
         guard way.kind != "large" else {
@@ -96,7 +97,7 @@ struct ReachProbe: Sendable {
             remedy: "open it to the cluster's hosts in every firewall on the way, for example: \(example)")
     }
 
-    /// An example of a range with room for the hosts that come later.
+    /// Returns an example range with room for hosts that are added later.
     private static func network(of address: IPv4Address) -> IPv4CIDR? {
         IPv4CIDR(base: IPv4Address(rawValue: address.rawValue & IPv4CIDR.mask(24)), prefix: 24)
     }
