@@ -1,17 +1,17 @@
 import ClusterModel
 
-/// Which address of a cluster's range serves what.
+/// The assignment of addresses within a cluster's range.
 struct AddressPlan: Sendable, Equatable {
-    /// The smallest range that is accepted, as its prefix length.
+    /// The prefix length of the smallest accepted range.
     static let longestPrefix = 27
     static let firstMachineOffset = 11
 
     let cidr: IPv4CIDR
     /// The cluster's router: the first usable address.
     let router: IPv4Address
-    /// The API's address, the second: given to no machine by the cloud, a control plane node puts it on itself.
+    /// The API's address, which is the second usable one. The provider never assigns it; a control plane node adds it to its own link.
     let api: IPv4Address
-    /// The host's end.
+    /// The address of the host's end of the link.
     let host: IPv4Address
 
     /// Throws `.refused` when the range is too small.
@@ -29,13 +29,13 @@ struct AddressPlan: Sendable, Equatable {
         self.host = host
     }
 
-    /// The lowest address for a machine that no other machine has. Throws `.refused` when all are taken.
+    /// Returns the lowest free machine address. Throws `.refused` if all are taken.
     func machineAddress(taken: Set<IPv4Address>) throws -> IPv4Address {
         for offset in Self.firstMachineOffset..<(cidr.count - 2) {
             if let address = cidr.address(at: offset), !taken.contains(address) { return address }
         }
         throw SlipwayError(
             .refused, doing: "finding an address for a machine", cause: "every address of \(cidr) is taken",
-            hint: "give its pools fewer machines; a cluster of more needs a larger spec.cloud.local.cidr from its beginning")
+            hint: "give its pools fewer machines; a bigger cluster must be created with a larger spec.cloud.local.cidr")
     }
 }

@@ -2,23 +2,22 @@ import ClusterModel
 import Glibc
 import HostFiles
 
-/// The host's cgroup hierarchies, version 1 and 2, and a machine's place in them: one cgroup of the machine's name in
-/// each. It holds all of the machine's processes, also those that systemd-nspawn leaves when it is killed, and thereby
-/// answers which they are without a recorded process id, which could be another's after a reboot.
+/// The host's v1 and v2 cgroup hierarchies. A machine has one cgroup in each, which holds all its processes, including any that a killed
+/// systemd-nspawn leaves behind. That avoids recording process IDs, which may be reused after a reboot.
 struct Cgroups: Sendable, Equatable {
     struct Hierarchy: Sendable, Equatable {
         var path: String
         var isUnified: Bool
-        /// Of version 1 those that it is mounted with; of version 2 those that its top offers.
+        /// The controllers: for v1 those in the mount options, for v2 those available at the root.
         var controllers: [String]
     }
 
     var hierarchies: [Hierarchy]
-    /// Where systemd keeps the cgroup of a unit, on a host that runs it: parent folder and ending. Empty elsewhere.
+    /// The parent folder and suffix of a unit's cgroup on a systemd host. Both are empty on other hosts.
     var unitParent = ""
     var unitSuffix = ""
 
-    /// Reads the text of `/proc/self/mountinfo`. A hierarchy that is mounted twice counts once.
+    /// Parses `/proc/self/mountinfo`. A hierarchy that is mounted twice counts once.
     init(mountinfo: String) {
         hierarchies = []
         for mount in MountTable(mountinfo).mounts where mount.type == "cgroup" || mount.type == "cgroup2" {
@@ -43,18 +42,18 @@ struct Cgroups: Sendable, Equatable {
     }
 
     func folders(_ name: String) -> [String] { hierarchies.map { "\($0.path)/\(unitParent)\(name)\(unitSuffix)" } }
-    /// Writing `0` to each of them moves the writer into the cgroup.
+    /// Returns the cgroup's `cgroup.procs` files. A process joins the cgroup by writing `0` to each.
     func entrances(_ name: String) -> [String] { folders(name).map { "\($0)/cgroup.procs" } }
 
-    /// Makes the cgroup in every hierarchy, ready to take processes.
+    /// Creates the cgroup in every hierarchy, ready to accept processes.
     func make(_ name: String) throws {
-        // Systemd makes those of its units itself.
+        // systemd creates its units' cgroups itself.
         guard unitParent.isEmpty else { return }
         for hierarchy in hierarchies {
             let folder = "\(hierarchy.path)/\(name)"
             try disk.createFolder(folder, mode: 0o755)
             guard !hierarchy.isUnified, hierarchy.controllers.contains("cpuset") else { continue }
-            // A new cpuset is empty and takes no process.
+            // A new cpuset is empty and accepts no processes.
             for setting in ["cpuset.cpus", "cpuset.mems"] where try isEmpty("\(folder)/\(setting)") {
                 try disk.set("\(folder)/\(setting)", to: try disk.text("\(hierarchy.path)/\(setting)") ?? "")
             }
@@ -62,9 +61,9 @@ struct Cgroups: Sendable, Equatable {
         }
     }
 
-    /// Sets the limits of a cgroup that was made.
+    /// Sets the limits of an existing cgroup.
     func limit(_ name: String, to limits: MachineLimits) throws {
-        // Systemd is told them with the unit.
+        // With systemd, the limits are unit properties.
         guard unitParent.isEmpty else { return }
         for hierarchy in hierarchies {
             for setting in limits.settings(of: hierarchy, cgroup: name) {
@@ -79,7 +78,7 @@ struct Cgroups: Sendable, Equatable {
         (try disk.text(path) ?? "").allSatisfy(\.isWhitespace)
     }
 
-    /// All processes in the cgroup and those below it, in any hierarchy.
+    /// Returns all processes in the cgroup and its descendants, in any hierarchy.
     func members(_ name: String) throws -> Set<Int32> {
         var found: Set<Int32> = []
         for folder in folders(name) {
@@ -91,14 +90,14 @@ struct Cgroups: Sendable, Equatable {
         return found
     }
 
-    /// The machine's process 1, nil when the machine does not run.
+    /// Returns the machine's PID 1, or nil if the machine isn't running.
     func leader(_ name: String) throws -> ProcessFacts? {
         let depth = ProcessFacts.read("self")?.namespacePIDs.count ?? 1
-        // Systemd keeps its own hierarchy in order, so that process 1 is found near the top.
+        // systemd keeps its own hierarchy tidy, so PID 1 is found near the top.
         return try members(name).sorted().lazy.compactMap { ProcessFacts.read("\($0)") }.first { $0.isInit(below: depth) }
     }
 
-    /// Names of the cgroups at the top of any hierarchy that begin so.
+    /// Returns the names of top-level cgroups in any hierarchy that start with `prefix`.
     func names(prefix: String) throws -> Set<String> {
         try hierarchies.reduce(into: []) { names, hierarchy in
             let found = try disk.list("\(hierarchy.path)/\(unitParent)").filter { $0.hasPrefix(prefix) && $0.hasSuffix(unitSuffix) }
@@ -106,15 +105,15 @@ struct Cgroups: Sendable, Equatable {
         }
     }
 
-    /// Thaws the cgroup and those below it. The freezer of version 1 holds back even SIGKILL; that of version 2 lets it through.
+    /// Thaws the cgroup and its descendants. The v1 freezer blocks even SIGKILL, unlike the v2 freezer.
     func thaw(_ name: String) throws {
         for (hierarchy, folder) in zip(hierarchies, folders(name)) where hierarchy.controllers.contains("freezer") {
-            // One that was frozen by itself stays so when its parent thaws. Any of them may be gone by now.
+            // A cgroup that was frozen directly stays frozen when its parent thaws. Any of them may be gone by now.
             for cgroup in try Self.tree(folder) { try? disk.set("\(cgroup)/freezer.state", to: "THAWED") }
         }
     }
 
-    /// Removes the cgroup and those below it, deepest first. False while something still lives in them.
+    /// Removes the cgroup and its descendants, deepest first. Returns false while they still contain processes.
     func remove(_ name: String) throws -> Bool {
         var isGone = true
         for folder in folders(name) {
@@ -125,7 +124,7 @@ struct Cgroups: Sendable, Equatable {
         return isGone
     }
 
-    /// The folder and all folders below it, each after the one it lies in. Empty when there is none.
+    /// Returns the folder and all its descendants, parents first, or nothing if it doesn't exist.
     private static func tree(_ folder: String) throws -> [String] {
         guard disk.status(folder)?.isFolder == true else { return [] }
         var found = [folder]

@@ -1,14 +1,14 @@
 import HostFiles
 
-/// What a machine wrote to its console.
+/// Reads a machine's console log.
 enum Console {
-    /// The last lines of the file, without empty ones. Reads all of it: a console holds a boot, not a log.
+    /// Returns the file's last non-empty lines. Reading the whole file is fine, because it holds only one boot's output.
     static func tail(_ path: String, lines: Int) throws -> [String] {
         guard lines > 0, let text = try disk.text(path) else { return [] }
         return plainLines(text).suffix(lines)
     }
 
-    /// Lines without carriage returns and terminal control sequences.
+    /// Splits text into lines, removing carriage returns and terminal control sequences.
     static func plainLines(_ text: String) -> [String] {
         var lines: [String] = []
         var line = String.UnicodeScalarView()

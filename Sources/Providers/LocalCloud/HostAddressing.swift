@@ -1,7 +1,7 @@
 import ClusterModel
 import Foundation
 
-/// What `ip` says of links, addresses and routes; the few fields that are used.
+/// The fields that Slipway needs from the JSON output of `ip` for links, addresses and routes.
 enum IPReport {
     struct Link: Decodable {
         struct Inet: Decodable {
@@ -28,22 +28,22 @@ enum IPReport {
         var table: String?
     }
 
-    /// Empty output, which `ip` gives when there is nothing, is an empty list.
+    /// Decodes a list. `ip` prints nothing at all for an empty one.
     static func decode<Element: Decodable>(_ type: Element.Type, from text: String) throws -> [Element] {
         if text.allSatisfy(\.isWhitespace) { return [] }
         return try JSONDecoder().decode([Element].self, from: Data(text.utf8))
     }
 }
 
-/// The ranges that this host has routes or addresses in.
+/// Finds the ranges in which this host has routes or addresses.
 enum HostAddressing {
-    /// RFC 6598.
+    /// The shared address space of RFC 6598.
     private static let sharedSpace = IPv4CIDR("100.64.0.0/10")
-    /// As its prefix length. A wider route is a part of a default route: VPNs have 0.0.0.0/1 and 128.0.0.0/1 in its place.
+    /// The shortest prefix that counts as a network. Wider routes are parts of a default route, like a VPN's 0.0.0.0/1 and 128.0.0.0/1.
     private static let widestNetwork = 8
 
-    /// Reads the reports of `ip -j -4 addr` and `ip -j -4 route show table all`. The default route, also in parts, and multicast count
-    /// as no use. `ignoring` names the link whose ranges are the cluster's own.
+    /// Parses the output of `ip -j -4 addr` and `ip -j -4 route show table all`. Default routes, including split ones, and multicast don't
+    /// count as used. `ignoring` names the link that holds the cluster's own ranges.
     static func usedRanges(links: String, routes: String, ignoring: String?) throws -> [UsedRange] {
         var used: [UsedRange] = []
         for link in try IPReport.decode(IPReport.Link.self, from: links) where link.ifname != nil && link.ifname != ignoring {
@@ -52,7 +52,7 @@ enum HostAddressing {
                     let cidr = IPv4CIDR(containing: local, prefix: prefix)
                 else { continue }
                 used.append(UsedRange(cidr: cidr, by: "an address of \(link.ifname ?? "a link")", link: link.ifname))
-                // Tailscale and its like take all of it, and drop what comes by another link, though no route says so.
+                // Tailscale and similar VPNs claim the whole space and drop its traffic from other links, although no route shows that.
                 if let name = link.ifname, !LocalNames.isHostLink(name), let shared = sharedSpace, shared.contains(local) {
                     used.append(UsedRange(cidr: shared, by: "the network of \(name)", link: name))
                 }
@@ -70,7 +70,7 @@ enum HostAddressing {
 }
 
 extension IPv4CIDR {
-    /// The range with this prefix that the address lies in. Nil when `prefix` is outside 0...32.
+    /// Creates the range with this prefix that contains the address. Returns nil if `prefix` is outside 0...32.
     init?(containing address: IPv4Address, prefix: Int) {
         guard (0...32).contains(prefix) else { return nil }
         let mask = prefix == 0 ? 0 : ~UInt32(0) << UInt32(32 - prefix)

@@ -2,10 +2,10 @@ import ClusterModel
 import Glibc
 import HostFiles
 
-/// What this host has in all, as a kubelet on it counts it: local machines see the host's processors and memory.
+/// This host's total resources as a kubelet counts them. Local machines see all of the host's CPUs and memory.
 struct HostCapacity: Sendable, Equatable {
     var cpus: Int
-    /// In bytes. Without huge pages that were set aside: kubelet offers those apart.
+    /// Memory in bytes, excluding reserved huge pages, which the kubelet offers separately.
     var memory: Int
 
     init(cpus: Int, memory: Int) {
@@ -13,7 +13,7 @@ struct HostCapacity: Sendable, Equatable {
         self.memory = memory
     }
 
-    /// Reads the text of `/proc/meminfo`, nil when it does not say.
+    /// Parses `/proc/meminfo`. Returns nil if the total is missing.
     init?(cpus: Int, meminfo: String) {
         func bytes(_ field: String) -> Int? {
             let line = meminfo.split(separator: "\n").first { $0.hasPrefix("\(field):") }
@@ -27,7 +27,7 @@ struct HostCapacity: Sendable, Equatable {
         let meminfo = try disk.text("/proc/meminfo") ?? ""
         guard let host = HostCapacity(cpus: sysconf(Int32(_SC_NPROCESSORS_ONLN)), meminfo: meminfo) else {
             throw SlipwayError(
-                .failed, doing: "looking at what this host has", cause: "/proc/meminfo does not say how much memory there is")
+                .failed, doing: "reading this host's capacity", cause: "/proc/meminfo does not say how much memory there is")
         }
         return host
     }
@@ -36,7 +36,7 @@ struct HostCapacity: Sendable, Equatable {
 
     func fits(_ type: InstanceType) -> Bool { type.cpus <= cpus && type.resources.memory <= memory }
 
-    /// What a kubelet must leave out so that it reports a machine of this type, as its flag has it. Empty when there is nothing.
+    /// Returns the resources that a kubelet must reserve to report this type's size, in its flag's syntax. Empty if there are none.
     func beyond(_ type: InstanceType) -> String {
         let rest = resources - type.resources
         return [rest.milliCPUs > 0 ? "cpu=\(rest.cpuQuantity)" : nil, rest.memory > 0 ? "memory=\(rest.memoryQuantity)" : nil]

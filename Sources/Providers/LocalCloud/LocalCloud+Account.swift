@@ -4,7 +4,7 @@ import Foundation
 import Glibc
 
 extension LocalCloud {
-    /// This host, by its name and systemd's id of it. That id is not for others to know: only a part of its digest is given.
+    /// Identifies this host by its name and machine-id. The ID is confidential, so only part of its digest is included.
     public func account() async throws -> String? {
         var name = [CChar](repeating: 0, count: 256)
         guard gethostname(&name, name.count - 1) == 0 else { return nil }

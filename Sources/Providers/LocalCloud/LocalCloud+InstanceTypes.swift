@@ -8,7 +8,7 @@ extension LocalCloud {
         }
     }
 
-    /// Machines may ask for more memory together than there is, as they seldom use all of theirs; it is said.
+    /// Returns warnings for the spec. Overcommitting memory is only a warning, because machines rarely use all of theirs.
     public func remarks(on spec: Cluster) async throws -> [String] {
         let host = try self.host()
         var remarks: [String] = []
@@ -22,7 +22,7 @@ extension LocalCloud {
             remarks.append("creating a cluster would be refused: \(error.cause)")
         }
         if spec.spec.network.egress == true, let obstacle = Uplink.obstacleToNames(resolvConf: resolvConf()) {
-            remarks.append("no name outside of the cluster is answered: \(obstacle.cause); \(obstacle.hint)")
+            remarks.append("names outside the cluster will not resolve: \(obstacle.cause); \(obstacle.hint)")
         }
         let machines =
             [(spec.spec.controlPlane.count, spec.spec.controlPlane.instanceType)] + spec.spec.pools.map { ($0.count, $0.instanceType) }
@@ -35,7 +35,7 @@ extension LocalCloud {
         return remarks
     }
 
-    /// - Throws: `.refused` when one of the types does not exist or is larger than this host, with those that fit.
+    /// - Throws: `.refused` if a type doesn't exist or is larger than this host. The hint lists the types that fit.
     func checkFits(_ names: [String]) throws {
         let host = try self.host()
         let unfit = Set(try names.map { try Self.type(named: $0) }).filter { !host.fits($0) }

@@ -26,7 +26,8 @@ extension LocalCloud {
                 let machine = try existingMachine(cluster, name, doing: doing)
                 guard !machine.isTerminated else {
                     throw SlipwayError(
-                        .refused, doing: doing, cause: "its delete has begun", hint: "finish it: run the command that deleted it again")
+                        .refused, doing: doing, cause: "the machine is being deleted",
+                        hint: "finish it: run the command that deleted it again")
                 }
                 let processes = MachineProcesses(cgroups: try Cgroups.current(), cgroup: names.machine(name))
                 if let leader = try processes.leader {
@@ -80,7 +81,7 @@ extension LocalCloud {
             try LocalNames.check(machine: name)
             let processes = MachineProcesses(cgroups: try Cgroups.current(), cgroup: names.machine(name))
             guard disk.exists(records.machine(cluster.uid, name)) else {
-                // Of a machine whose record is lost.
+                // Clean up after a machine whose record is lost.
                 try await processes.kill()
                 return try await NetworkWorks.removeNamespace(names.machine(name))
             }
@@ -93,7 +94,7 @@ extension LocalCloud {
                 }
                 var isMarked = (try? mark()) != nil
                 try await processes.kill()
-                // On a full disk the machine's own files make room for the mark, and for the network's record.
+                // On a full disk, deleting the machine's files frees space for the mark and the network's record.
                 let folder = records.machine(cluster.uid, name)
                 for file in try disk.list(folder) where file != "machine.json" {
                     try await Tool.remove("\(folder)/\(file)")
@@ -105,7 +106,7 @@ extension LocalCloud {
                     if var network = try records.network(cluster.uid) {
                         let works = try NetworkWorks(network)
                         if let machine { try await works.disconnect(machine) }
-                        // Its address can be given to another machine from now on.
+                        // From here on, its address may be assigned to another machine.
                         for (range, route) in network.routes where route.machine == name {
                             if let podCIDR = IPv4CIDR(range) { try await works.removeRoute(podCIDR) }
                             network.routes[range] = nil
@@ -135,8 +136,8 @@ extension LocalCloud {
 
     // MARK: Parts
 
-    /// The machine's folder, complete and with an address of its own, seen by others from its last moment on. Finds the one
-    /// that exists under the same token. Under the cluster's lock.
+    /// Creates the machine's folder, with its own address, and publishes it atomically. Returns the existing machine if its token matches.
+    /// The caller must hold the cluster's lock.
     @discardableResult
     func publishMachine(_ request: MachineRequest, image: LocalImage, wanted: WantedFiles) async throws -> MachineFile {
         let doing = "creating the machine"
@@ -174,7 +175,7 @@ extension LocalCloud {
         return works
     }
 
-    /// Boots a machine that does not run. Under the machine's lock.
+    /// Boots a stopped machine. The caller must hold the machine's lock.
     private func boot(_ machine: MachineFile, of cluster: ClusterIdentity, processes: MachineProcesses) async throws {
         let doing = "starting the machine"
         let folder = records.machine(cluster.uid, machine.name)
@@ -183,7 +184,7 @@ extension LocalCloud {
                 .failed, doing: doing, cause: "its image \(machine.image) is no longer in \(cacheRoot)/images",
                 hint: "restore the image, or replace the machine")
         }
-        // What a start that was killed, or a machine that was, has left.
+        // Clean up processes left by a killed start or a killed machine.
         try await processes.kill()
         try await withClusterLock(cluster) {
             try await works(cluster, doing: doing).connect(machine, leader: nil, fresh: true)
@@ -193,7 +194,7 @@ extension LocalCloud {
         let limits = MachineLimits(type, host: host)
         try processes.cgroups.make(processes.cgroup)
         try processes.cgroups.limit(processes.cgroup, to: limits)
-        // The machine's pods, of whatever user, come into the cluster's own folder, and the host's users into none.
+        // Pods of any user can access the cluster's volume folder, while the host's users can access none of them.
         try disk.createPrivateFolder(records.allVolumes)
         try disk.createFolder(records.volumes(cluster.uid), mode: 0o755)
         let launch = MachineLaunch(
@@ -206,7 +207,7 @@ extension LocalCloud {
             try await launch.start(in: processes.cgroups, cgroup: processes.cgroup)
             try await waitForInit(processes)
         } catch let error as CancellationError {
-            // It boots on, and the next start finds it.
+            // The machine keeps booting, and the next start finds it.
             throw error
         } catch {
             try? await processes.kill()
@@ -216,14 +217,14 @@ extension LocalCloud {
         }
     }
 
-    /// The image that the machine was made from; made again when it is missing and its recipe is still this one.
+    /// Returns the machine's image, rebuilding it if it is missing and its recipe is still the current one.
     private func image(of machine: MachineFile) async throws -> LocalImage? {
         if let image = LocalImage.find(machine.image, in: cacheRoot) { return image }
         guard machine.image == LocalImage.recipeDigest else { return nil }
         return try await LocalImage.ensure(cacheRoot: cacheRoot, progress: progress)
     }
 
-    /// Waits until the machine's process 1 is its own systemd.
+    /// Waits until the machine's PID 1 is its own systemd.
     private func waitForInit(_ processes: MachineProcesses) async throws {
         let clock = ContinuousClock()
         let deadline = clock.now + .seconds(60)

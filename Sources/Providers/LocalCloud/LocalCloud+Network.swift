@@ -97,7 +97,7 @@ extension LocalCloud {
 
     // MARK: Parts
 
-    /// Opens or closes the egress, as the network's record has it.
+    /// Starts or stops the uplink to match the network's record.
     private func bringOut(_ network: NetworkFile, names: LocalNames) async throws {
         let uplink = Uplink(names: names, outside: outside)
         guard try await NetworkWorks.link(Uplink.link, in: names.namespace) == nil || network.egress != true else { return }
@@ -105,7 +105,7 @@ extension LocalCloud {
         if network.egress == true { try await uplink.start(log: "\(records.cluster(network.identity.uid))/uplink.log") }
     }
 
-    /// The network as it was recorded, with the request's tags; a new one with a range that is free. Under the host's lock.
+    /// Returns the recorded network with the request's tags, or records a new one with a free range. The caller must hold the host's lock.
     private func recordedNetwork(_ request: NetworkRequest, names: LocalNames) async throws -> NetworkFile {
         if var network = try records.network(request.cluster.uid) {
             guard request.cidr == nil || request.cidr == network.cidr else {
@@ -119,7 +119,7 @@ extension LocalCloud {
                 network.tags = tags
                 try records.write(network)
             }
-            // While it was down, as after a reboot, something else may have taken the range.
+            // Something else may have taken the range while the network was down, for example after a reboot.
             try RangeChoice.check(network.cidr, used: try await rangesOfHost(besides: names.hostLink), isGiven: true)
             return network
         }
@@ -138,16 +138,16 @@ extension LocalCloud {
         return network
     }
 
-    /// Before anything is stored: the range that a new cluster asks for is free. Throws `.refused`.
+    /// Checks that a new cluster's requested range is free, before anything is stored. Throws `.refused`.
     func checkRange(_ cidr: IPv4CIDR, of cluster: Cluster) async throws {
-        // It may be the cluster's own, made by an earlier run; whose it is shows when the network is made.
+        // An earlier run may have taken the range for this cluster. Ownership is checked when the network is created.
         guard try !records.networks().contains(where: { $0.identity.name == cluster.name && $0.cidr == cidr }) else { return }
         let network = cluster.spec.network
         try RangeChoice.check(
             cidr, used: try await usedRanges(podCIDR: network.podCIDR, serviceCIDR: network.serviceCIDR, hostLink: nil))
     }
 
-    /// What a new network must not touch.
+    /// Returns the ranges that a new network must not overlap.
     private func usedRanges(podCIDR: IPv4CIDR, serviceCIDR: IPv4CIDR, hostLink: String?) async throws -> [UsedRange] {
         let own = [UsedRange(cidr: podCIDR, by: "the cluster's own pods"), UsedRange(cidr: serviceCIDR, by: "its own services")]
         let others = try records.networks().map { UsedRange(cidr: $0.cidr, by: "cluster \($0.identity.name) (\($0.identity.uid))") }
@@ -161,7 +161,7 @@ extension LocalCloud {
             ignoring: hostLink)
     }
 
-    /// Connects the machines that run and sets the recorded routes. Under the cluster's lock.
+    /// Connects the running machines and sets the recorded routes. The caller must hold the cluster's lock.
     private func reconnect(_ network: NetworkFile) async throws {
         let works = try NetworkWorks(network)
         let cgroups = try Cgroups.current()
@@ -176,7 +176,7 @@ extension LocalCloud {
         }
     }
 
-    /// Removes what a killed create or delete of a machine has left in folders. Under the cluster's lock.
+    /// Removes folders left by a killed machine create or delete. The caller must hold the cluster's lock.
     func sweep(_ cluster: ClusterIdentity) async throws {
         let machines = records.machines(cluster.uid)
         for name in try disk.list(machines) where name.hasPrefix(".") {
@@ -184,8 +184,7 @@ extension LocalCloud {
         }
     }
 
-    /// Removes what the cluster has on the host by name alone; with it machines that no record tells of, as someone
-    /// removed the records by hand.
+    /// Removes the cluster's resources from the host by name alone, including machines whose records were deleted by hand.
     private func removeWorks(_ names: LocalNames) async throws {
         let cgroups = try Cgroups.current()
         try await Uplink(names: names).stop()
@@ -198,7 +197,7 @@ extension LocalCloud {
         try await NetworkWorks.takeDown(names)
     }
 
-    /// Removes the folder of all clusters when there is none any more.
+    /// Removes the root folder once no clusters are left.
     private func removeEmptyRoot() {
         guard rmdir(records.root) == 0, records.root == Self.defaultRoot else { return }
         rmdir(FilePath(records.root).removingLastComponent().string)
@@ -206,7 +205,7 @@ extension LocalCloud {
 
     // MARK: The folder of named namespaces
 
-    /// Tells that this cloud was the first on the host to name a namespace, and thus made their folder.
+    /// A marker file showing that this provider created the host's first named namespace, and therefore their folder.
     private static let namespaceFolderNote = "/run/slipway-made-netns"
 
     private func noteNamespaceFolder() throws {
@@ -215,7 +214,7 @@ extension LocalCloud {
         }
     }
 
-    /// Removes the folder when this cloud made it and no one uses it.
+    /// Removes the folder if this provider created it and it is empty.
     private func removeNamespaceFolder() {
         guard disk.exists(Self.namespaceFolderNote), let names = try? disk.list(NetworkWorks.namespaces), names.isEmpty else { return }
         umount2(NetworkWorks.namespaces, 0)

@@ -2,7 +2,7 @@ public import ClusterModel
 
 extension LocalCloud {
     public func observe(_ cluster: ClusterIdentity) async throws -> CloudObservation {
-        try await at(Address(.cluster, cluster.name), doing: "looking for what the cluster has on this host") {
+        try await at(Address(.cluster, cluster.name), doing: "observing the cluster on this host") {
             let names = try LocalNames(uid: cluster.uid)
             guard let network = try records.network(cluster.uid) else { return CloudObservation() }
             let cgroups = try Cgroups.current()
@@ -39,7 +39,7 @@ extension LocalCloud {
         }
     }
 
-    /// What the router really does. A route to an address that no machine has is not one of the cluster's.
+    /// Returns the router's actual routes. A route to an address that no machine has doesn't belong to the cluster.
     private func currentRoutes(_ works: NetworkWorks, _ machines: [MachineRecord]) async throws -> [String: String] {
         try await works.routes().reduce(into: [:]) { routes, route in
             if let machine = machines.first(where: { $0.address == route.value }) { routes[route.key.description] = machine.name }

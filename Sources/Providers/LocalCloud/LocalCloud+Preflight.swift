@@ -4,7 +4,7 @@ import HostFiles
 import SystemPackage
 
 extension LocalCloud {
-    /// Programs of the host and the Debian packages that bring them.
+    /// Required host programs and their Debian packages.
     private static let programs = [
         ("systemd-nspawn", "systemd-container"), ("ip", "iproute2"), ("mmdebstrap", "mmdebstrap"), ("unshare", "util-linux"),
         ("setsid", "util-linux"), ("mount", "mount"), ("apt-config", "apt"), ("sh", "dash"), ("rm", "coreutils"), ("awk", "mawk"),
@@ -15,7 +15,7 @@ extension LocalCloud {
         var missing: [String] = []
         var hints: [String] = []
         if geteuid() != 0 {
-            missing.append("root's rights (this is user \(geteuid()))")
+            missing.append("root privileges (this is user \(geteuid()))")
             hints.append("run it with sudo")
         }
         let programs = Self.programs + (spec.spec.network.egress == true ? Uplink.programs : [])
@@ -24,24 +24,24 @@ extension LocalCloud {
             missing += absent.map { "\($0.0) (package \($0.1))" }
             hints.append("apt-get install " + Set(absent.map(\.1)).sorted().joined(separator: " "))
         }
-        // Debian has it, its derivatives need not.
+        // Debian has this keyring, but its derivatives may not.
         if LocalImage.find(in: cacheRoot) == nil, !disk.exists("/usr/share/keyrings/debian-archive-keyring.gpg") {
             missing.append("the keys of Debian's archive (package debian-archive-keyring)")
             hints.append("apt-get install debian-archive-keyring")
         }
-        // Without it a pod that reaches a pod of its own node through a Service hangs. A machine cannot load it, and Slipway changes
-        // nothing of the host's kernel.
+        // Without this module, a pod hangs when it reaches a pod on the same node through a Service. Machines can't load it, and Slipway
+        // never modifies the host's kernel.
         if !filtersBridges() {
             missing.append("the kernel module br_netfilter")
             hints.append("modprobe br_netfilter; to keep it over reboots: echo br_netfilter >/etc/modules-load.d/br_netfilter.conf")
         }
         let isNew = (try? records.networks())?.contains { $0.identity.name == spec.name } != true
-        // A cluster that has its network goes on without names; a new one would never get its images.
+        // An existing cluster keeps working without DNS, but a new one could never pull its images.
         if isNew, spec.spec.network.egress == true, let obstacle = Uplink.obstacleToNames(resolvConf: resolvConf()) {
             missing.append("a resolver for the cluster: \(obstacle.cause)")
             hints.append("\(obstacle.hint), or set network.egress to false")
         }
-        // Policies that nobody enforces look like ones that hold.
+        // Unenforced network policies would appear to be in effect.
         if isNew, let obstacle = await obstacleToPolicies(of: spec) {
             missing.append("the kernel module nft_queue: \(obstacle)")
             hints.append("take \(AddonSpec.networkPolicies) out of addons, or use a host that has the module")
@@ -55,7 +55,7 @@ extension LocalCloud {
                 try await checkRange(cidr, of: spec)
             }
             _ = try await LocalImage.ensure(cacheRoot: cacheRoot, progress: progress)
-            // Of machines that an earlier Slipway started.
+            // Restrict the volumes of machines that an older release started.
             if disk.exists(records.allVolumes) { try disk.createPrivateFolder(records.allVolumes) }
             return
         }
@@ -67,22 +67,22 @@ extension LocalCloud {
     public func obstacleToEgress() async -> String? {
         if getenv("SLIPWAY_LOCAL_EGRESS").map({ String(cString: $0) }) == "false" { return "SLIPWAY_LOCAL_EGRESS says so" }
         let absent = Uplink.programs.filter { Tool.locate($0.0) == nil }.map(\.1)
-        if !absent.isEmpty { return "this host lacks what it takes: apt-get install \(absent.joined(separator: " "))" }
+        if !absent.isEmpty { return "this host lacks the required programs: apt-get install \(absent.joined(separator: " "))" }
         return Uplink.obstacleToNames(resolvConf: resolvConf()).map { "\($0.cause); \($0.hint)" }
     }
 
     public func obstacle(to addon: String) async -> String? {
         guard addon == AddonSpec.networkPolicies, await !queuesPackets() else { return nil }
-        return "this host's kernel has no nft_queue, and without it network policies do not hold"
+        return "this host's kernel has no nft_queue, and without it network policies are not enforced"
     }
 
-    /// Where the spec wants them enforced.
+    /// Returns the reason that network policies can't be enforced, if the spec enables them.
     func obstacleToPolicies(of spec: Cluster) async -> String? {
         guard spec.spec.addons?.contains(where: { $0.name == AddonSpec.networkPolicies }) == true else { return nil }
         return await obstacle(to: AddonSpec.networkPolicies)
     }
 
-    /// Where it is not built in, the kernel loads it for the first rule that needs it, whichever machine makes it.
+    /// Returns true if nft_queue is built in, loaded or loadable. The kernel loads it when any machine adds a rule that needs it.
     static func kernelHasQueues() async -> Bool {
         let isThere = try? await Tool.attempt("grep", ["--quiet", "nft_queue_eval", "/proc/kallsyms"]).succeeded
         if isThere == true { return true }
@@ -99,7 +99,7 @@ extension LocalCloud {
         if hierarchies.isEmpty {
             missing.append("cgroups mounted at /sys/fs/cgroup")
         } else {
-            // Without them an instance type would be a name.
+            // Without these controllers, instance types couldn't be enforced.
             for controller in ["cpu", "memory"] where !hierarchies.contains(where: { $0.controllers.contains(controller) }) {
                 missing.append("the \(controller) controller of cgroups")
             }
@@ -128,7 +128,7 @@ extension LocalCloud {
         return missing
     }
 
-    /// These paths are options of mounts, where commas and colons separate.
+    /// Returns true if the path is safe to use in mount options, where commas and colons are separators.
     private static func isPlain(_ path: String) -> Bool {
         path.hasPrefix("/")
             && path.utf8.allSatisfy { byte in
@@ -137,7 +137,7 @@ extension LocalCloud {
             }
     }
 
-    /// The path, or the nearest folder above it that exists.
+    /// Returns the path, or its nearest ancestor that exists.
     private static func existing(_ path: String) -> String {
         var path = FilePath(path)
         while !disk.exists(path.string), !path.components.isEmpty { path.removeLastComponent() }

@@ -2,8 +2,8 @@ public import ClusterModel
 import Glibc
 import HostFiles
 
-/// Volumes of a cluster's claims: folders of one folder of this host that all of its machines have. They stay when machines go, and when
-/// the cluster does.
+/// Volumes of PersistentVolumeClaims, stored as subfolders of a host folder that all the cluster's machines mount. They outlive both the
+/// machines and the cluster.
 extension LocalCloud {
     public func volumes(_ cluster: ClusterIdentity) async throws -> [VolumeRecord] {
         let folder = records.volumes(cluster.uid)
@@ -11,7 +11,7 @@ extension LocalCloud {
         for name in try disk.list(folder) where !name.hasPrefix(".") {
             let used = try await Tool.output("du", ["-sk", "\(folder)/\(name)"], doing: "measuring the volume \(name)")
             let kibibytes = Int(used.prefix { $0.isNumber }) ?? 0
-            // As the provisioner names them: VOLUME_NAMESPACE_CLAIM.
+            // The provisioner names folders VOLUME_NAMESPACE_CLAIM.
             let claim = name.split(separator: "_", maxSplits: 2).dropFirst()
             volumes.append(
                 VolumeRecord(
@@ -24,14 +24,14 @@ extension LocalCloud {
     public func deleteVolume(_ cluster: ClusterIdentity, id: String) async throws {
         try await at(Address(.volume, id), doing: "deleting the volume") {
             let folder = records.volumes(cluster.uid)
-            // It must be one of them, whatever it is called.
+            // Accept only an actual entry of the folder, whatever the ID contains.
             guard try disk.list(folder).contains(id) else { return }
             try await Tool.remove("\(folder)/\(id)")
             removeEmptyVolumes(cluster)
         }
     }
 
-    /// The cluster's folder of volumes when none is in it, and that of all clusters.
+    /// Removes the cluster's volume folder and then its parent, if they are empty.
     func removeEmptyVolumes(_ cluster: ClusterIdentity) {
         if rmdir(records.volumes(cluster.uid)) == 0 { rmdir(records.allVolumes) }
     }

@@ -2,11 +2,11 @@ public import ClusterModel
 import Glibc
 import HostFiles
 
-/// Machines on this host: each a Debian of its own, booted by systemd-nspawn over a cached image, with its own network
-/// namespace, SSH host key and address. It needs root and offers nothing that a remote cloud would not.
+/// The provider for machines on this host. Each is a Debian system that systemd-nspawn boots from a cached image, with its own network
+/// namespace, SSH host key and address. It needs root, and offers nothing that a remote cloud wouldn't.
 ///
-/// What it knows is in folders under `root`, for whose changes it holds kernel locks; whether a machine runs it asks the
-/// kernel. It keeps no state in memory: values of it, also in several processes, can be used side by side.
+/// Records are kept in folders under `root` and protected by kernel locks, and machine status comes from the kernel. There is no in-memory
+/// state, so instances can be used concurrently, even from several processes.
 public struct LocalCloud: CloudWithDefaults, VolumeService {
     public static let defaultRoot = "/var/lib/slipway/local"
     public static let defaultCacheRoot = "/var/cache/slipway"
@@ -19,29 +19,29 @@ public struct LocalCloud: CloudWithDefaults, VolumeService {
     let records: Records
     let cacheRoot: String
     let progress: @Sendable (String) -> Void
-    /// How long a machine may take to stop by itself before it is killed.
+    /// How long a machine may take to shut down before it is killed.
     var stopPatience: Duration = .seconds(30)
-    /// What there is to share. Another host's in tests.
+    /// Returns the host's capacity. Overridden in tests.
     var host: @Sendable () throws -> HostCapacity = { try .current() }
-    /// As `Uplink.outside`.
+    /// See `Uplink.outside`.
     var outside: String?
-    /// Which resolvers this host asks, see `Uplink.obstacleToNames`. Another host's in tests.
+    /// Returns this host's resolver configuration; see `Uplink.obstacleToNames`. Overridden in tests.
     var resolvConf: @Sendable () -> String = { ((try? disk.text("/etc/resolv.conf")) ?? nil) ?? "" }
-    /// Whether bridges pass packets to the firewall, by the module br_netfilter. Another host's in tests.
+    /// Returns true if br_netfilter passes bridged packets to the firewall. Overridden in tests.
     var filtersBridges: @Sendable () -> Bool = { disk.exists("/proc/sys/net/bridge") }
-    /// Whether the kernel can have a program judge packets, by its module nft_queue. Another host's in tests.
+    /// Returns true if the kernel can pass packets to a program for a verdict (nft_queue). Overridden in tests.
     var queuesPackets: @Sendable () async -> Bool = { await LocalCloud.kernelHasQueues() }
-    /// What `withHostLock` locks. Nobody else may open it: who can, can keep the lock.
+    /// The path that `withHostLock` locks. Other users must not be able to open it, or they could hold the lock forever.
     var hostLock = "/run/slipway.lock"
-    /// The most inotify instances that the kernel gives, see `InotifyInstances`. Another host's in tests.
+    /// Returns the kernel's limit on inotify instances; see `InotifyInstances`. Overridden in tests.
     var inotifyInstances: @Sendable () -> Int? = { InotifyInstances.limit() }
-    /// Whether memory is counted by cgroups of version 2. Another host's in tests.
+    /// Returns true if cgroup v2 accounts for memory. Overridden in tests.
     var hasUnifiedCgroups: @Sendable () -> Bool = {
         (try? Cgroups.current())?.hierarchies.contains { $0.isUnified && $0.controllers.contains("memory") } == true
     }
 
-    /// `root` holds records and disks of the machines, `cacheRoot` their image. Nil: `$SLIPWAY_LOCAL_ROOT` and
-    /// `$SLIPWAY_CACHE`, or the defaults. `progress` is told, in a line, what takes long.
+    /// Creates the provider. `root` holds the machines' records and disks, and `cacheRoot` their image. If nil, they fall back to
+    /// `$SLIPWAY_LOCAL_ROOT` and `$SLIPWAY_CACHE`, then to the defaults. `progress` receives one-line reports on slow operations.
     public init(root: String? = nil, cacheRoot: String? = nil, progress: @escaping @Sendable (String) -> Void = { _ in }) {
         records = Records(root: root ?? Self.environment("SLIPWAY_LOCAL_ROOT") ?? Self.defaultRoot)
         self.cacheRoot = cacheRoot ?? Self.environment("SLIPWAY_CACHE") ?? Self.defaultCacheRoot
@@ -55,7 +55,7 @@ public struct LocalCloud: CloudWithDefaults, VolumeService {
 
     // MARK: Locks
 
-    /// One at a time over all clusters of the host, whatever their root.
+    /// Runs `body` under a lock shared by all clusters on the host, regardless of their root folder.
     func withHostLock<Result: Sendable>(_ body: () async throws -> Result) async throws -> Result {
         try await FolderLock.with(hostLock, make: true) {
             defer { rmdir(hostLock) }
@@ -63,7 +63,7 @@ public struct LocalCloud: CloudWithDefaults, VolumeService {
         }
     }
 
-    /// One at a time for what concerns the cluster's network and which machines there are. Taken after a machine's lock.
+    /// Runs `body` under the lock for the cluster's network and its set of machines. Take a machine's lock before this one.
     func withClusterLock<Result: Sendable>(
         _ cluster: ClusterIdentity, make: Bool = false, _ body: () async throws -> Result
     ) async throws -> Result {
@@ -76,7 +76,7 @@ public struct LocalCloud: CloudWithDefaults, VolumeService {
         try await FolderLock.with(records.machine(cluster.uid, name), body)
     }
 
-    // MARK: Records that must be there
+    // MARK: Required records
 
     func existingNetwork(_ cluster: ClusterIdentity, doing: String) throws -> NetworkFile {
         guard let network = try records.network(cluster.uid) else {
@@ -97,7 +97,7 @@ public struct LocalCloud: CloudWithDefaults, VolumeService {
     }
 }
 
-/// Runs a body and gives the errors that leave it the address they happened on.
+/// Runs `body` and adds `address` to the errors that it throws.
 func at<Result: Sendable>(_ address: Address, doing: String, _ body: () async throws -> Result) async throws -> Result {
     do {
         return try await body()

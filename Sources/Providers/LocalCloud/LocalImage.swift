@@ -6,10 +6,10 @@ import Subprocess
 import SystemPackage
 import Templates
 
-/// The root filesystem that every local machine's disk is laid over: Debian 12 with what a Kubernetes node needs. It is
-/// made once, from the archive that this host's apt is set up for, and kept in the cache.
+/// The base root filesystem of every local machine: Debian 12 with the packages that a Kubernetes node needs. It is built once, from the
+/// archive that this host's apt uses, and cached.
 public struct LocalImage: Sendable, Equatable {
-    /// First digits of the SHA-256 of the recipe: another recipe makes another image.
+    /// A prefix of the recipe's SHA-256 digest, so that a changed recipe produces a new image.
     public let digest: String
     /// Folder of the root filesystem.
     public let root: String
@@ -21,7 +21,7 @@ public struct LocalImage: Sendable, Equatable {
         "containernetworking-plugins", "etcd-server", "etcd-client", "ca-certificates", "procps", "psmisc", "kmod", "util-linux",
         "mount", "less",
     ]
-    /// Laid over what the packages bring, by path in the image.
+    /// Files added on top of the packages, by path in the image.
     static var files: [(path: String, content: String)] {
         [
             ("/etc/ssh/sshd_config.d/slipway.conf", LocalTemplates.sshdConfiguration),
@@ -38,23 +38,23 @@ public struct LocalImage: Sendable, Equatable {
         return String(digest.hexadecimal.prefix(16))
     }
 
-    /// The image of this recipe in the cache, nil when it was not made yet.
+    /// Returns the cached image for the current recipe, or nil if it hasn't been built.
     static func find(in cacheRoot: String) -> LocalImage? {
         find(recipeDigest, in: cacheRoot)
     }
 
     static func find(_ digest: String, in cacheRoot: String) -> LocalImage? {
-        // It gets this name when it is complete.
+        // The image is renamed to this path only once it is complete.
         let root = "\(cacheRoot)/images/\(digest)/root"
         return disk.exists(root) ? LocalImage(digest: digest, root: root) : nil
     }
 
-    /// Finds the image, or makes it (needs root, mmdebstrap and a way to the archive; about two minutes). Of several
-    /// processes one makes it and the others wait. Throws `.failed` with the last lines of the build's log.
+    /// Returns the cached image, or builds it, which needs root, mmdebstrap, access to the archive and about two minutes. One process
+    /// builds while the others wait. Throws `.failed` with the last lines of the build log.
     public static func ensure(cacheRoot: String, progress: @escaping @Sendable (String) -> Void) async throws -> LocalImage {
         let images = "\(cacheRoot)/images"
         try disk.createFolder(cacheRoot, mode: 0o755)
-        // In an image are programs that run as root, whoever starts them, and nothing updates them: none of the host's users may reach them.
+        // Images contain setuid root programs that are never updated, so the host's users must not be able to reach them.
         try disk.createPrivateFolder(images)
         if let image = find(in: cacheRoot) { return image }
         return try await FolderLock.with(images, waiting: { progress("waiting for another run that is building the machine image") }) {
@@ -89,10 +89,10 @@ public struct LocalImage: Sendable, Equatable {
         return LocalImage(digest: digest, root: "\(images)/\(digest)/root")
     }
 
-    /// Lays out the folder that the recipe works in.
+    /// Prepares the recipe's working folder.
     static func prepare(_ work: String) throws {
         try disk.createFolder(work, mode: 0o755)
-        // The recipe writes into them how this host reaches its archives, which may take a password.
+        // Create these as private files: the recipe fills them with this host's apt settings, which may include passwords.
         for name in ["apt.conf", "sources.list", "host.sources"] { try disk.create("\(work)/\(name)", []) }
         for file in files {
             let path = FilePath("\(work)/files\(file.path)")
@@ -101,7 +101,7 @@ public struct LocalImage: Sendable, Equatable {
         }
     }
 
-    /// `enter WORK PLACE RECIPE ARGUMENT...`: runs the recipe where the folder is seen at another place.
+    /// `enter WORK PLACE RECIPE ARGUMENT...` bind-mounts WORK at PLACE and runs the recipe there.
     private static let enter = """
         set -eu
         work=$1 place=$2 recipe=$3
@@ -110,8 +110,8 @@ public struct LocalImage: Sendable, Equatable {
         exec sh -c "$recipe" local-image "$place" "$@"
         """
 
-    /// Apt downloads as a user of its own, who cannot come into the folder of images. So for the recipe alone the new image lies in that
-    /// folder's place, which others can enter there.
+    /// Runs the recipe. apt downloads as its own user, which can't enter the private images folder, so the recipe runs in a mount namespace
+    /// where the world-readable working folder is mounted in its place.
     private static func runRecipe(in work: String, seenAt images: String, progress: @escaping @Sendable (String) -> Void) async throws {
         let doing = "building the machine image"
         let recipe = [LocalTemplates.imageScript, release, packages.joined(separator: ",")]
@@ -139,7 +139,7 @@ public struct LocalImage: Sendable, Equatable {
 }
 
 extension String {
-    /// Without the characters at both ends for which `unwanted` holds.
+    /// Removes leading and trailing characters that satisfy `unwanted`.
     func trimming(while unwanted: (Character) -> Bool) -> String {
         let start = drop(while: unwanted)
         guard let end = start.lastIndex(where: { !unwanted($0) }) else { return "" }

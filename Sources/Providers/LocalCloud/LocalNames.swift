@@ -1,17 +1,17 @@
 import ClusterModel
 
-/// Names of what a cluster has on its host, all derived from its uid: namespaces, links and cgroups are global there.
+/// Names of a cluster's namespaces, links and cgroups. They are global on the host, so all are derived from the cluster's uid.
 struct LocalNames: Sendable, Equatable {
-    /// What every such name begins with.
+    /// The prefix of every name.
     static let prefix = "slw"
 
     let uid: String
 
-    /// Throws `.refused` when the uid could not be part of a link's name (15 characters at most).
+    /// Throws `.refused` if the uid can't be part of a link name, which is limited to 15 characters.
     init(uid: String) throws {
         guard (1...12).contains(uid.utf8.count), uid.utf8.allSatisfy(Self.isLowerAlphanumeric) else {
             throw SlipwayError(
-                .refused, doing: "naming what the cluster has on this host",
+                .refused, doing: "naming the cluster's resources on this host",
                 cause: "the uid '\(uid)' is not 1 to 12 lower-case letters and digits")
         }
         self.uid = uid
@@ -19,28 +19,27 @@ struct LocalNames: Sendable, Equatable {
 
     /// The network namespace that holds the cluster's bridge and router.
     var namespace: String { "\(Self.prefix)-\(uid)" }
-    /// The one link of the cluster on the host.
+    /// The cluster's only link on the host.
     var hostLink: String { "\(Self.prefix)\(uid)" }
-    /// Whether a link of the host is that of a cluster, this one or another.
+    /// Returns true if a link on the host belongs to any cluster.
     static func isHostLink(_ name: String) -> Bool { name.hasPrefix(prefix) }
     /// The bridge, inside the namespace.
     var bridge: String { "br0" }
     /// The bridge's port to the host, inside the namespace.
     var uplink: String { "up0" }
-    /// The cgroup of the program that is the cluster's egress.
+    /// The cgroup of the program that provides the cluster's egress.
     var uplinkCgroup: String { "\(Self.prefix)-\(uid).uplink" }
     /// A machine's link, inside the machine's namespace.
     static let machineLink = "host0"
 
-    /// A machine's network namespace, and its cgroup in every hierarchy.
+    /// Returns the name of a machine's network namespace and of its cgroup in every hierarchy.
     func machine(_ name: String) -> String { "\(machinePrefix)\(name)" }
     var machinePrefix: String { "\(Self.prefix)-\(uid)-" }
 
-    /// The bridge's port to the machine with this address, inside the cluster's namespace.
+    /// Returns the name of the bridge port for the machine with this address, inside the cluster's namespace.
     func port(of address: IPv4Address, in cidr: IPv4CIDR) -> String { "m\(address.rawValue - cidr.base.rawValue)" }
 
-    /// Always the same hardware address for an address, so that nobody's neighbour table goes stale when it is given to
-    /// another machine. Locally administered.
+    /// Derives a locally administered MAC address from an IP address, so that neighbor tables stay valid when another machine reuses it.
     static func hardwareAddress(_ address: IPv4Address) -> String {
         let octets = [0x02, 0x53] + stride(from: 24, through: 0, by: -8).map { address.rawValue >> UInt32($0) & 255 }
         return octets.map { octet in

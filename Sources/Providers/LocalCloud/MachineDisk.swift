@@ -3,23 +3,23 @@ import Crypto
 import Glibc
 import HostFiles
 
-/// A machine's folder: what its disk holds beyond the image.
+/// A machine's folder, which holds everything on its disk that isn't in the image.
 ///
 ///     root/upper, root/work        the overlay of the image
-///     wanted                       files that it has from the start, a layer of that overlay (`WantedFiles`)
-///     containerd, etcd, kubelet    bound over the machine's folder of that name under /var/lib: an overlay cannot lie on one
-///     netns                        where the machine's launch mounts its network namespace for itself
+///     wanted                       preinstalled files, a layer of that overlay (`WantedFiles`)
+///     containerd, etcd, kubelet    bind-mounted under the machine's /var/lib, because overlays can't be nested
+///     netns                        the launch script's own mount point for the machine's network namespace
 ///     console.log, machine.json
 enum MachineDisk {
     static let bound = ["containerd", "etcd", "kubelet"]
 
-    /// Lays out the folder's content, whole.
+    /// Writes the folder's complete contents.
     static func lay(
         _ machine: MachineFile, for request: MachineRequest, image: LocalImage, wanted: WantedFiles, addresses: AddressPlan,
         at folder: String
     ) async throws {
         try disk.createFolder(folder)
-        // The mode of the machine's own root folder.
+        // This becomes the mode of the machine's root folder.
         try disk.createFolder("\(folder)/root/upper")
         try disk.setMode("\(folder)/root/upper", 0o755)
         try disk.createFolder("\(folder)/root/work")
@@ -53,7 +53,7 @@ enum MachineDisk {
         try disk.syncFolder(folder)
     }
 
-    /// 32 hexadecimal digits, of this machine alone.
+    /// Returns 32 hexadecimal digits that are unique to this machine.
     private static func machineID(_ providerID: String, token: String) -> String {
         let digest = SHA256.hash(data: Array("\(providerID) \(token)".utf8))
         return digest.prefix(16).hexadecimal

@@ -5,7 +5,7 @@ import Subprocess
 import SystemPackage
 import Templates
 
-/// Everything that is said to the host to start a machine.
+/// The commands and arguments that start a machine on the host.
 struct MachineLaunch: Sendable {
     var name: String
     var folder: String
@@ -13,15 +13,15 @@ struct MachineLaunch: Sendable {
     var namespace: String
     /// The host's folder of the cluster's volumes.
     var volumes: String
-    /// The cgroup of the cluster's egress, which is there for longer than the machine.
+    /// The cgroup of the cluster's egress, which outlives the machine.
     var uplink: String
-    /// Files under /dev of the host that the machine sees, too.
+    /// The host's device files that the machine can also access.
     var devices: [String]
     var limits: MachineLimits
-    /// What the machine's kubelet is to leave to the host (`HostCapacity.beyond`).
+    /// The resources that the machine's kubelet must reserve for the host (`HostCapacity.beyond`).
     var systemReserved: String
 
-    /// Arguments of systemd-nspawn. Paths are those that the launch script makes in the machine's mount namespace.
+    /// Arguments for systemd-nspawn. The launch script creates these paths in the machine's mount namespace.
     var arguments: [String] {
         [
             "--directory=/run/slipway/root", "--machine=\(name)", "--boot", "--keep-unit", "--register=no", "--link-journal=no",
@@ -33,14 +33,14 @@ struct MachineLaunch: Sendable {
             + ["--setenv=SYSTEMD_COLORS=0", "--setenv=SYSTEM_RESERVED=\(systemReserved)"]
     }
 
-    /// All of the machine's environment on the host: nothing of Slipway's own, which may hold passwords.
+    /// The machine's entire environment on the host. Slipway's own isn't inherited, because it may contain passwords.
     static let environment: [Environment.Key: String] = [
         "PATH": Tool.folders.joined(separator: ":"), "LC_ALL": "C", "SYSTEMD_NSPAWN_API_VFS_WRITABLE": "network",
     ]
 
     var console: String { "\(folder)/console.log" }
 
-    /// Starts the machine in the cgroup and returns when its first process is on its way.
+    /// Starts the machine in the cgroup and returns once its first process is starting.
     func start(in cgroups: Cgroups, cgroup: String) async throws {
         let machine = [folder, imageRoot, "\(NetworkWorks.namespaces)/\(namespace)", volumes] + arguments
         let outcome: Tool.Outcome
@@ -58,17 +58,17 @@ struct MachineLaunch: Sendable {
 
     static var hostRunsSystemd: Bool { disk.exists("/run/systemd/system") }
 
-    /// A transient unit for hosts where systemd owns the cgroups, which must hold the machine in one of its own. The launch script is its
-    /// main process: systemd tells that one alone to end, and it ends the machine in order. Arguments of the script follow.
+    /// Returns the systemd-run arguments for a transient unit, which is required on hosts where systemd owns the cgroups. The launch script
+    /// is the main process: systemd signals only it, and it shuts the machine down cleanly. The caller appends the script's arguments.
     func unitArguments(_ unit: String) -> [String] {
         let properties =
             [
                 "Type=exec", "KillMode=mixed", "Delegate=yes", "StandardOutput=append:\(console)",
-                // As in systemd's own unit for such machines: the default is a share of what the host may have, and few pods fit.
+                // Same as systemd's own unit for containers. The default is a fraction of the host's limit, which fits few pods.
                 "TasksMax=16384",
-                // A machine's services have 15 seconds each, and few wait for each other.
+                // A machine's services get 15 seconds each to stop, and few depend on each other.
                 "TimeoutStopSec=90s",
-                // When the host shuts down these end after the machine.
+                // On host shutdown, these are stopped after the machine.
                 "After=network.target \(uplink).service", "RequiresMountsFor=\(folder)",
             ] + limits.unitProperties
         return ["--unit=\(unit)", "--description=Slipway machine \(name)", "--collect", "--quiet"]

@@ -1,10 +1,10 @@
 import ClusterModel
 
-/// What a machine, its system and its pods together, may use of its host, as the machine's cgroup is told.
+/// The cgroup limits on a machine's total use of its host, covering both its system and its pods.
 struct MachineLimits: Sendable, Equatable {
-    /// In bytes.
+    /// The memory limit in bytes.
     var memory: Int
-    /// Processors' worth of time; nil when the host has no more than that.
+    /// The CPU limit, or nil if the host has no more CPUs than that.
     var cpus: Int?
 
     init(_ type: InstanceType, host: HostCapacity) {
@@ -13,16 +13,16 @@ struct MachineLimits: Sendable, Equatable {
     }
 
     struct Setting: Sendable, Equatable {
-        /// Path below the hierarchy's.
+        /// The path relative to the hierarchy's root.
         var file: String
         var value: String
-        /// Left out where the kernel has no such file.
+        /// If true, the setting is skipped when the kernel has no such file.
         var isOptional = false
     }
 
     private static let period = 100_000
 
-    /// What is written for a cgroup at the top of a hierarchy, in this order.
+    /// Returns the settings for a top-level cgroup, in the order in which to write them.
     func settings(of hierarchy: Cgroups.Hierarchy, cgroup: String) -> [Setting] {
         var settings: [Setting] = []
         if hierarchy.isUnified {
@@ -40,10 +40,10 @@ struct MachineLimits: Sendable, Equatable {
         }
         if hierarchy.controllers.contains("memory") {
             settings += [
-                // Before Linux 5.11 a cgroup did not count those below it by itself.
+                // Before Linux 5.11, a cgroup didn't account for its descendants by default.
                 Setting(file: "\(cgroup)/memory.use_hierarchy", value: "1", isOptional: true),
                 Setting(file: "\(cgroup)/memory.limit_in_bytes", value: "\(memory)"),
-                // Swap counts as memory, where it is counted.
+                // Count swap as memory, if swap accounting is enabled.
                 Setting(file: "\(cgroup)/memory.memsw.limit_in_bytes", value: "\(memory)", isOptional: true),
             ]
         }
@@ -56,6 +56,6 @@ struct MachineLimits: Sendable, Equatable {
         return settings
     }
 
-    /// The same in systemd's words, for a host where it owns the cgroups.
+    /// The limits as unit properties, for hosts where systemd owns the cgroups.
     var unitProperties: [String] { ["MemoryMax=\(memory)", "MemorySwapMax=0"] + (cpus.map { ["CPUQuota=\($0 * 100)%"] } ?? []) }
 }

@@ -6,14 +6,14 @@ struct MachineProcesses: Sendable {
     let cgroups: Cgroups
     let cgroup: String
 
-    /// What process 1 of a machine takes as "power off" (`SIGRTMIN+4`, systemd(1)).
+    /// The signal that tells a machine's PID 1 to power off (`SIGRTMIN+4`, systemd(1)).
     private static let powerOff: Int32 = 34 + 4
 
     var leader: ProcessFacts? {
         get throws { try cgroups.leader(cgroup) }
     }
 
-    /// Asks the machine to power off, waits, and kills it when `patience` is over.
+    /// Signals the machine to power off, and kills it if it is still running after `patience`.
     func stop(patience: Duration) async throws {
         let clock = ContinuousClock()
         let deadline = clock.now + patience
@@ -26,14 +26,14 @@ struct MachineProcesses: Sendable {
         try await kill()
     }
 
-    /// Kills the machine and removes its cgroups. Nothing to kill is not an error.
+    /// Kills the machine and removes its cgroups. Succeeds if nothing is running.
     func kill() async throws {
         let clock = ContinuousClock()
-        // Systemd takes the end of a unit that it was not told to stop for a failure.
+        // systemd treats a unit as failed if it exits without being asked to stop.
         if MachineLaunch.hostRunsSystemd, try !cgroups.members(cgroup).isEmpty {
             _ = try await Tool.attempt("systemctl", ["stop", "--no-block", "\(cgroup).service"])
         }
-        // The end of process 1 ends all others of the machine, and systemd-nspawn then ends by itself.
+        // Killing PID 1 kills the machine's other processes, and systemd-nspawn then exits by itself.
         if let leader = try leader { Glibc.kill(leader.pid, SIGKILL) }
         let gentle = clock.now + .seconds(2)
         let deadline = clock.now + .seconds(30)
@@ -41,13 +41,13 @@ struct MachineProcesses: Sendable {
             let members = try cgroups.members(cgroup)
             if clock.now >= gentle {
                 for pid in members { Glibc.kill(pid, SIGKILL) }
-                // Only after the signal: pods of a frozen machine may run elsewhere by now, and must not wake up here.
+                // Thaw only after the signal: a frozen machine's pods may be running elsewhere by now, and must not resume here.
                 try cgroups.thaw(cgroup)
             }
             guard clock.now < deadline else {
                 let left = members.sorted().compactMap { ProcessFacts.read("\($0)") }.map { "\($0.pid) (\($0.command))" }
                 throw SlipwayError(
-                    .failed, doing: "ending the machine's processes",
+                    .failed, doing: "stopping the machine's processes",
                     cause: left.isEmpty ? "its cgroups are still in use" : "still there: \(left.prefix(5).joined(separator: ", "))",
                     retry: .transient)
             }

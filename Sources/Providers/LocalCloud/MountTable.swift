@@ -1,11 +1,11 @@
 import HostFiles
 
-/// What is mounted where, as `/proc/self/mountinfo` tells it.
+/// The mounts listed in `/proc/self/mountinfo`.
 struct MountTable: Sendable, Equatable {
     struct Mount: Sendable, Equatable {
         var path: String
         var type: String
-        /// `device` as the kernel was given it, and the options of its filesystem.
+        /// The mount source, as passed to the kernel.
         var source: String
         var superOptions: [String]
     }
@@ -29,10 +29,10 @@ struct MountTable: Sendable, Equatable {
 
     func isMountPoint(_ path: String) -> Bool { mounts.contains { $0.path == path } }
 
-    /// The type of the filesystem that an absolute path lies on.
+    /// Returns the type of the filesystem that contains an absolute path.
     func filesystem(of path: String) -> String? {
         let covering = mounts.filter { $0.path == "/" || path == $0.path || path.hasPrefix($0.path + "/") }
-        // Of several at one place the last one is seen.
+        // Of several mounts at the same path, the last one is visible.
         return covering.enumerated().max { ($0.element.path.utf8.count, $0.offset) < ($1.element.path.utf8.count, $1.offset) }?.element.type
     }
 }

@@ -2,15 +2,14 @@ import ClusterModel
 import Glibc
 import HostFiles
 
-/// The cluster's part of the host's network: one namespace with a bridge that is also the router, one link to the host,
-/// and a namespace with one link into the bridge for each machine. Every function looks first and does what is missing.
-/// The caller holds the cluster's lock.
+/// Manages the cluster's network on the host: a namespace with a bridge that is also the router, one link to the host, and for each machine
+/// a namespace linked to the bridge. Every function is idempotent. The caller must hold the cluster's lock.
 struct NetworkWorks: Sendable {
     static let namespaces = "/run/netns"
 
     let names: LocalNames
     let addresses: AddressPlan
-    /// Whether there is to be egress.
+    /// True if the network should have egress.
     let hasEgress: Bool
 
     init(_ network: NetworkFile) throws {
@@ -21,9 +20,9 @@ struct NetworkWorks: Sendable {
 
     private var prefix: Int { addresses.cidr.prefix }
 
-    // MARK: Looking
+    // MARK: Observing
 
-    /// Whether bridge, host link and egress are as they should be.
+    /// Returns true if the bridge, the host link and egress are in their desired state.
     func isUp() async throws -> Bool {
         guard Self.namespaceExists(names.namespace) else { return false }
         async let bridge = Self.link(names.bridge, in: names.namespace)
@@ -36,7 +35,7 @@ struct NetworkWorks: Sendable {
             && onHost?.has(addresses.host, prefix: prefix) == true && inside?.master == names.bridge && inside?.isUp == true
     }
 
-    /// The routes that the router really has: gateway by pod range.
+    /// Returns the router's actual routes, as gateways by pod range.
     func routes() async throws -> [IPv4CIDR: IPv4Address] {
         let report = try await Tool.output(
             "ip", ["-n", names.namespace, "-j", "-4", "route", "show"], doing: "reading the routes of the cluster's router")
@@ -64,7 +63,7 @@ struct NetworkWorks: Sendable {
                 """,
             ], doing: doing)
         if try await Self.link(names.bridge, in: space) == nil {
-            // A bridge without an address of its own takes one of a port, and changes it when that leaves.
+            // A bridge without its own MAC address borrows a port's, and changes it when that port is removed.
             try await Tool.output(
                 "ip",
                 [
@@ -72,7 +71,7 @@ struct NetworkWorks: Sendable {
                 ], doing: doing)
         }
         if try await Self.link(names.uplink, in: space) == nil {
-            // Of an earlier namespace, whose removal is still under way.
+            // The link may be left over from an earlier namespace that is still being removed.
             if try await Self.link(names.hostLink) != nil { try await removeHostLink() }
             try await Tool.output(
                 "ip",
@@ -100,8 +99,8 @@ struct NetworkWorks: Sendable {
                 """, doing: doing)
     }
 
-    /// Gives a machine its namespace, link and address. `leader` is its process 1 if it runs: its namespace may have lost
-    /// its name. `fresh` starts from an empty namespace, as a machine that boots does.
+    /// Sets up a machine's namespace, link and address. `leader` is a running machine's PID 1, used if its namespace has lost its name.
+    /// `fresh` starts from an empty namespace, as on boot.
     func connect(_ machine: MachineFile, leader: Int32?, fresh: Bool = false) async throws {
         let doing = "connecting the machine to its network"
         let space = names.machine(machine.name)
@@ -170,14 +169,14 @@ struct NetworkWorks: Sendable {
 
     private static func removeHostLink(_ names: LocalNames) async throws {
         let outcome = try await Tool.attempt("ip", ["link", "del", names.hostLink])
-        // It also goes by itself, with the namespace at its other end.
+        // The link also disappears by itself when its peer's namespace is removed.
         guard !outcome.succeeded, try await link(names.hostLink) != nil else { return }
         throw SlipwayError(.failed, doing: "removing the link \(names.hostLink)", cause: outcome.lastWords, retry: .transient)
     }
 
     // MARK: Namespaces
 
-    /// True when a namespace is mounted under this name; the name alone can outlive it.
+    /// Returns true if a namespace is mounted under this name. The file can outlive the namespace.
     static func namespaceExists(_ name: String) -> Bool {
         guard let found = disk.status("\(namespaces)/\(name)") else { return false }
         return found.device == disk.status("/proc/self/ns/net", followsLinks: true)?.device
@@ -206,7 +205,7 @@ struct NetworkWorks: Sendable {
         let outcome = try await Tool.attempt("ip", place + ["-j", "addr", "show", "dev", name])
         guard outcome.succeeded else {
             if outcome.errorOutput.contains("does not exist") || outcome.errorOutput.contains("Cannot find device") { return nil }
-            throw SlipwayError(.failed, doing: "looking at the link \(name)", cause: outcome.lastWords)
+            throw SlipwayError(.failed, doing: "inspecting the link \(name)", cause: outcome.lastWords)
         }
         return try IPReport.decode(IPReport.Link.self, from: outcome.output).first { $0.ifname == name }
     }

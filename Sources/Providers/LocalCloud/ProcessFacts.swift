@@ -1,6 +1,6 @@
 import HostFiles
 
-/// What the kernel tells of a process, read from its files under /proc.
+/// A process's status, read from /proc.
 struct ProcessFacts: Sendable, Equatable {
     var pid: Int32
     /// Process ids from the host's namespace inwards; `[4711, 1]` is process 1 of a machine.
@@ -8,7 +8,7 @@ struct ProcessFacts: Sendable, Equatable {
     var isDead: Bool
     var command: String
 
-    /// Nil when `text` (of `/proc/PID/status`) does not look like it.
+    /// Parses `/proc/PID/status`. Returns nil if the text is malformed.
     init?(status text: String) {
         var fields: [Substring: Substring] = [:]
         for line in text.split(separator: "\n") {
@@ -22,14 +22,14 @@ struct ProcessFacts: Sendable, Equatable {
         command = (fields["Name"] ?? "").drop(while: \.isWhitespace).description
     }
 
-    /// Nil when there is no such process.
+    /// Returns nil if the process doesn't exist.
     static func read(_ pid: String) -> ProcessFacts? {
         guard let text = try? disk.text("/proc/\(pid)/status") else { return nil }
         return ProcessFacts(status: text)
     }
 
-    /// True for process 1 of a process namespace that lies directly in one with `depth` levels. A pod's process 1 lies
-    /// deeper, systemd-nspawn itself less deep.
+    /// Returns true for PID 1 of a PID namespace nested directly in one with `depth` levels. A pod's PID 1 is nested deeper, and
+    /// systemd-nspawn itself less deeply.
     func isInit(below depth: Int) -> Bool {
         !isDead && namespacePIDs.count == depth + 1 && namespacePIDs.last == 1
     }

@@ -1,17 +1,17 @@
 import ClusterModel
 
-/// A range of addresses that is in use, and by what, in words.
+/// An address range in use, with a description of what uses it.
 struct UsedRange: Sendable, Equatable {
     var cidr: IPv4CIDR
     var by: String
-    /// The link of this host that has it.
+    /// The host's link that has the range.
     var link: String?
 }
 
-/// Chooses the range of a cluster's machines, or judges one that was given.
+/// Chooses the address range for a cluster's machines, or validates a given one.
 enum RangeChoice {
-    /// Ranges are chosen from these, /24 each, from the ninth upward: first from shared address space (RFC 6598), which few hosts
-    /// use, then from a private one, for those whose VPN has all of it.
+    /// The pools that /24 ranges are chosen from, starting at the ninth. Shared address space (RFC 6598) comes first, because few hosts use
+    /// it. A private range follows, for hosts whose VPN claims all of the shared space.
     static let pools: [UInt32] = [100 << 24 | 96 << 16, 10 << 24 | 213 << 16]
     static let indices = 8..<256
 
@@ -19,7 +19,7 @@ enum RangeChoice {
         pools.flatMap { pool in indices.compactMap { IPv4CIDR(base: IPv4Address(rawValue: pool | UInt32($0) << 8), prefix: 24) } }
     }
 
-    /// The first candidate that overlaps nothing. Throws `.refused` when there is none.
+    /// Returns the first candidate that overlaps nothing. Throws `.refused` if there is none.
     static func choose(used: [UsedRange]) throws -> IPv4CIDR {
         if let free = candidates.first(where: { candidate in !used.contains { $0.cidr.overlaps(candidate) } }) { return free }
         let blockers = Set(used.filter { range in candidates.contains { $0.overlaps(range.cidr) } }.map { "\($0.cidr) (\($0.by))" })
@@ -30,7 +30,8 @@ enum RangeChoice {
             hint: "set spec.cloud.local.cidr to a range that is free on this host")
     }
 
-    /// Throws `.refused`, naming by what, when a part of the range is in use. `isGiven`: the cluster has it already, and keeps it.
+    /// Throws `.refused`, listing the conflicts, if any part of the range is in use. `isGiven` means that the cluster already has the range
+    /// and can't change it.
     static func check(_ cidr: IPv4CIDR, used: [UsedRange], isGiven: Bool = false) throws {
         let conflicts = used.filter { $0.cidr.overlaps(cidr) }
         guard !conflicts.isEmpty else { return }
@@ -47,8 +48,8 @@ enum RangeChoice {
             "either this cluster or the one whose link is \($0) has to be re-created with another range"
         }
         if !others.isEmpty || links.isEmpty {
-            steps.append("end what uses \(others.isEmpty ? "it" : others.joined(separator: ", ")) (a VPN, a network of containers)")
+            steps.append("stop whatever uses \(others.isEmpty ? "it" : others.joined(separator: ", ")) (a VPN, a network of containers)")
         }
-        return "a cluster's range cannot be changed: \(steps.joined(separator: ", and ")), then run the same again"
+        return "a cluster's range cannot be changed: \(steps.joined(separator: ", and ")), then run the same command again"
     }
 }

@@ -2,7 +2,7 @@ import ClusterModel
 import Foundation
 import HostFiles
 
-/// What the cloud keeps of a cluster's network, in `network.json`.
+/// The stored record of a cluster's network, `network.json`.
 struct NetworkFile: Codable, Sendable, Equatable {
     struct Route: Codable, Sendable, Equatable {
         var machine: String
@@ -17,9 +17,9 @@ struct NetworkFile: Codable, Sendable, Equatable {
     var podCIDR: IPv4CIDR
     var serviceCIDR: IPv4CIDR
     var tags: [String: String]
-    /// By pod range.
+    /// Routes by pod range.
     var routes: [String: Route]
-    /// Whether it has egress. Nil: it was made before there was one.
+    /// Whether the network has egress. Nil in records from releases without egress.
     var egress: Bool?
 
     init(identity: ClusterIdentity, cidr: IPv4CIDR, podCIDR: IPv4CIDR, serviceCIDR: IPv4CIDR, tags: [String: String]) {
@@ -40,8 +40,8 @@ struct NetworkFile: Codable, Sendable, Equatable {
     }
 }
 
-/// What the cloud keeps of a machine, in `machine.json`. It appears together with the machine's whole disk, by one
-/// rename: there are no half-made machines.
+/// The stored record of a machine, `machine.json`. One rename publishes it together with the machine's disk, so a machine is never
+/// half-created.
 struct MachineFile: Codable, Sendable, Equatable {
     static let currentFormatVersion = 1
 
@@ -54,9 +54,9 @@ struct MachineFile: Codable, Sendable, Equatable {
     var token: String
     var address: IPv4Address
     var tags: [String: String]
-    /// Digest of the recipe of the image that the disk is laid over.
+    /// The recipe digest of the disk's base image.
     var image: String
-    /// True from the moment a delete began.
+    /// True once deletion has started.
     var isTerminated = false
 
     func record(_ status: MachineRecord.Status) -> MachineRecord {
@@ -71,7 +71,7 @@ struct Records: Sendable {
     let root: String
 
     func cluster(_ uid: String) -> String { "\(root)/\(uid)" }
-    /// No uid is called so.
+    /// The parent folder of all volumes. Its name can't collide with a uid.
     var allVolumes: String { "\(root)/volumes" }
     func volumes(_ uid: String) -> String { "\(allVolumes)/\(uid)" }
     func networkPath(_ uid: String) -> String { "\(cluster(uid))/network.json" }
@@ -94,13 +94,13 @@ struct Records: Sendable {
         try disk.replace("\(self.machine(uid, machine.name))/machine.json", try Self.encode(machine))
     }
 
-    /// Sorted by name.
+    /// Returns the cluster's machines, sorted by name.
     func allMachines(_ uid: String) throws -> [MachineFile] {
         try disk.list(machines(uid)).filter { !$0.hasPrefix(".") }.compactMap { try machine(uid, named: $0) }
     }
 
-    /// Every cluster that has a record here. One whose record is damaged or newer is told so itself, and is in no other's way:
-    /// what it has on this host is seen by its links.
+    /// Returns the network of every cluster recorded here. Damaged or newer records are skipped, so that they fail only their own cluster.
+    /// Such a cluster's range is still detected from its links.
     func networks() throws -> [NetworkFile] {
         try disk.list(root).filter { !$0.hasPrefix(".") }.compactMap { (try? network($0)) ?? nil }
     }
@@ -128,8 +128,8 @@ struct Records: Sendable {
         } catch let error as DecodingError {
             throw SlipwayError(
                 .failed, doing: "reading \(path)", cause: "the file is damaged: \(error)",
-                hint: "put the file back from a copy; only if the cluster is to be deleted anyway, move its folder away: the delete then "
-                    + "removes what it had by name")
+                hint: "restore the file from a copy; only if the cluster is to be deleted anyway, move its folder away: the delete then "
+                    + "finds its resources by name")
         }
     }
 }

@@ -3,9 +3,9 @@ import HostFiles
 import Subprocess
 import SystemPackage
 
-/// A program of the host's.
+/// Runs programs on the host.
 enum Tool {
-    /// Where programs are looked for: root's own path need not hold all of them.
+    /// The folders searched for programs. Root's own PATH may not include all of them.
     static let folders = ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"]
 
     static func locate(_ name: String) -> String? {
@@ -23,7 +23,8 @@ enum Tool {
         }
     }
 
-    /// Runs the program to its end, whatever its status. Its environment is this process' with a path and plain messages.
+    /// Runs the program and returns its outcome, whatever its exit status. By default it inherits the environment, with a fixed PATH and
+    /// the C locale.
     static func attempt(_ name: String, _ arguments: [String], input: String = "", environment: Environment? = nil) async throws -> Outcome
     {
         guard let path = locate(name) else {
@@ -36,7 +37,7 @@ enum Tool {
         return Outcome(status: result.terminationStatus, output: result.standardOutput, errorOutput: result.standardError)
     }
 
-    /// Runs the program and gives its output; a status other than zero is an error.
+    /// Runs the program and returns its output. Throws on a nonzero exit status.
     @discardableResult
     static func output(_ name: String, _ arguments: [String], input: String = "", doing: String) async throws -> String {
         let outcome = try await attempt(name, arguments, input: input)
@@ -47,7 +48,7 @@ enum Tool {
         return outcome.output
     }
 
-    /// Removes a folder with all that is in it, but nothing that is mounted there.
+    /// Removes a folder recursively, without descending into mounted filesystems.
     static func remove(_ folder: String) async throws {
         guard disk.exists(folder) else { return }
         try await output("rm", ["-rf", "--one-file-system", "--", folder], doing: "removing \(folder)")

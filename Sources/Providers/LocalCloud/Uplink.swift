@@ -2,21 +2,21 @@ import ClusterModel
 import Glibc
 import HostFiles
 
-/// The egress of a cluster's network: a program with a network stack of its own, which reaches the outside as any program of this
-/// host does. The host gets no route, no rule and no forwarding for it, and is itself not reached by its loopback addresses.
+/// A cluster network's egress: a user-space network stack that connects out like any other program on this host. It needs no routes, rules
+/// or forwarding on the host, and can't reach the host's loopback addresses.
 struct Uplink: Sendable {
     static let program = "slirp4netns"
-    /// Programs of the host that it needs, and the Debian packages that bring them.
+    /// Required host programs and their Debian packages.
     static let programs = [(program, "slirp4netns"), ("iptables", "iptables")]
     /// The program's link, in the namespace of the cluster's router.
     static let link = "tap0"
-    /// A range that is for documentation (RFC 5737): nobody's machines, pods or services are in it.
+    /// A range reserved for documentation (RFC 5737), so it can't overlap any machines, pods or services.
     private static let range = "192.0.2.0/24"
-    /// Answers names as this host resolves them. Machines ask it also where there is no egress: then they hear so at once.
+    /// The DNS server that forwards to this host's resolver. Machines use it even without egress, so that lookups fail immediately.
     static let resolver = "192.0.2.3"
 
-    /// Why names outside are not answered on a host with this `/etc/resolv.conf`; nil when they are. The program passes questions on by the
-    /// protocol by which they come, and machines and pods have IPv4 alone.
+    /// Returns the reason that external names won't resolve with this `/etc/resolv.conf`, or nil if they will. The program forwards queries
+    /// over the IP version that they arrive on, and machines and pods have only IPv4.
     static func obstacleToNames(resolvConf: String) -> (cause: String, hint: String)? {
         let resolvers = resolvConf.split(separator: "\n").compactMap { line in
             let words = line.split(whereSeparator: \.isWhitespace)
@@ -30,21 +30,21 @@ struct Uplink: Sendable {
     }
 
     let names: LocalNames
-    /// The network namespace that is the outside. Nil: the host's own. Another one in tests.
+    /// The network namespace to connect out through, or nil for the host's. Set in tests.
     var outside: String?
 
     private var cgroup: String { names.uplinkCgroup }
     private var namespace: String { "\(NetworkWorks.namespaces)/\(names.namespace)" }
 
-    /// Of the unit that it is on a host with systemd. `stop` kills it, which is no failure.
+    /// The systemd-run arguments for systemd hosts. `stop` kills the program, so SIGKILL counts as success.
     var unitArguments: [String] {
         ["--unit=\(cgroup)", "--description=Slipway uplink", "--collect", "--quiet", "--property=SuccessExitStatus=SIGKILL"]
     }
 
-    /// Starts it and waits until it carries packets.
+    /// Starts the program and waits until its link is up.
     func start(log: String) async throws {
         let doing = "setting up the cluster's internet access"
-        // Whoever leaves by it does so under its address: it knows no other. Before there is a link, which stands for all of it.
+        // Masquerade outgoing traffic, since the program knows only its link's address. Do it first: the link marks the setup as complete.
         let rule = ["POSTROUTING", "-o", Self.link, "-j", "MASQUERADE"]
         let iptables = ["netns", "exec", names.namespace, "iptables", "-w", "-t", "nat"]
         if try await !Tool.attempt("ip", iptables + ["-C"] + rule).succeeded {
@@ -57,7 +57,7 @@ struct Uplink: Sendable {
                 namespace,
                 Self.link,
             ]
-        // It keeps nothing of its starter: no terminal, descriptor, folder or cgroup.
+        // Detach from the caller's terminal, file descriptors, working folder and cgroup.
         let detach = "cd /\nlog=$1\nshift\nexec setsid --fork \"$@\" </dev/null >>\"$log\" 2>&1"
         if MachineLaunch.hostRunsSystemd {
             try await Tool.output("systemd-run", unitArguments + command, doing: doing)
@@ -78,7 +78,7 @@ struct Uplink: Sendable {
         }
     }
 
-    /// Ends it. Where it does not run nothing happens.
+    /// Kills the program. Does nothing if it isn't running.
     func stop() async throws {
         let cgroups = try Cgroups.current()
         let isGone = try await RunContext.live.poll(every: .milliseconds(20), for: .seconds(10)) { () async throws -> Bool? in
@@ -87,7 +87,7 @@ struct Uplink: Sendable {
         }
         guard isGone == nil else { return }
         throw SlipwayError(
-            .failed, doing: "removing the cluster's internet access", cause: "the process of \(Self.program) does not end",
+            .failed, doing: "removing the cluster's internet access", cause: "the process of \(Self.program) does not exit",
             retry: .transient)
     }
 }

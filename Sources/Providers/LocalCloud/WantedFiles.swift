@@ -3,18 +3,18 @@ import Glibc
 import HostFiles
 import SystemPackage
 
-/// Files that machines have from their first boot on: a lower layer of the machine's disk. Its files are second names of copies
-/// in the cache, so all machines share them, on the host's disk and in its memory, and none can change them.
+/// Files that are preinstalled on machines, as a lower layer of their disk. They are hard links to cached copies, so all machines share
+/// them on disk and in memory, and none can modify them.
 ///
-/// What is in the cache is not trusted: each copy is compared with its source, whose digest the caller has checked. That is
-/// faster than a digest on the machine.
+/// The cache isn't trusted: each copy is compared with its source, whose digest the caller has verified. That is faster than computing a
+/// digest on the machine.
 struct WantedFiles: Sendable {
-    /// Copies in the cache, by their path in a machine.
+    /// Paths of the cached copies, by their path in a machine.
     private let copies: [String: String]
     private let notes: [String: String]
 
-    /// Finds the copies, or makes them, of several processes only one.
-    /// - Parameter notes: as `MachineRequest.wantedNotes`.
+    /// Finds or creates the cached copies. Only one process at a time creates them.
+    /// - Parameter notes: see `MachineRequest.wantedNotes`.
     init(_ files: [String: AssetFile], notes: [String: String] = [:], cacheRoot: String) async throws {
         let folder = "\(cacheRoot)/files"
         func path(_ file: AssetFile) -> String { "\(folder)/\(file.sha256)" }
@@ -23,17 +23,17 @@ struct WantedFiles: Sendable {
         }
         for file in files.values where try await !isThere(file) {
             try disk.createFolder(cacheRoot, mode: 0o755)
-            // Whoever can open it can keep its lock.
+            // Keep the folder private, because anyone who can open it could hold its lock.
             try disk.createPrivateFolder(folder)
             try await FolderLock.with(folder) {
                 guard try await !isThere(file) else { return }
                 let staged = "\(folder)/.new"
                 try await Self.copy(file.path, to: staged)
-                // The source may have been written to since its digest was checked, and no machine checks it again.
+                // The source may have changed since its digest was verified, and machines don't verify it again.
                 guard try await Tool.output("sha256sum", ["--", staged], doing: "copying \(file.path)").contains(file.sha256) else {
                     throw SlipwayError(
                         .failed, doing: "copying \(file.path)", cause: "the file has changed since its digest was checked",
-                        hint: "run the same command again once the mirror is whole")
+                        hint: "run the same command again once the mirror is complete")
                 }
                 try disk.setMode(staged, 0o755)
                 try disk.setOwner(staged, 0, group: 0)
@@ -44,16 +44,16 @@ struct WantedFiles: Sendable {
         self.notes = notes
     }
 
-    /// Lays the files out in a folder that stands for the machine's root.
+    /// Places the files under a folder that represents the machine's root.
     func lay(at root: String) async throws {
         for (path, copy) in copies.sorted(by: { $0.key < $1.key }) {
             let target = root + path
             try disk.createFolder(FilePath(target).removingLastComponent().string, mode: 0o755)
             guard link(copy, target) != 0 else { continue }
-            // Another file system, or one without second names.
+            // The target is on another file system, or on one without hard links.
             try await Self.copy(copy, to: target)
         }
-        // A note must not outlive a power failure that the files did not.
+        // Sync the files first, so that a marker file can't survive a power failure without them.
         let folders = Set(copies.keys.map { FilePath(root + $0).removingLastComponent().string })
         for folder in folders { try disk.syncFolder(folder) }
         for (path, text) in notes { try disk.create(root + path, Array(text.utf8), mode: 0o644) }
