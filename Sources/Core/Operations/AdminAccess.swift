@@ -6,23 +6,23 @@ public import PKI
 import Planning
 import StateStore
 
-/// Credentials for a person: a short-lived client certificate, and the way to log in to a machine.
+/// Gives users access to a cluster: short-lived client certificates, and SSH logins to machines.
 public struct AdminAccess: Sendable {
     private let context: OperationContext
 
     public init(_ context: OperationContext) { self.context = context }
 
-    /// For whom a kubeconfig is.
+    /// The user that a kubeconfig is for.
     public enum User: Sendable, Equatable {
-        /// Who may do everything.
+        /// A user with full access.
         case administrator
-        /// One of the spec's people.
+        /// A user listed in `spec.access.people`.
         case person(String)
-        /// Whoever can log in at the spec's issuer.
+        /// Any user who can log in at the spec's OIDC issuer.
         case issuer
     }
 
-    /// What goes into a kubeconfig.
+    /// Returns the kubeconfig entry for `user`.
     /// - Parameter ttl: how long a certificate is valid; more than a minute.
     public func kubeconfig(_ name: String, ttl: Duration, for user: User = .administrator) async throws -> KubeconfigEntry {
         let (state, secrets) = try await read(name)
@@ -66,14 +66,14 @@ public struct AdminAccess: Sendable {
         return entry
     }
 
-    /// A host and the line that a `known_hosts` file has for it.
+    /// A host and its line in a `known_hosts` file.
     public struct KnownHost: Sendable {
         public var endpoint: HostEndpoint
-        /// Nil for a person's own host, of which only the key's fingerprint is known.
+        /// The `known_hosts` line. Nil for a user-provided host, because only its key's fingerprint is known.
         public var line: String?
     }
 
-    /// Where and as whom to log in to a machine: the hosts that the way leads through, and the machine itself last.
+    /// Returns the SSH route to a machine: the jump hosts first, and the machine itself last.
     public func login(_ name: String, machine: String) async throws -> [KnownHost] {
         let (state, secrets) = try await read(name)
         let place = state.place
@@ -86,7 +86,7 @@ public struct AdminAccess: Sendable {
             let host = try await infrastructure.hosts.login(to: clients.login.endpoint(machine, state: state))
             return (host.via + [host]).map { KnownHost(endpoint: $0) }
         }
-        // Where it is reached from outside may have changed since it was noted.
+        // The machine's external address may have changed since it was recorded.
         let bastion = state.machines[machine].flatMap { state.bastion(to: $0) }
         let isApart = [state.machines[machine], bastion].contains { $0?.accessAddress != nil }
         let located = isApart ? state.refreshed(by: try await infrastructure.cloud.observe(state.identity)) : state
@@ -101,8 +101,8 @@ public struct AdminAccess: Sendable {
         return way
     }
 
-    /// The public half of the host key that it serves: derived where it was given one, noted where it has one of its own, and asked
-    /// for where both could be, or where a state that was rebuilt knows its fingerprint only.
+    /// Returns the machine's public host key: the derived key if it still uses that, or the recorded one if it generated its own. Reads the
+    /// key from the machine if either is possible, or if a rebuilt state has only the fingerprint.
     private func publicKey(
         of machine: String, _ endpoint: HostEndpoint, noted: String?, secrets: ClusterSecrets, infrastructure: Infrastructure
     ) async throws -> String {
@@ -120,8 +120,8 @@ public struct AdminAccess: Sendable {
         guard infrastructure.cloud.hostKeysAreSeeds else {
             throw SlipwayError(
                 .refused, at: Address(.machine, machine), doing: "logging in",
-                cause: "the host key in the state is not the one of the secrets",
-                hint: "the state and the secrets are of different clusters; restore both from one backup")
+                cause: "the host key in the state does not match the one in the secrets",
+                hint: "the state and the secrets belong to different clusters; restore both from one backup")
         }
         let said = try await infrastructure.hosts.run(HostKeyRenewal.readScript, on: endpoint, timeout: .seconds(30))
         guard let key = HostKeyRenewal.key(in: said.text), let fingerprint = HostKeyRenewal.fingerprint(of: key),
@@ -129,7 +129,7 @@ public struct AdminAccess: Sendable {
         else {
             throw SlipwayError(
                 .refused, at: Address(.machine, machine), doing: "logging in",
-                cause: "the host key that it says it has is not the one that it is known by")
+                cause: "the host key that the machine reports does not match its known fingerprint")
         }
         return key
     }

@@ -3,7 +3,7 @@ import Foundation
 import Planning
 import StateStore
 
-/// Decides whether a store may change a cluster or back it up. It may not if it is an older copy, or if the cluster has left it.
+/// Decides whether a store may change or back up a cluster. Refuses an outdated copy, and a store that the cluster was moved out of.
 ///
 /// The cloud's tags are enough for the decision, because `delete` has to work without the key and without a login. Facts from
 /// machines are used as well where the caller has them.
@@ -17,7 +17,7 @@ struct Admission {
 
     init(_ context: OperationContext) { self.context = context }
 
-    /// - Parameter secrets: the store's, or nil if they weren't read.
+    /// - Parameter secrets: the mark of the store's secrets, or nil if they weren't read.
     /// - Throws: `.refused`, with the command that resolves it.
     func check(_ state: ClusterState, secrets: SecretsMark? = nil, seen: Observation, in cloud: any Cloud) async throws {
         try await checkStore(state, seen: seen.cloud)
@@ -43,7 +43,7 @@ struct Admission {
         return try await context.store.id() == id ? nil : location
     }
 
-    /// With `--recover --yes`, makes this store the cluster's own. The other one is refused from then on.
+    /// With `--recover --yes`, makes this store the cluster's owner. The previous store is refused from then on.
     func takeOverIfRecovering(_ state: ClusterState, in cloud: any Cloud) async throws {
         guard context.recovery != nil, let tags = try await cloud.tags(state.identity, machine: nil),
             let previous = try await otherStore(in: tags)
@@ -84,15 +84,15 @@ struct Admission {
         return try await ClusterNotes.read(for: state, in: context.store).appliedSerial.map { $0 < applied } ?? false
     }
 
-    /// Makes every copy of the store that lacks the spec of `state` an older one.
+    /// Records that the spec of `state` was applied, so that copies of the store without it are detected as outdated.
     func noteAppliedSpec(_ state: ClusterState, seen: CloudObservation, in cloud: any Cloud) async throws {
-        // The store first, so that it is never behind its own tag.
+        // Write to the store first, so that it is never behind its own tag.
         try await ClusterNotes.update(for: state, in: context.store) { $0.appliedSerial = state.serial }
         guard seen.network != nil, state.etcd.isInitialised else { return }
         do {
             try await cloud.tagNetwork(state.identity, tags: [Tag.appliedSerial: "\(state.serial)"])
         } catch let error as SlipwayError where error.code != .tryAgain {
-            // The plan may be the repair of the very host that keeps the tags.
+            // Don't fail: the plan may be about to repair the host that stores the tags.
             context.say("older copies of the store won't notice this change of the spec: \(error.cause)")
         }
     }

@@ -2,13 +2,13 @@ public import ClusterModel
 public import Planning
 import StateStore
 
-/// Applies a plan that was made earlier, provided that the same would be planned now. What was begun is resumed.
+/// Applies a saved plan, provided that planning again gives the same result. Resumes a plan that was partly applied.
 public struct ApplyPlan: Sendable {
     private let context: OperationContext
 
     public init(_ context: OperationContext) { self.context = context }
 
-    /// Plans as `slipway plan` does and gives it all as a file.
+    /// Creates a plan as `slipway plan` does, and returns it as a plan file.
     public func plan(_ name: String, spec: Cluster? = nil, drain: DrainOverrides = DrainOverrides()) async throws -> PlanFile {
         _ = try await context.recoveredState(of: name)
         return try await context.locked(name, "plan") { session in
@@ -21,8 +21,8 @@ public struct ApplyPlan: Sendable {
         }
     }
 
-    /// - Parameter opensToWorld: whether the plan's spec may let everybody in.
-    /// - Throws: `.refused` with every difference when the cluster is not as it was when the plan was made; what the run throws.
+    /// - Parameter opensToWorld: whether the plan's spec may open the cluster to the whole internet.
+    /// - Throws: `.refused`, listing every difference, if the cluster has changed since the plan was created; any error of the run.
     public func callAsFunction(
         _ file: PlanFile, opensToWorld: Bool = false, yes: Bool, preview: @Sendable (Plan) -> Void
     ) async throws -> OperationResult {
@@ -38,9 +38,9 @@ public struct ApplyPlan: Sendable {
         return try await context.execute(run, on: name, yes: yes, preview: preview).told
     }
 
-    /// The plan of the file, if the same would be planned now.
+    /// Returns the saved plan if planning again gives the same result.
     private func same(_ file: PlanFile, by open: ClusterSession, before: Plan?) async throws -> Plan {
-        // What was looked at is what is done, and nobody has looked at what may follow.
+        // Apply only the plan that was reviewed, not any follow-up plan.
         guard before == nil else { return Plan(intent: file.plan.intent, cluster: file.plan.cluster, steps: []) }
         let now = try await planned(
             towards: file.desired, by: open, drain: file.drain ?? DrainOverrides(), advice: .some(file.facts.cluster.workload))
@@ -63,11 +63,11 @@ public struct ApplyPlan: Sendable {
         return SlipwayError(
             .refused, at: Address(.cluster, name), doing: "applying the plan", cause: cause,
             hint: isBegun
-                ? "the plan was begun; to bring the cluster to what its spec says: slipway update cluster \(name) --yes"
+                ? "the plan was partly applied; to make the cluster match its spec: slipway update cluster \(name) --yes"
                 : "create a new plan: slipway plan cluster \(name) --out FILE")
     }
 
-    /// - Parameter advice: pods and budgets to plan with in the place of those that are observed.
+    /// - Parameter advice: pods and disruption budgets to plan with instead of the observed ones.
     private func planned(
         towards desired: Cluster, by open: ClusterSession, drain: DrainOverrides, advice: ClusterObservation.Workload?? = nil
     ) async throws -> PlanFile {

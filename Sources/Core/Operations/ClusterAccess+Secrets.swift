@@ -1,7 +1,7 @@
 import ClusterModel
 
 extension ClusterAccess {
-    /// Has every Secret written again, with the key that the API servers use now.
+    /// Rewrites every Secret, so that it is encrypted with the API servers' current key.
     func rewriteSecrets() async throws {
         var next = ""
         repeat {
@@ -17,8 +17,7 @@ extension ClusterAccess {
 }
 
 extension ClusterAccess {
-    /// API servers publish the authorities that they trust for aggregated APIs, and only ever add to that list. They write it afresh
-    /// once it is deleted.
+    /// Deletes the list of CAs that API servers publish for aggregated APIs. They only ever add to it, but recreate it once it is deleted.
     func forgetPublishedAuthorities() async throws {
         try await delete([
             "apiVersion": "v1", "kind": "ConfigMap",

@@ -4,7 +4,7 @@ import Drivers
 import PKI
 import Planning
 
-/// The ways into one cluster: its secrets, logins to its machines, its API.
+/// The clients for one cluster: its secrets, SSH logins to its machines, and its API.
 struct ClusterClients: Sendable {
     let infrastructure: Infrastructure
     let secretsCache: SecretsCache
@@ -20,12 +20,12 @@ struct ClusterClients: Sendable {
         api = APIConnection(secretsCache: secretsCache, run: run, login: login, connect: infrastructure.connect)
     }
 
-    /// For whoever only looks: these secrets are not changed.
+    /// Creates clients for a read-only command. Changes to the secrets are not saved.
     init(_ infrastructure: Infrastructure, secrets: [String: Secret]?, run: RunContext) {
         self.init(infrastructure, secretsCache: SecretsCache(load: { secrets }, save: { _ in }), run: run)
     }
 
-    /// - Parameter machines: as `Observer.machines`.
+    /// - Parameter machines: see `Observer.machines`.
     func observe(_ state: ClusterState, _ workload: Observer.Reading = .nothing, only machines: Set<String>? = nil) async throws
         -> Observation
     {
@@ -36,26 +36,26 @@ struct ClusterClients: Sendable {
         return secrets.map { seen.withoutLastCertificates(caExpiry: $0.caExpiry, now: run.now()) } ?? seen
     }
 
-    /// As `Observer.addingWorkload(to:state:)`.
+    /// Calls `Observer.addingWorkload(to:state:)` with these clients.
     func addingWorkload(to seen: Observation, state: ClusterState) async throws -> Observation {
         let observer = Observer(cloud: infrastructure.cloud, hosts: infrastructure.hosts, login: login, api: api)
         return try await RunContext.waiting { await observer.addingWorkload(to: seen, state: state) }
     }
 
-    /// What one control plane node's API server counts of deprecated APIs. It is asked directly where nobody can log in.
+    /// Returns one API server's metrics on deprecated APIs. Queries the server directly if logging in to its machine fails.
     func deprecatedAPIMetrics(of machine: MachineEntry, state: ClusterState) async throws -> String {
         let admin = try await secretsCache.secrets().adminEndpoint(url: "", ttl: APIConnection.certificateLifetime, now: run.now())
         let answer = try? await infrastructure.hosts.run(
             DeprecatedAPIMetrics.script, on: login.endpoint(machine.name, state: state),
             input: Array("\(admin.certificate)\n".utf8) + admin.key.reveal(), timeout: .seconds(30))
         guard let answer else { return try await api.asking(machine, state: state) { try await $0.metrics() } }
-        guard answer.exitStatus == 0 else { throw SlipwayError(.unreachable, doing: "asking the API server", cause: answer.errorText) }
+        guard answer.exitStatus == 0 else { throw SlipwayError(.unreachable, doing: "querying the API server", cause: answer.errorText) }
         return answer.text
     }
 
-    /// What applies a plan.
+    /// Returns the drivers that apply a plan.
     /// - Parameters:
-    ///   - problems: what is wrong with the control plane and one machine.
+    ///   - problems: returns the problems of the control plane and of one machine.
     ///   - forget: removes the cluster from the store.
     func drivers(
         for plan: Plan, store: String, storeID: String? = nil, runID: String = "run", backup: RestoredBackup = RestoredBackup(),
@@ -78,7 +78,7 @@ struct ClusterClients: Sendable {
         ]
     }
 
-    /// Closes the connections after `work`, also after a failure.
+    /// Runs `work` and closes the connections, even if it fails.
     func closing<Result: Sendable>(after work: () async throws -> Result) async throws -> Result {
         do {
             let result = try await work()

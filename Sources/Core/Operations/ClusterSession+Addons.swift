@@ -4,8 +4,8 @@ import Drivers
 import Planning
 
 extension ClusterSession {
-    /// Says in a plan what becomes of the cluster's objects: which are deleted with its add-ons, what of others' work is overwritten, and what
-    /// cannot be changed. What the API cannot say beforehand, the run will.
+    /// Adds the expected effects on Kubernetes objects to a plan: which are deleted with their add-ons, which outside changes are
+    /// overwritten, and which can't be changed. Problems that the API can't predict are reported during the run.
     func foreseeing(_ plan: Plan, desired: Cluster, state: ClusterState, seen: Observation, drain: DrainOverrides) async throws -> Plan {
         var plan = plan
         let steps = plan.steps.indices.filter { [.applyAddon, .removeAddon].contains(plan.steps[$0].action.name) }
@@ -32,7 +32,7 @@ extension ClusterSession {
             let stays = leftovers.filter { $0.fate == .staysUnlessNamed }.map(\.reference.title)
             if !stays.isEmpty, drain.deletesCustomObjects != true {
                 plan.warnings.append(
-                    "\(name): these stay in the cluster, because data may go with them, unless you say --delete-custom-objects: "
+                    "\(name): these stay in the cluster, because they may hold data, unless you pass --delete-custom-objects: "
                         + stays.joined(separator: ", "))
             }
             let isUpgrade = note?.wasInstalled ?? false
@@ -60,20 +60,20 @@ extension ClusterSession {
         var lines: [String] = []
         if !forecast.overwritten.isEmpty {
             lines.append(
-                "\(addon): what others have changed in \(object.title) is overwritten: \(forecast.overwritten.joined(separator: ", "))")
+                "\(addon): outside changes to \(object.title) will be overwritten: \(forecast.overwritten.joined(separator: ", "))")
         }
         if let refusal = forecast.refusal {
             lines.append(
                 object.isReplaceable && forecast.isFixed
                     ? "\(addon): \(object.title) cannot be changed: it is deleted and re-created"
-                    : "\(addon): the API will not take \(object.title): \(refusal)")
+                    : "\(addon): the API will reject \(object.title): \(refusal)")
         }
         return lines
     }
 }
 
 extension DeletedObject {
-    /// Nil for what stays.
+    /// Returns nil if the object stays in the cluster.
     fileprivate init?(_ leftover: AddonOwnership.Leftover, deletesCustomObjects: Bool) {
         switch leftover.fate {
         case .goes: self.init(leftover.reference.title)

@@ -4,7 +4,7 @@ import ClusterModel
 import StateStore
 
 extension ClusterSession {
-    /// How much goes through this host's line where new machines cannot fetch it. Nil when nothing does.
+    /// Returns a warning about how much this host has to upload because new machines can't download it, or nil if there is no upload.
     func remark(onUploadsOf plan: Plan, for spec: ClusterSpec) async -> String? {
         guard cloud.provider.traits.alwaysHasEgress, spec.assets.isFolder else { return nil }
         var bytes = 0
@@ -18,15 +18,15 @@ extension ClusterSession {
                 for image in spec.addonImages(on: machine.role) { bytes += try await source.image(image).size }
             }
         } catch {
-            // What is missing is told before the run begins.
+            // `checkAssets` reports missing assets before the run starts.
             return nil
         }
         guard bytes > 0 else { return nil }
-        return "\(bytes / 1_000_000) MB go from this host to the new machines: they could fetch them from an asset source with a URL"
+        return "\(bytes / 1_000_000) MB will be uploaded from this host to the new machines: an asset source with a URL avoids that"
     }
 
-    /// Before anything is made or stopped: the binaries and images that new and upgraded machines need match their checksums.
-    /// - Throws: what the asset source throws, or `CancellationError` when the person interrupts; nothing was changed then.
+    /// Verifies the checksums of the binaries and images that new and upgraded machines need, before anything is created or stopped.
+    /// - Throws: the asset source's error, or `CancellationError` if the user interrupts. Nothing has been changed at that point.
     /// - Parameter desired: the spec that the plan leads to, if it isn't stored yet.
     func checkAssets(for plan: Plan, towards desired: Cluster? = nil) async throws {
         var known = await session.state
@@ -47,11 +47,11 @@ extension ClusterSession {
         }
 
         let spec = state.desired.spec
-        // By what they are built for: who needs programs, and what images there have to be.
+        // The roles that need binaries and the required images, by architecture.
         var roles: [Architecture: Set<MachineRole>] = [:]
         var images: [Architecture: Set<ContainerImage>] = [:]
         let there = addons.isEmpty ? [] : state.machines.values.map { ($0.instanceType, $0.role) }
-        // What goes with an earlier release new machines get where the source has it.
+        // Images of an earlier release aren't required: new machines get them only if the source has them.
         var releases = Set(addons)
         if state.heldVersion == nil { releases.insert(nil) }
         for (type, uses) in Dictionary(grouping: there + machines.map { ($0.instanceType, $0.role) }, by: \.0) {
@@ -61,7 +61,7 @@ extension ClusterSession {
         for (type, machines) in Dictionary(grouping: machines, by: \.instanceType) {
             roles[try await infrastructure.cloud.architecture(of: type), default: []].formUnion(machines.map(\.role))
         }
-        // What machines fetch themselves is not brought here first.
+        // Don't download assets that the machines fetch themselves.
         let reachesOutside = cloud.provider.traits.alwaysHasEgress
         try await context.interrupt.cancelling { [roles, images] in
             try await withThrowingTaskGroup(of: Void.self) { group in
@@ -89,8 +89,8 @@ extension ClusterSession {
 }
 
 extension Plan {
-    /// Those that get binaries where they are: of another release, or some that they were seen to lack.
-    /// - Parameter seen: those that have answered. A stopped one has the step too, and most likely needs nothing.
+    /// Returns the existing machines that get binaries: those of another release, or ones that they were observed to lack.
+    /// - Parameter seen: the machines that responded. A stopped machine has the step too, but most likely needs nothing.
     fileprivate func suppliedMachines(of state: ClusterState, seen: Set<String>) -> [MachineDesign] {
         steps.compactMap { step in
             guard case .machine(.installBinaries(let version)) = step.action, let entry = state.machines[step.address.name] else {

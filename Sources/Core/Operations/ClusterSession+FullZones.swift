@@ -2,7 +2,7 @@ import ClusterModel
 import Engine
 import StateStore
 
-/// By pool, the zones that had none of its types to spare. Only one command remembers them: the next one asks each zone again.
+/// The zones that had no capacity for any of a pool's instance types, by pool. Not persisted, so the next command tries every zone again.
 actor FullZones {
     private(set) var byPool: [String: Set<String>] = [:]
 
@@ -12,15 +12,15 @@ actor FullZones {
 }
 
 extension ClusterSession {
-    /// Gives up the machines that the cloud had no capacity for, where their pool has a zone left. A machine's name holds its zone,
-    /// so the next plan makes others in their place.
-    /// - Returns: whether to plan again. That ends: each time a machine leaves a full zone, and no new one comes to such a zone.
+    /// Abandons the machines that the cloud had no capacity for, if their pool has another zone. A machine's name includes its zone, so the
+    /// next plan creates new machines in their place.
+    /// - Returns: whether to plan again. Replanning terminates, because each round moves a machine out of a full zone and none into one.
     func leaveFullZones(after failure: RunFailure, of plan: Plan, towards desired: Cluster) async throws -> Bool {
         let errors = failure.report.errors
         guard !context.interrupt.isRequested, errors.allSatisfy(\.lacksCapacity) else { return false }
         let names = Set(errors.compactMap { $0.address?.name })
         let refused = plan.newMachines.filter { names.contains($0.name) }
-        // An intent may be older than its pool's `spot: false`. Its successor needs no spare capacity, so its zone is not full.
+        // A machine's recorded intent may predate its pool's `spot: false`. Its successor needs no spot capacity, so the zone isn't full.
         let onDemand = Set(desired.spec.pools.filter { !$0.spot }.map(\.name))
         await fullZones.note(refused.filter { !onDemand.contains($0.pool) })
         let full = await fullZones.byPool

@@ -4,7 +4,7 @@ import PKI
 import Planning
 
 extension ClusterSession {
-    /// Asks the cloud only for a spec that names an issuer.
+    /// Returns the status of the token issuer. Queries the cloud only if the spec has an issuer.
     func issuerFacts(_ state: ClusterState, desired: Cluster) async throws -> IssuerFacts {
         var facts = IssuerFacts()
         guard state.issuers != nil || TokenIssuer(desired.spec, uid: state.uid) != nil, let secrets = try await secretsCache.existing()
@@ -14,7 +14,7 @@ extension ClusterSession {
         do {
             facts.lack = try await cloud.issuerService?.lack(ofIssuer: request)
         } catch let error as SlipwayError where error.code != .tryAgain {
-            // The step that publishes it then fails with the whole error, and the rest of the plan goes on.
+            // The step that publishes the issuer then fails with the full error, and the rest of the plan continues.
             facts.lack = "not known"
         }
         return facts

@@ -3,8 +3,8 @@ import StateStore
 
 /// The checks and backups that every command runs when it installs a new Kubernetes release.
 extension ClusterSession {
-    /// Checks clients and assets and takes a backup, once in a run and before the release is stored.
-    /// - Parameter plan: the one that installs the release, or nil if it can't be planned yet.
+    /// Checks clients and assets and takes a backup, once per run and before the release is stored.
+    /// - Parameter plan: the plan that installs the release, or nil if it can't be created yet.
     func prepareUpgrade(to desired: Cluster, for plan: Plan?, run: PlanRun) async throws {
         guard await !memory.isUpgradePrepared else { return }
         try await checkRemovedAPIs(of: desired, run: run)
@@ -47,8 +47,8 @@ extension ClusterSession {
         guard !found.isEmpty else { return }
         throw SlipwayError(
             .refused, at: Address(.cluster, state.name), doing: "planning the upgrade",
-            cause: "clients use what Kubernetes \(version) no longer has: \(found.sorted().map(\.description).joined(separator: ", "))",
-            hint: "the audit log (slipway ssh) names them; bring them up to date, restart the API servers, which remember it, or take the "
+            cause: "clients use APIs that Kubernetes \(version) removed: \(found.sorted().map(\.description).joined(separator: ", "))",
+            hint: "the audit log (slipway ssh) names them; update them and restart the API servers to reset their metrics, or accept the "
                 + "risk with --break-clients")
     }
 }

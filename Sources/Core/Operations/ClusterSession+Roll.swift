@@ -4,8 +4,8 @@ import PlanAudit
 import Planning
 
 extension ClusterSession {
-    /// - Parameter accepting: the command that takes the flags by which pods are given up; nil for the one that runs.
-    /// - Throws: `.refused` when the plan would lose pods or volumes that nobody has given up, before anything is touched.
+    /// - Parameter accepting: the command that takes the flags which allow the loss of pods, or nil for the running command.
+    /// - Throws: `.refused`, before anything is changed, if the plan would lose pods or volumes without the user's consent.
     func refuseLosses(_ plan: Plan, accepting: String?) async throws {
         guard plan.steps.contains(where: { [.drainNode, .deleteMachine].contains($0.action.name) }) else { return }
         let seen = try await lastObservation()
@@ -28,8 +28,8 @@ extension ClusterSession {
                 + ([accepting].compactMap(\.self) + Set(refused.map(\.flag)).sorted()).joined(separator: " "))
     }
 
-    /// Applies a plan. When steps fail, nodes that it left marked take pods as before, and with `removes` new machines that
-    /// never served are taken away again.
+    /// Applies a plan. If steps fail, makes the nodes that it left marked schedulable again. With `removes`, also deletes new machines that
+    /// never served.
     func runCleaningUpOnFailure(_ audited: AuditedPlan, operation: String, removes: Bool) async throws -> RunReport {
         let plan = audited.plan
         do {
@@ -43,11 +43,11 @@ extension ClusterSession {
                     Planner.giveUp(input, made: removes ? plan.neverServed(failure.report, input) : [])
                 }
                 if !cleanup.isEmpty {
-                    context.say("taking back what the failed run left on nodes")
+                    context.say("cleaning up nodes after the failed run")
                     _ = try await run(audit(cleanup, permissions: .removeMachines), operation: "\(operation)-give-up")
                 }
             } catch {
-                let cause = SlipwayError(wrapping: error, doing: "taking back").description
+                let cause = SlipwayError(wrapping: error, doing: "cleaning up").description
                 context.say("some nodes may still be cordoned: \(cause); slipway update cluster \(plan.cluster.name) --yes uncordons them")
             }
             throw failure
@@ -56,19 +56,19 @@ extension ClusterSession {
 }
 
 extension Plan {
-    /// New machines that were begun and whose nodes were never admitted, those included that an earlier run kept.
+    /// Returns the new machines whose nodes were never admitted, including those that an earlier run kept.
     func neverServed(_ report: RunReport, _ input: PlanningInput) -> [String] {
         let members = Set((ControlPlaneMembers.known(input.observation) ?? []).map(\.name))
         let begun = steps.filter { step in
             let name = step.address.name
             return switch step.action.name {
             case .createMachine: true
-            // An earlier run made it. A member of etcd serves also without a node.
+            // An earlier run created the machine. An etcd member is in service even without a node.
             case .startMachine, .connect: input.state.machines[name]?.isNew == true && !members.contains(name)
             default: false
             }
         }
-        // The step may have failed after it had opened the node.
+        // The step may have failed after it made the node schedulable.
         let admitted = input.observation.cluster.nodes.filter(\.isServing).map(\.name)
         return Set(begun.map(\.address.name)).subtracting(admitted).sorted().filter {
             report.outcomes[Step.id(Address(.node, $0), .admitNode)] == nil
@@ -77,7 +77,7 @@ extension Plan {
 }
 
 extension Observation {
-    /// Without what says nothing of how machines serve: that somebody keeps pods off a node, and how late backups are.
+    /// The observation without cordons and backup ages, which say nothing about whether machines are serving.
     var ofServing: Observation {
         var copy = self
         for index in copy.cluster.nodes.indices { copy.cluster.nodes[index].unschedulable = false }

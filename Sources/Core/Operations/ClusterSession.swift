@@ -8,7 +8,7 @@ import PlanAudit
 import Planning
 import StateStore
 
-/// One cluster, locked: observe, plan, run.
+/// Observes, plans and runs on one locked cluster.
 struct ClusterSession: Sendable {
     let context: OperationContext
     let session: any StateSession
@@ -21,7 +21,7 @@ struct ClusterSession: Sendable {
 
     /// Results that the session keeps between plans.
     actor Memory {
-        /// What the last plan was made from.
+        /// The observation that the last plan was based on.
         var observation: Observation?
         private(set) var isAdmitted = false
         private(set) var isUpgradePrepared = false
@@ -32,7 +32,7 @@ struct ClusterSession: Sendable {
 
         func noteUpgradePrepared() { isUpgradePrepared = true }
 
-        /// The state that the first plan was made from.
+        /// Returns the state that the first plan was based on.
         func first(or state: ClusterState) -> ClusterState {
             let first = firstState ?? state
             firstState = first
@@ -42,7 +42,7 @@ struct ClusterSession: Sendable {
 
     var cloud: any Cloud { infrastructure.cloud }
 
-    /// Opens a locked cluster for `work` and closes its connections afterwards, also after a failure.
+    /// Opens a locked cluster for `work` and closes its connections afterwards, even if it fails.
     static func open<Result: Sendable>(
         _ context: OperationContext, _ session: any StateSession, place: CloudPlace,
         _ work: (ClusterSession) async throws -> Result
@@ -69,7 +69,7 @@ struct ClusterSession: Sendable {
     private func observeWithoutWorkload() async throws -> Observation {
         let state = try await session.known()
         let observation = try await clients.observe(state)
-        try await Whereabouts.check(state, seen: observation.cloud, by: cloud, doing: "looking at the cluster")
+        try await Whereabouts.check(state, seen: observation.cloud, by: cloud, doing: "inspecting the cluster")
         try await Admission(context).check(state, secrets: try await secretsCache.existing()?.mark, seen: observation, in: cloud)
         await memory.noteAdmitted()
         await memory.note(observation)
@@ -91,7 +91,7 @@ struct ClusterSession: Sendable {
                 }
             } catch var error as SlipwayError where error.code == .refused && !isProtected {
                 let deletion = LostCluster.deletion(of: state.name, on: .byDefault, uid: state.uid)
-                error.hint = (error.hint ?? "") + "; or, to give up the cluster with all that it has now: \(deletion)"
+                error.hint = (error.hint ?? "") + "; or, to delete the cluster and all of its current data: \(deletion)"
                 throw error
             }
         }
@@ -105,7 +105,7 @@ struct ClusterSession: Sendable {
         return observation
     }
 
-    /// The observation that the last plan was made from, or a first one.
+    /// Returns the observation that the last plan was based on, or observes the cluster if there is none.
     func lastObservation() async throws -> Observation {
         if let observation = await memory.observation { return observation }
         return try await observe()
@@ -118,7 +118,7 @@ struct ClusterSession: Sendable {
         try await plan(desired, drain: drain, observation: observation) { try Planner.converge($0, intent: intent) }
     }
 
-    /// Observes, unless `observation` says what was seen, and plans in a way of one's own.
+    /// Plans with a custom planner. Observes the cluster first, unless `observation` is given.
     func plan(
         _ desired: Cluster, drain: DrainOverrides = DrainOverrides(), observation: Observation? = nil,
         _ planner: (PlanningInput) throws -> Plan
@@ -128,7 +128,7 @@ struct ClusterSession: Sendable {
         var content = try ContentDesign(desired: desired, state: state, secretsVersion: version, digests: digests)
         content.issuer = try await issuerFacts(state, desired: desired)
         let full = await fullZones.byPool
-        // Between two plans of one command a pool may lack machines, and is not meant to be smaller for that.
+        // A pool may be short of machines between two plans of one command. That must not lower its desired size.
         let sized = desired.sized(by: await memory.first(or: state))
         let made = try await planned(from: observation) { facts in
             var input = PlanningInput(
@@ -140,7 +140,7 @@ struct ClusterSession: Sendable {
         let seen = made.seen
         var plan = made.plan
         try StepsBack.check(plan, seen: seen)
-        // Of machines that are there already it would be said too late.
+        // For existing machines these warnings would come too late.
         if plan.steps.contains(where: { [.createMachine, .resizeMachine].contains($0.action.name) }) {
             plan.warnings += try await cloud.remarks(on: sized)
             if let uploads = await remark(onUploadsOf: plan, for: desired.spec) { plan.warnings.append(uploads) }
@@ -154,7 +154,7 @@ struct ClusterSession: Sendable {
         }
     }
 
-    /// Audits a plan against the observation that it was made from.
+    /// Audits a plan against the observation that it was based on.
     func audit(_ plan: Plan, towards desired: Cluster? = nil, permissions: Permissions) async throws -> AuditedPlan {
         try AuditedPlan(
             plan, state: try await session.known(), desired: desired, observation: try await lastObservation(), permissions: permissions)
@@ -162,14 +162,14 @@ struct ClusterSession: Sendable {
 
     func clusterAccess(_ state: ClusterState) async throws -> any ClusterAccess { try await clients.api.access(state) }
 
-    /// Pods, budgets and volumes decide which machines go and what is said of that, never whether there is something to do or to say.
-    /// Their lists are the longest that a cluster has, so they are only read if there is.
+    /// Runs `planner`, and reads pods, budgets and volumes only if there is something to do or report. Those are a cluster's longest lists.
+    /// They affect which machines are removed and the warnings about that, but never whether the plan is empty.
     private func planned(
         from observation: Observation?, by planner: (Observation) throws -> Plan
     ) async throws -> (plan: Plan, seen: Observation) {
         if let observation { return (try planner(observation), observation) }
         let bare = try await observeWithoutWorkload()
-        // A refusal may depend on which machine was chosen, so only that of the second try counts.
+        // A refusal may depend on which machine was chosen, so only the second attempt's refusal counts.
         if let plan = try? planner(bare), plan.isEmpty, plan.warnings.isEmpty, plan.notes == nil, !plan.isDeferred {
             return (plan, bare)
         }
@@ -177,8 +177,8 @@ struct ClusterSession: Sendable {
         return (try planner(whole), whole)
     }
 
-    /// What is wrong with the control plane and with one machine. Other machines may be on their way in or out.
-    /// - Parameter ignored: machines that were already broken when the plan was made, and that it removes.
+    /// Returns the problems of the control plane and of one machine. Other machines may be joining or leaving.
+    /// - Parameter ignored: machines that were already broken when the plan was created, and that it removes.
     private func problems(_ machine: String, ignoring ignored: Set<String>, checks: RollChecks) async throws -> [String] {
         var state = try await session.known()
         // Without the other workers, the cost of this check doesn't grow with the cluster.
@@ -191,8 +191,8 @@ struct ClusterSession: Sendable {
         let report = Validation.report(
             desired: state.desired, state: state, observation: try await clients.observe(state, only: concerned).ofServing,
             content: content, now: context.run.now())
-        // What is wrong with the machine that it replaces may be the reason for the roll.
-        // A worker needs the API alone: one sick control plane node of three must not keep it from being replaced.
+        // Ignore the machine being replaced, whose problems may be the reason for the roll. A worker needs only the API, so one unhealthy
+        // control plane node out of three must not block its replacement.
         let entry = state.machines[machine]
         let counted: Set<String> = entry?.role == .worker ? [machine] : concerned.subtracting(ignored).filter { $0 != entry?.replaces }
         let problems = report.conditions.filter { !Self.conditionsForLater.contains($0.name) }.flatMap(\.problems).filter { problem in
@@ -202,25 +202,25 @@ struct ClusterSession: Sendable {
         return (problems.isEmpty ? try await checks.problems(of: machine, state: state) : problems).map { "\($0.address): \($0.cause)" }
     }
 
-    /// The number of machines and the network's zones differ from the spec until a roll ends. Certificates, add-ons and their pods can wait.
+    /// The machine count and the network's zones differ from the spec until a roll ends. Certificates, add-ons and their pods can wait.
     private static let conditionsForLater: Set<String> = ["network", "machines", "certificates", "addons", "system-pods"]
 
-    /// Should the state be lost, the network's tag says whether the cluster may be deleted.
+    /// Mirrors deletion protection in a network tag, so that it survives the loss of the state.
     private func protectTags(_ state: ClusterState, seen: CloudObservation) async throws {
         let wanted = state.desired.spec.deletionProtection
         guard let tags = seen.network?.tags, (tags[Tag.deletionProtection] == "true") != wanted else { return }
         try await cloud.tagNetwork(state.identity, tags: [Tag.deletionProtection: "\(wanted)"])
     }
 
-    /// Takes the cluster out of the store. A keeper that went with its machine could not remove its own files. They go first: after a
-    /// kill, the same command finds the cluster only by its state.
+    /// Removes the cluster from the store. A keeper that was deleted with its machine couldn't remove its own files. Those are removed
+    /// first, because a rerun after a kill finds the cluster only by its state.
     func forget() async throws {
         try await KeeperFiles(session.cluster, in: context.store).removeAll()
         try await session.remove()
     }
 
-    /// Applies a plan, with every event in the run's log. This is the only place that runs the engine on a real cluster.
-    /// - Parameter journal: nil for the state store's own.
+    /// Applies a plan and writes every event to the run's log. This is the only place that runs the engine on a real cluster.
+    /// - Parameter journal: nil to use the state store's journal.
     func run(_ audited: AuditedPlan, operation: String, journal: (any RunJournal)? = nil) async throws -> RunReport {
         let plan = audited.plan
         let (isAdmitted, isUpgradePrepared) = await (memory.isAdmitted, memory.isUpgradePrepared)
@@ -231,16 +231,16 @@ struct ClusterSession: Sendable {
             if let journal { journal } else { SessionJournal(session: session, initial: try await session.known()) }
         try await checkAssets(for: plan)
         context.announce(plan)
-        // From here on the state says where machines are reached: a start in this run may change it again.
+        // From here on, machine addresses come from the state, because starting a machine in this run may change them again.
         if let seen = await memory.observation?.cloud {
             for change in await journal.state().drift(in: seen) { try await journal.record(change) }
-            // Machines that are not seen may have been made elsewhere. A cloud that cannot say what it is makes others all the same.
+            // Unobserved machines may belong to another account. Failing to identify the account doesn't block the run.
             let state = await journal.state()
             if state.account == nil, !state.hasUnseenMachines(in: seen), let account = try? await cloud.account() {
                 try await journal.record(.account(account))
             }
             try await protectTags(state, seen: seen)
-            // The kits are rewritten whenever the spec differs from the one that was applied last.
+            // The recovery bundles are rewritten whenever the spec differs from the one that was applied last.
             if !plan.targets(of: .keepRecoveryKit).isEmpty { try await Admission(context).noteAppliedSpec(state, seen: seen, in: cloud) }
         }
         let broken = await memory.observation?.brokenMachines(of: await journal.state()) ?? []
@@ -264,7 +264,7 @@ struct ClusterSession: Sendable {
             interrupt: context.interrupt, approve: questions,
             emit: { event in
                 var event = event
-                // Those of looking and planning, too.
+                // This includes the calls made while observing and planning.
                 if event.kind == .runFinished { event.calls = cloud.calls }
                 log.append(event)
                 context.emit(event)

@@ -20,7 +20,7 @@ enum CommandKind: Equatable {
     case delete
     case keeper(KeeperRepair.Kind)
 
-    /// Names the lock's holder and the run's log.
+    /// The name used for the lock's holder and the run's log.
     var name: String {
         switch self {
         case .create: "create"

@@ -4,14 +4,14 @@ import Foundation
 import SpecFormat
 import StateStore
 
-/// Creates a cluster, continues a create that was interrupted, or finds that nothing is to be done.
+/// Creates a cluster, resumes an interrupted create, or does nothing if the cluster is complete.
 public struct CreateCluster: Sendable {
     private let context: OperationContext
 
     public init(_ context: OperationContext) { self.context = context }
 
     /// Stores the spec, plans, and with `yes` applies the plan.
-    /// - Throws: `.exists` when another spec is stored under this name, unless only a preview has stored it; what planning and the run throw.
+    /// - Throws: `.exists` if a different spec is stored under this name, unless a preview stored it; any error from planning or the run.
     public func callAsFunction(_ wanted: Cluster, yes: Bool, preview: @Sendable (Plan) -> Void) async throws -> OperationResult {
         if let recovery = context.recovery { try await RecoverCluster(context, recovery)(wanted.name, spec: wanted) }
         return try await create(wanted, yes: yes, preview: preview)
@@ -23,7 +23,7 @@ public struct CreateCluster: Sendable {
             let cluster = try await RunContext.waiting { try await resolved(wanted, stored: previewed ? nil : stored, yes: yes) }
             if previewed, let stored, try await forget(stored, for: cluster, in: session) { return nil }
             let isNew = await session.state == nil
-            // What cannot be made here is not stored either.
+            // Don't store a cluster that can't be created here.
             if isNew {
                 try context.checkKeeper(of: cluster)
                 let cloud = try context.infrastructure(cluster.spec.place).cloud
@@ -36,41 +36,41 @@ public struct CreateCluster: Sendable {
                 command: .create(isNew: isNew), planners: [{ open, desired, _ in try await open.plan(desired, intent: .create) }])
             return try await context.execute(run, in: session, yes: yes, preview: preview).told
         }
-        // Nil: nothing is stored any more.
+        // A nil result means that the previewed spec was removed, so start over.
         if let result { return result }
         return try await create(wanted, yes: yes, preview: preview)
     }
 
-    /// - Returns: whether the previewed spec differs, and was forgotten.
+    /// - Returns: whether the previewed spec differed and was removed.
     private func forget(_ previewed: Cluster, for cluster: Cluster, in session: any StateSession) async throws -> Bool {
         guard previewed != cluster else { return false }
         let differences = SpecDiff.differences(old: previewed, new: cluster).map { "\($0)" }.joined(separator: "; ")
-        context.say("this takes the place of what was only previewed" + (differences.isEmpty ? "" : ": \(differences)"))
+        context.say("this replaces the spec that was only previewed" + (differences.isEmpty ? "" : ": \(differences)"))
         try await session.remove()
         return true
     }
 
-    /// A cluster of this name and store whose state was lost lives on: another one beside it would take its place in the store.
+    /// Refuses if this store has lost the state of a cluster with this name that still exists. A second one would take its place.
     private func refuseSecond(_ cluster: Cluster, state: ClusterState?, yes: Bool) async throws {
-        // Once something was made, its own uid tells it apart.
+        // Once resources exist, the cluster's uid identifies them.
         guard state.map({ $0.network == nil && $0.machines.isEmpty }) ?? true else { return }
         let found: ClusterFootprint?
         do {
             let cloud = try context.infrastructure(cluster.spec.place).cloud
             found = try await LostCluster(name: cluster.name, store: context.store).find(in: cloud, doing: "creating the cluster")
         } catch let error where !yes && !(error is CancellationError) {
-            // A preview may be asked for by somebody who may not look everywhere.
+            // A preview may be run by a user with limited read permissions.
             return
         }
         guard let found, found.identity.uid != state?.identity.uid else { return }
         let isOurs = try await LostCluster.isSurelyOf(context.store, found)
-        var hint = isOurs ? "" : "if it is somebody else's, choose another name; else "
+        var hint = isOurs ? "" : "if it belongs to another user, choose another name; else "
         if state != nil { hint += "first forget the one that was only planned: slipway delete cluster \(cluster.name) --yes; then " }
         throw SlipwayError(
             .refused, at: Address(.cluster, cluster.name), doing: "creating the cluster",
             cause: "a cluster of this name (\(found.identity.uid)) was created from "
                 + (isOurs ? "this store, which has lost its state" : "a store at this path, which may be this one before it was lost"),
-            hint: hint + "rebuild its state: slipway update cluster \(cluster.name) --recover; or, if nobody needs it any more: "
+            hint: hint + "rebuild its state: slipway update cluster \(cluster.name) --recover; or, if it is no longer needed: "
                 + LostCluster.deletion(of: cluster.name, on: cluster.spec.cloud.provider, uid: found.identity.uid))
     }
 
@@ -89,12 +89,12 @@ public struct CreateCluster: Sendable {
         }
     }
 
-    /// What the spec leaves to Slipway: as it was chosen before; else the newest version of the asset source, and those add-ons that
-    /// it has the images of.
+    /// Fills in the fields that the spec leaves to Slipway, using the stored values if there are any. Otherwise chooses the asset source's
+    /// newest version and the add-ons that it has images for.
     private func resolved(_ cluster: Cluster, stored: Cluster?, yes: Bool) async throws -> Cluster {
         var cluster = cluster
         if let stored {
-            // A create that had to go on without the upstreams is the same create when it is asked for again.
+            // Repeating a create that fell back to a local mirror must produce the same spec.
             let isLeftOpen = cluster.spec.kubernetesVersion == nil && cluster.spec.assets.source == AssetsSpec.official
             if isLeftOpen, let newest = newestMirror(try context.infrastructure(stored.spec.cloud.place)),
                 isNewest(newest.version), newest.folder == stored.spec.assets.source
@@ -115,8 +115,8 @@ public struct CreateCluster: Sendable {
         return cluster
     }
 
-    /// The newest release of the asset source. Where the upstreams are out of reach, a mirror of the newest supported release on this host
-    /// serves in their place; an older release is only taken by whoever asks for it.
+    /// Chooses the asset source's newest release. If the official sources are unreachable, falls back to a local mirror of the newest
+    /// supported release. An older release must be requested explicitly.
     private func chooseRelease(_ cluster: inout Cluster, _ infrastructure: Infrastructure) async throws {
         let source = cluster.spec.assets.source
         do {
@@ -139,21 +139,21 @@ public struct CreateCluster: Sendable {
         SupportedVersions.release(of: version) == SupportedVersions.tested.last
     }
 
-    /// Of a supported release, on this host.
+    /// Returns this host's newest mirror of a supported release.
     private func newestMirror(_ infrastructure: Infrastructure) -> (version: KubernetesVersion, folder: String)? {
         infrastructure.mirrors().filter { SupportedVersions.status(of: $0.key) == .tested }.max { $0.key < $1.key }.map {
             ($0.key, $0.value)
         }
     }
 
-    /// Nil: the cloud has no egress to give, and the cluster does without.
+    /// Returns nil if the cloud can't provide egress, in which case the cluster has none.
     private func egress(_ infrastructure: Infrastructure) async -> Bool? {
         guard let obstacle = await infrastructure.cloud.obstacleToEgress() else { return true }
         context.say("machines and pods will have no internet access: \(obstacle)")
         return nil
     }
 
-    /// Those whose pods can start, as the asset source has their images, and whose work nothing else in the spec does. Nil when there is none.
+    /// Returns the default add-ons whose images the asset source has and that nothing in the spec replaces, or nil if there are none.
     private func addons(for cluster: Cluster, _ infrastructure: Infrastructure, yes: Bool) async throws -> [AddonSpec]? {
         guard let version = cluster.spec.kubernetesVersion else { return nil }
         let source = try infrastructure.assets(cluster.spec.assets.source, .host)
@@ -197,8 +197,8 @@ public struct CreateCluster: Sendable {
 }
 
 extension OperationContext {
-    /// Whether only a preview has stored this cluster, so that another may take its place. That ends when the user edits the stored
-    /// spec or a run begins, which creates the secrets first.
+    /// Returns whether only a preview has stored this cluster, so that another may replace it. That ends when the user edits the stored
+    /// spec or a run starts, which creates the secrets first.
     func isOnlyPreviewed(_ state: ClusterState?) async throws -> Bool {
         guard let state, state.serial == 0, state.machines.isEmpty, state.network == nil else { return false }
         return try await store.sealedSecrets(state.name) == nil

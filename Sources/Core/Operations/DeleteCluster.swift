@@ -5,7 +5,7 @@ import PlanAudit
 import Planning
 import StateStore
 
-/// Removes everything that the cluster owns, by its tags and by its state, and keeps nothing but the log of doing so.
+/// Deletes everything that the cluster owns according to its tags and its state, and keeps only the log of the deletion.
 public struct DeleteCluster: Sendable {
     private let context: OperationContext
 
@@ -15,9 +15,9 @@ public struct DeleteCluster: Sendable {
     ///   - lostAt: where to look for a cluster that the store doesn't have.
     ///   - isPlaceGiven: whether the user named that place. Then the stored cluster has to be on the same cloud.
     ///   - uid: the cluster to delete. If the stored cluster has another uid, it is left alone.
-    ///   - forgetsMachines: whether machines may be forgotten that cannot be seen from here and were made elsewhere.
-    /// - Throws: `.notFound` when neither the store nor the cloud knows it; `.refused` under deletion protection, when the tags show
-    ///   that it is another store's, or when its machines are looked for in the wrong place.
+    ///   - forgetsMachines: whether to forget machines that were created elsewhere and can't be observed from here.
+    /// - Throws: `.notFound` if neither the store nor the cloud has the cluster; `.refused` if it has deletion protection, if its tags show
+    ///   that it belongs to another store, or if its machines are in another location.
     public func callAsFunction(
         _ name: String, lostAt: CloudPlace, isPlaceGiven: Bool = false, uid: String? = nil, forgetsMachines: Bool = false, yes: Bool,
         deletingVolumes: Bool = false, deletingBackups: Bool = false, preview: @Sendable (Plan) -> Void
@@ -31,7 +31,7 @@ public struct DeleteCluster: Sendable {
                     cause: "the stored cluster is on \(state.place.provider.rawValue), not on \(lostAt.provider.rawValue)",
                     hint: "leave out --cloud and -f if you mean that one; name any other with --uid")
             }
-            // Another cluster is looked for by the stored spec alone, because the stored machines may have the same names as its own.
+            // Search for another cluster by the stored spec alone, because the stored machines may have the same names as its own.
             var place = state?.place ?? (isPlaceGiven ? nil : stored?.desired.spec.place) ?? lostAt
             if let state, isPlaceGiven { place = try await context.place(of: state, following: lostAt) }
             place.inventory?.forgetsSilentHosts = forgetsMachines
@@ -71,7 +71,7 @@ public struct DeleteCluster: Sendable {
                 }
                 if let state, !deletingBackups {
                     if let sent { try await keep(sent, of: state) }
-                    // With --uid, this may be an older copy of the store, whose secrets don't open later backups.
+                    // With --uid, this may be an older copy of the store, whose secrets can't decrypt later backups.
                     if try await !Admission(context).hasOlderSpec(state, seen: seen), !state.deleting, seen.network != nil {
                         try await BackupShelf(name, in: context.store).refreshSecrets(of: identity, from: context.store)
                     }
@@ -82,7 +82,7 @@ public struct DeleteCluster: Sendable {
                         TransientJournal(identity, provider: cloud.provider)
                     }
                 let report = try await open.run(audited, operation: CommandKind.delete.name, journal: journal)
-                // What is left of a lost state must not become part of a new cluster of the same name.
+                // Remnants of a lost state must not become part of a new cluster with the same name.
                 if stored == nil { try await open.forget() }
                 // A cluster that is restored from a backup needs its images, and so does the stored one if it stays.
                 if try await !keepsBackups(of: identity, removing: deletingBackups), stored?.uid == state?.uid {
@@ -101,7 +101,7 @@ public struct DeleteCluster: Sendable {
         let shelf = BackupShelf(name, in: context.store)
         let records = try await shelf.records(uid: uid)
         guard let cluster = records.last?.cluster else { return nil }
-        // The cluster may have been looked for on the wrong cloud, and its backups may be the only way to recover it.
+        // The search may have used the wrong cloud, and the backups may be the only way to recover the cluster.
         for record in records {
             let cloud = try context.infrastructure(record.desired.spec.place).cloud
             guard try await !cloud.clusters().contains(where: { $0.identity == record.cluster }) else { return nil }
@@ -118,7 +118,7 @@ public struct DeleteCluster: Sendable {
         return OperationResult(plan: Plan(intent: .delete, cluster: cluster, steps: []), report: nil)
     }
 
-    /// Only the cluster's secrets open what its control plane sent away by itself, and they go with its state: they are kept beside it.
+    /// Saves the secrets with a record of each uploaded backup. Only they can decrypt it, and they are deleted with the state.
     private func keep(_ sent: SentBackups, of state: ClusterState) async throws {
         guard let sealed = try await context.store.sealedSecrets(state.name) else { return }
         let shelf = BackupShelf(state.name, in: context.store)
@@ -132,7 +132,7 @@ public struct DeleteCluster: Sendable {
         }
     }
 
-    /// They are what a cluster that was deleted by mistake is made again from. Says what becomes of them.
+    /// Keeps or removes the backups and reports which. They allow recreating a cluster that was deleted by mistake.
     private func keepsBackups(of cluster: ClusterIdentity, removing: Bool) async throws -> Bool {
         let shelf = BackupShelf(cluster.name, in: context.store)
         let records = try await shelf.records(uid: cluster.uid)
@@ -146,13 +146,13 @@ public struct DeleteCluster: Sendable {
         return !removing
     }
 
-    /// Another person's cluster may have that name, and a store at the same path.
+    /// Finds a cluster by its tags. Deleting it requires --uid, because another user's cluster may have the same name and store path.
     private func lost(_ name: String, in cloud: any Cloud, uid: String?, yes: Bool) async throws -> ClusterIdentity {
         let found = try await LostCluster(name: name, store: context.store, uid: uid).footprint(in: cloud, doing: "deleting the cluster")
         guard yes, uid == nil else { return found.identity }
         throw SlipwayError(
             .refused, at: Address(.cluster, name), doing: "deleting the cluster",
-            cause: "its state is lost, and by its tags alone it would be cluster \(found.identity.uid) with "
+            cause: "its state is lost, and its tags match cluster \(found.identity.uid) with "
                 + (found.machines.isEmpty ? "no machines" : found.machines.sorted().joined(separator: ", ")),
             hint: "if that is the one: \(LostCluster.deletion(of: name, on: cloud.provider, uid: found.identity.uid))")
     }

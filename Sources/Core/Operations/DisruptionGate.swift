@@ -3,15 +3,15 @@ import Drivers
 import Planning
 import Synchronization
 
-/// Reads a node again just before a step ends its pods, and stops the step if the node serves and wasn't drained. The planner may have
-/// seen the machine hung minutes ago.
+/// Rechecks a node just before a step terminates its pods, and fails the step if the node is serving and wasn't drained. The planner may
+/// have observed the machine as hung minutes ago.
 ///
 /// The gate wraps every driver and selects steps by their action, so a planner can't leave it out.
 final class DisruptionGate: Sendable {
     private struct Progress {
         /// For each node that this run has drained, whether it was ready at the end. A drain gives up on the pods of a dead node.
         var drained: [String: Bool] = [:]
-        /// Machines whose pods this run has already ended.
+        /// Machines whose pods this run has already terminated.
         var down: Set<String> = []
     }
 
@@ -68,7 +68,7 @@ final class DisruptionGate: Sendable {
             throw error
         }
         var error = SlipwayError(
-            .refused, at: Address(.machine, name), doing: "checking the node before its pods are ended",
+            .refused, at: Address(.machine, name), doing: "checking the node before its pods are terminated",
             cause: "the node is serving again and hasn't been drained", hint: "run the same command again to get a new plan")
         error.isStalePlan = true
         throw error

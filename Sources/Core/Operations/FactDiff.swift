@@ -1,7 +1,7 @@
 import ClusterModel
 import Foundation
 
-/// What differs between two sets of facts, field by field, as `hosts.demo-nodes-a-1.services.kubelet: active -> failed`.
+/// Lists the differences between two observations by field, such as `hosts.demo-nodes-a-1.services.kubelet: active -> failed`.
 enum FactDiff {
     static func differences(old: Observation, new: Observation) throws -> [String] {
         guard old != new else { return [] }
@@ -22,7 +22,7 @@ enum FactDiff {
         func below(_ name: String) -> String { path.isEmpty ? name : "\(path).\(name)" }
         switch value {
         case .object(let members):
-            // An enum's case says what is in it.
+            // Omit the keys that only wrap an enum's payload.
             for (key, member) in members { flatten(member, ["_0", "reached"].contains(key) ? path : below(key), into: &fields) }
         case .array(let elements):
             for (index, element) in elements.enumerated() { flatten(element, below(element["name"]?.text ?? "\(index)"), into: &fields) }

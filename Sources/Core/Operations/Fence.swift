@@ -1,20 +1,20 @@
 import ClusterModel
 import StateStore
 
-/// Asks before every act that changes something outside whether the cluster's lock is still held, and will be until the act
-/// is over. The one place where that is asked: all ways to the outside lead through it.
+/// Checks before every external change that the cluster's lock is still held, and will be until the change is finished. This is the only
+/// such check: all clients go through it.
 ///
-/// A lock of a store on S3 can be lost while this process stands still: stopped, suspended, or cut off. Another one may then
-/// be at work on the same machines.
+/// The lock of an S3 store can be lost while this process is stopped, suspended or disconnected. Another process may then be working on the
+/// same machines.
 struct Fence: Sendable {
     private let session: any StateSession
     private let lease: Duration
-    /// Told when the lock is lost, so that nothing new is started.
+    /// Triggered when the lock is lost, so that no new steps start.
     private let interrupt: Interrupt
 
     private static let watchInterval = Duration.seconds(1)
 
-    /// Nil for a session whose lock is never lost before its process ends.
+    /// Returns nil for a session whose lock is held until its process exits.
     init?(_ session: any StateSession, interrupt: Interrupt) {
         guard let lease = session.leaseLength else { return nil }
         self.session = session
@@ -22,9 +22,9 @@ struct Fence: Sendable {
         self.interrupt = interrupt
     }
 
-    /// Does `act` if the lock is held for as long as it may take. One that may take longer than a lease is begun all the
-    /// same, as renewals go on meanwhile, and cancelled when they fail.
-    /// - Throws: `.tryAgain` when the lock is not held; what `act` throws.
+    /// Runs `act` if the lock will be held for `time`. An action that may outlast the lease still starts, because the lease is renewed
+    /// meanwhile, and is cancelled if renewal fails.
+    /// - Throws: `.tryAgain` if the lock is not held; any error from `act`.
     func acting<Value: Sendable>(for time: Duration, _ act: @escaping @Sendable () async throws -> Value) async throws -> Value {
         try await check(for: time)
         guard time > lease / 2 else { return try await act() }
@@ -53,7 +53,7 @@ struct Fence: Sendable {
 }
 
 extension Infrastructure {
-    /// The same ways, with the fence before everything that changes something.
+    /// Returns the same clients with the fence in front of every mutating call.
     func behind(_ fence: Fence?) -> Infrastructure {
         guard let fence else { return self }
         var infrastructure = guardingCloud(with: fence)

@@ -1,11 +1,11 @@
 import ClusterModel
 
-/// An API whose changing calls ask the fence first.
+/// A Kubernetes client that checks the fence before every mutating call.
 struct FencedCluster: ClusterAccess {
     let base: any ClusterAccess
     let fence: Fence
 
-    /// One call.
+    /// The time allowed for one API call.
     private static let call = Duration.seconds(30)
 
     func health() async -> APIHealth { await base.health() }

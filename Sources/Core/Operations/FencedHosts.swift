@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Machines on which nothing is run without asking the fence first: a script says to nobody whether it changes something.
+/// A host client that checks the fence before every script, because it can't tell which scripts change something.
 struct FencedHosts: HostAccess {
     let base: any HostAccess
     let fence: Fence

@@ -1,15 +1,15 @@
 import ClusterModel
 
-/// A cloud whose changing calls ask the fence first, and whose looks end at an interrupt as long as no plan is applied. A step decides
-/// for itself: its look may be part of an act.
+/// A cloud that checks the fence before mutating calls. An interrupt cancels its reads unless a plan is being applied: there each step
+/// decides, because a read may be part of a change.
 struct GuardedCloud: Cloud {
     let base: any Cloud
-    /// Nil where the lock cannot be lost.
+    /// The fence, or nil if the lock can't be lost.
     var fence: Fence?
 
-    /// A request to a cloud's API.
+    /// The time allowed for a request to the cloud's API.
     fileprivate static let request = Duration.seconds(30)
-    /// Until a machine has come up or gone down.
+    /// The time allowed for a machine to start or stop.
     fileprivate static let machine = Duration.seconds(300)
 
     fileprivate func looking<Value: Sendable>(_ look: @Sendable () async throws -> Value) async throws -> Value {
@@ -23,7 +23,7 @@ struct GuardedCloud: Cloud {
         return try await fence.acting(for: time, act)
     }
 
-    // MARK: Looks
+    // MARK: Reads
 
     func preflight(_ spec: Cluster) async throws {
         guard !provider.traits.buildsImageInPreflight else { return try await base.preflight(spec) }
@@ -52,7 +52,7 @@ struct GuardedCloud: Cloud {
     }
     func clusters() async throws -> [ClusterFootprint] { try await looking { try await base.clusters() } }
 
-    // MARK: As they are
+    // MARK: Pass-through
 
     var provider: CloudProvider { base.provider }
     var sharesAPIAddress: Bool { base.sharesAPIAddress }
@@ -61,7 +61,7 @@ struct GuardedCloud: Cloud {
     var loadBalancerService: (any LoadBalancerService)? { base.loadBalancerService.map { GuardedLoadBalancers(base: $0, cloud: self) } }
     var volumeService: (any VolumeService)? { base.volumeService.map { GuardedVolumes(base: $0, cloud: self) } }
     var issuerService: (any IssuerService)? { base.issuerService.map { GuardedIssuers(base: $0, cloud: self) } }
-    /// Whoever asks would take an interrupt for another account.
+    /// Not interruptible, because callers would mistake an interrupt for a different account.
     func account() async throws -> String? { try await base.account() }
     func obstacleToEgress() async -> String? { await base.obstacleToEgress() }
     func obstacle(to addon: String) async -> String? { await base.obstacle(to: addon) }
@@ -69,7 +69,7 @@ struct GuardedCloud: Cloud {
         try await base.consoleTail(cluster, name: name, lines: lines)
     }
 
-    // MARK: Acts
+    // MARK: Changes
 
     func ensureNetwork(_ request: NetworkRequest) async throws -> NetworkRecord {
         try await acting(for: Self.request) { try await base.ensureNetwork(request) }
@@ -148,14 +148,14 @@ private struct GuardedIssuers: IssuerService {
 }
 
 extension Infrastructure {
-    /// The same ways, with a guard before the cloud.
+    /// Returns the same clients with the cloud wrapped in a `GuardedCloud`.
     func guardingCloud(with fence: Fence? = nil) -> Infrastructure {
         var infrastructure = self
         infrastructure.cloud = GuardedCloud(base: bareCloud, fence: fence)
         return infrastructure
     }
 
-    /// Nil for a cloud that makes its machines.
+    /// The provider's checks of existing hosts. Nil for a cloud that creates its own machines.
     var hostChecking: (any HostChecking)? { bareCloud as? any HostChecking }
 
     private var bareCloud: any Cloud { (cloud as? GuardedCloud)?.base ?? cloud }

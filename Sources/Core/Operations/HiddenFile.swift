@@ -2,11 +2,11 @@ import ClusterModel
 import Foundation
 import Glibc
 
-/// A file without a name.
+/// An unlinked temporary file.
 final class HiddenFile: Sendable {
     private let descriptor: Int32
 
-    /// As long as this process has it open.
+    /// A path that is valid while this process has the file open.
     var path: String { "/proc/\(getpid())/fd/\(descriptor)" }
 
     init() throws {
@@ -26,10 +26,10 @@ final class HiddenFile: Sendable {
         }
     }
 
-    /// In bytes. Leaves the place at the end, where the next ones go.
+    /// The size in bytes. Leaves the file offset at the end, where `append` writes.
     var size: Int { Int(lseek(descriptor, 0, SEEK_END)) }
 
-    /// So many bytes from `offset` on, or fewer where the file ends.
+    /// Reads `count` bytes from `offset`, or fewer at the end of the file.
     func read(from offset: Int, count: Int) throws -> [UInt8] {
         var bytes = [UInt8](repeating: 0, count: count)
         var done = 0
@@ -43,6 +43,6 @@ final class HiddenFile: Sendable {
 
     private static func failure(_ doing: String) -> SlipwayError {
         SlipwayError(
-            .failed, doing: doing, cause: String(cString: strerror(errno)), hint: "name a folder with room in it with $TMPDIR")
+            .failed, doing: doing, cause: String(cString: strerror(errno)), hint: "set $TMPDIR to a folder with enough free space")
     }
 }

@@ -1,15 +1,15 @@
 public import ClusterModel
 
-/// The ways to one provider's cloud, to its machines and to the APIs on them.
+/// The clients for one provider's cloud, its machines and the Kubernetes APIs on them.
 public struct Infrastructure: Sendable {
     public var cloud: any Cloud
     public var hosts: any HostAccess
-    /// The asset source that a spec names, with programs for an architecture.
+    /// Opens the asset source that a spec names, for an architecture.
     public var assets: @Sendable (String, Architecture) throws -> any AssetSource
     public var connect: @Sendable (APIEndpoint) throws -> any ClusterAccess
-    /// Mirrors that this host has: the release that each was made for, and its folder.
+    /// Returns the folders of this host's mirrors, by release.
     public var mirrors: @Sendable () -> [KubernetesVersion: String]
-    /// For a cloud that does not know its machines itself: the cloud of some hosts, and the way to them.
+    /// Creates the cloud and host clients for an inventory. Set only for providers that can't list their own machines.
     public var ofHosts: (@Sendable (HostInventory) -> (cloud: any Cloud, hosts: any HostAccess))?
     /// Whether this process runs in the cluster's own network.
     public var isInside = false
@@ -26,7 +26,7 @@ public struct Infrastructure: Sendable {
         self.mirrors = mirrors
     }
 
-    /// The same for these hosts. Logins and connections are shared with every other.
+    /// Returns a copy for the hosts in `inventory`. All copies share logins and connections.
     func with(_ inventory: HostInventory?) -> Infrastructure {
         guard let inventory, let ofHosts else { return self }
         var copy = self

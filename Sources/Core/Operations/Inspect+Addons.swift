@@ -7,13 +7,13 @@ import StateStore
 extension Inspect {
     public struct AddonSummary: Codable, Sendable, Equatable {
         public var name: String
-        /// How far it is, in a few words.
+        /// The installation status, in a few words.
         public var status: String
-        /// What its pods run.
+        /// The images that its pods run.
         public var images: [String]
     }
 
-    /// All that Slipway can install on its cloud, and what else of Slipway's is in the cluster.
+    /// Returns every add-on that is available on the cluster's cloud, and any others that Slipway manages in the cluster.
     public func addons(_ name: String) async throws -> [AddonSummary] {
         let state = try await context.recoveredState(of: name)
         let infrastructure = try context.infrastructure(state.place)

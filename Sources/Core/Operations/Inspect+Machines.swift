@@ -11,28 +11,28 @@ extension Inspect {
         public var role: MachineRole
         public var zone: String
         public var instanceType: String
-        /// Nil: at the cloud's usual price.
+        /// The pricing market, or nil for on-demand.
         public var market: MachineMarket?
         public var status: String
         public var address: String?
-        /// Where to log in from outside of the network; nil when at `address` as well.
+        /// The login address from outside the network, or nil if that is `address`.
         public var accessAddress: String?
         public var podCIDR: String
         public var providerID: String?
         public var hostKey: String?
-        /// Nil for a bastion, and if the API didn't answer.
+        /// The node's status. Nil for a bastion, or if the API didn't respond.
         public var node: NodeStatus?
         public var kubernetesVersion: String?
-        /// When its node registered. Nil if the API didn't say.
+        /// The time its node registered, or nil if the API didn't report it.
         public var joined: Date?
-        /// Why a rolling update would replace or change it. Nil if it matches the spec.
+        /// The reason a rolling update would replace or change the machine, or nil if it matches the spec.
         public var rollReason: String?
     }
 
     public enum NodeStatus: String, Codable, Sendable {
         case ready, cordoned
         case notReady = "not-ready"
-        /// It has registered, and Slipway hasn't opened it to pods yet.
+        /// The node has registered, but Slipway hasn't made it schedulable yet.
         case joining
         /// The API has no node for the machine.
         case missing
@@ -52,7 +52,7 @@ extension Inspect {
         var joinTimes: [String: Date] = [:]
     }
 
-    /// Every machine of the state and of the cloud. Without the key or the API, node status and age are left out.
+    /// Returns every machine in the state or the cloud. Omits node status and age if the key or the API is unavailable.
     public func machines(_ name: String) async throws -> [MachineSummary] {
         let state = try await context.recoveredState(of: name)
         let seen = try await context.infrastructure(state.place).cloud.observe(state.identity)
@@ -62,10 +62,10 @@ extension Inspect {
         return Self.machines(of: state, records: seen.machines, nodes: nodes)
     }
 
-    /// People list machines to find out why the API is down, so the list can't wait long for it.
+    /// Users list machines to find out why the API is down, so the list can't wait long for it.
     private static let apiTimeout = Duration.seconds(5)
 
-    /// Nil if the API can't be asked, fails or is slow.
+    /// Runs `request` against the API. Returns nil if the API is unavailable, fails or is slow.
     /// - Throws: `CancellationError` after an interrupt.
     func askAPI<Value: Sendable>(
         of state: ClusterState, seen: CloudObservation, _ request: @escaping @Sendable (any ClusterAccess) async throws -> Value
@@ -85,10 +85,10 @@ extension Inspect {
         }
     }
 
-    /// Sorted by name, with `a-9` before `a-10`.
+    /// Returns the machines sorted by name, with `a-9` before `a-10`.
     /// - Parameters:
-    ///   - records: nil if the cloud couldn't be asked.
-    ///   - list: nil if the API couldn't be asked.
+    ///   - records: nil if the cloud couldn't be queried.
+    ///   - list: nil if the API couldn't be queried.
     static func machines(of state: ClusterState, records: [MachineRecord]?, nodes list: NodeList?) -> [MachineSummary] {
         let recordsByName = Dictionary((records ?? []).map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
         let nodes = Dictionary((list?.nodes ?? []).map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
@@ -130,7 +130,7 @@ extension Inspect.MachineSummary {
             providerID: entry.providerID, hostKey: entry.hostKeyFingerprint)
     }
 
-    /// For a machine that the state doesn't have.
+    /// Describes a machine that isn't in the state.
     fileprivate init(_ record: MachineRecord) {
         self.init(
             name: record.name, pool: record.tags[Tag.pool] ?? "", role: record.role, zone: record.zone, instanceType: record.instanceType,

@@ -7,10 +7,10 @@ extension Inspect {
         public var count: Int
         public var machines: Int
         public var instanceType: String
-        /// Nil: at the cloud's usual price.
+        /// The pricing market, or nil for on-demand.
         public var market: MachineMarket?
         public var zones: [String]
-        /// The limits of a pool that scales. Nil for one of a fixed size.
+        /// The limits of an autoscaled pool. Nil for a pool of fixed size.
         public var min: Int?
         public var max: Int?
         /// How many of its machines a rolling update would replace or change.

@@ -4,7 +4,7 @@ public import Foundation
 import SpecFormat
 import StateStore
 
-/// What `get` shows. Reads only; takes no lock.
+/// Provides the data for `slipway get`. Read-only, and takes no lock.
 public struct Inspect: Sendable {
     let context: OperationContext
 
@@ -13,7 +13,7 @@ public struct Inspect: Sendable {
     public struct ClusterSummary: Codable, Sendable, Equatable {
         public var name: String
         public var uid: String
-        /// Nil when the state cannot be read.
+        /// The cloud provider, or nil if the state can't be read.
         public var provider: CloudProvider?
         public var kubernetesVersion: String
         public var controlPlane: Int
@@ -22,24 +22,24 @@ public struct Inspect: Sendable {
         public var phase: String
         public var api: String?
         public var network: NetworkRecord?
-        /// Why the state cannot be read.
+        /// The reason the state can't be read.
         public var problem: String?
-        /// Nil for a cluster without one.
+        /// The keeper's status, or nil if the cluster has no keeper.
         public var keeper: KeeperSummary?
         /// True if its last run was a stop that succeeded, and otherwise nil.
         public var isStopped: Bool?
     }
 
     public struct KeeperSummary: Codable, Sendable, Equatable {
-        /// As `KeeperStatus.Phase`, or `silent`.
+        /// A `KeeperStatus.Phase`, or `silent`.
         public var phase: String
         public var detail: String
         public var who: String
-        /// When it last said so.
+        /// The time of the keeper's last report.
         public var time: Date
     }
 
-    /// Every cluster of the store. One that cannot be read hides none of the others.
+    /// Returns every cluster in the store. An unreadable one is listed as damaged and doesn't hide the others.
     public func clusters() async throws -> [ClusterSummary] {
         var all: [ClusterSummary] = []
         for name in try await context.store.clusters() {
@@ -64,7 +64,7 @@ public struct Inspect: Sendable {
         return await notingStop(summary(state, keeper: await status))
     }
 
-    /// Goes by the run logs, because listing clusters must work without access to their clouds.
+    /// Sets `isStopped` from the run logs, because listing clusters must work without access to their clouds.
     private func notingStop(_ cluster: ClusterSummary) async -> ClusterSummary {
         guard cluster.phase == "created", let id = try? await context.store.runs(cluster.name).last,
             id.hasSuffix("-\(CommandKind.stop.name)"),
@@ -77,18 +77,18 @@ public struct Inspect: Sendable {
 
     public func spec(_ name: String) async throws -> Cluster { try await context.recoveredState(of: name).desired }
 
-    /// A state that the store still has, as it differs from the one before.
+    /// One entry in the state's history.
     public struct StateSummary: Codable, Sendable, Equatable {
         public var serial: Int
-        /// When it was written; nil for the one of now.
+        /// The time it was written, or nil for the current state.
         public var written: Date?
         public var machines: [String]
         public var phase: String
-        /// What is not as in the state before it.
+        /// The differences from the previous state.
         public var changes: [String]
     }
 
-    /// Oldest first; the last one is the state of now.
+    /// Returns the state's history, oldest first and ending with the current state.
     public func history(_ name: String) async throws -> [StateSummary] {
         _ = try await context.recoveredState(of: name)
         var before: ClusterState?
@@ -100,20 +100,20 @@ public struct Inspect: Sendable {
         }
     }
 
-    /// - Parameter serial: nil for the state of now.
+    /// - Parameter serial: nil for the current state.
     public func state(_ name: String, serial: Int?) async throws -> ClusterState {
         let now = try await context.recoveredState(of: name)
         guard let serial, serial != now.serial else { return now }
         let kept = try await context.store.history(name).map(\.state)
         guard let found = kept.first(where: { $0.serial == serial }) else {
             throw SlipwayError(
-                .notFound, at: Address(.state, name), doing: "reading the state", cause: "there is none of serial \(serial)",
+                .notFound, at: Address(.state, name), doing: "reading the state", cause: "there is no state with serial \(serial)",
                 hint: "there are: \(kept.map { "\($0.serial)" }.joined(separator: ", "))")
         }
         return found
     }
 
-    /// - Throws: `.notFound` for a cluster that never was, or was deleted.
+    /// - Throws: `.notFound` if the cluster never existed or was deleted.
     public func runs(_ name: String) async throws -> [RunSummary] {
         let runs = try await context.recentRuns(name, limit: .max)
         guard runs.isEmpty, try await context.store.readState(name) == nil else { return runs }
@@ -134,7 +134,7 @@ public struct Inspect: Sendable {
         }
     }
 
-    /// - Parameter word: of the keeper of any cluster of this name.
+    /// - Parameter word: the keeper's status, which may belong to an earlier cluster with this name.
     func summary(_ state: ClusterState, keeper word: KeeperStatus?) -> ClusterSummary {
         let status: KeeperStatus? = word?.concerning(state, at: context.run.now())
         let keeper = status.map { status in

@@ -1,13 +1,13 @@
 import ClusterModel
 public import StateStore
 
-/// Moves what is remembered of one cluster to another store: state, secrets, backups and loaded images. Of network and machines it changes
-/// the tag that names the store, by which the cluster is found should its state be lost.
+/// Moves a cluster's state, secrets, backups and loaded images to another store. Also updates the store tag on its network and machines, by
+/// which the cluster is found if its state is lost.
 ///
-/// First the source says where the cluster goes, durably: from then on no operation works on it here. So whatever the
-/// destination has of it is as new or newer, and a move that was interrupted anywhere can be ended by the same command. Backups and images go
-/// first, as they may find no room there: until the state follows, the move can be taken back. The tags
-/// follow when the destination has everything and before the source forgets: while they name a store, it has the state.
+/// The source first records the destination durably, and refuses other operations from then on. So the destination's data is never older,
+/// and the same command can finish an interrupted move. Backups and images are copied first because they may not fit; the move can be
+/// undone until the state follows. The tags change after the destination has everything and before the source is removed, so the store they
+/// name always has the state.
 public struct MoveState: Sendable {
     private let context: OperationContext
     private let destination: any StateStore
@@ -17,9 +17,9 @@ public struct MoveState: Sendable {
         self.destination = destination
     }
 
-    /// - Returns: the key that the secrets are encrypted with at the destination; nil when there were none.
-    /// - Throws: `.exists` when the destination has another cluster of that name, `.refused` when the cluster is on its way to
-    ///   another store.
+    /// - Returns: the key that encrypts the secrets at the destination, or nil if there were no secrets.
+    /// - Throws: `.exists` if the destination has another cluster of that name; `.refused` if the cluster is being moved to a different
+    ///   store.
     public func callAsFunction(_ name: String) async throws -> KeyUse? {
         _ = try await context.recoveredState(of: name)
         guard destination.location != context.store.location else {
@@ -33,8 +33,8 @@ public struct MoveState: Sendable {
         }
     }
 
-    /// Takes back a move that began and brought nothing there yet.
-    /// - Parameter open: the store of a URL.
+    /// Undoes a move whose state hasn't reached the destination yet.
+    /// - Parameter open: opens the store at a URL.
     public static func takeBack(
         _ name: String, _ context: OperationContext, open: (_ location: String) throws -> any StateStore
     ) async throws {
@@ -45,8 +45,8 @@ public struct MoveState: Sendable {
             try await there.locked(name, "move") { target in
                 guard await target.state == nil else {
                     throw SlipwayError(
-                        .refused, at: Address(.state, name), doing: "taking the move back", cause: "\(location) has the cluster already",
-                        hint: "end it with: slipway state move \(name) --to \(location)")
+                        .refused, at: Address(.state, name), doing: "undoing the move", cause: "\(location) has the cluster already",
+                        hint: "finish it with: slipway state move \(name) --to \(location)")
                 }
                 for (kept, other) in [(context.store.backups, there.store.backups), (context.store.images, there.store.images)] {
                     let copied = Set(try await kept.list(name))
@@ -79,15 +79,16 @@ public struct MoveState: Sendable {
         }
         var use: KeyUse?
         if let secrets, try await target.secrets() == nil { use = try await target.saveSecrets(secrets) }
-        // Both are read back before the source forgets them. What is new there by now is newer.
+        // Read both back before removing them from the source. Any difference at the destination is a newer change.
         let brought = try await target.secrets()
         guard let arrived = await target.state, arrived.lineage == state.lineage, secrets == nil || brought != nil else {
             throw SlipwayError(
-                .bug, at: Address(.state, state.name), doing: "moving the state", cause: "\(destination.location) has not what was written",
+                .bug, at: Address(.state, state.name), doing: "moving the state",
+                cause: "\(destination.location) is missing the data just written",
                 hint: "nothing was removed from \(context.store.location)")
         }
         try await tag(arrived, holding: session, and: target)
-        // The state last: as long as it is here, the same command removes what is left.
+        // Remove the state last: while it is here, the same command can remove the rest.
         try await context.store.backups.remove(backups)
         try await images.removeAll()
         try await KeeperFiles(state.name, in: context.store).removeNotes()
@@ -97,15 +98,15 @@ public struct MoveState: Sendable {
 
     /// A move makes the destination the cluster's store, so an older or abandoned copy must not begin one.
     private func admit(_ state: ClusterState) async throws {
-        // If the cloud can't be reached, the move stops at the tags and says so.
+        // If the cloud can't be reached, the move fails later, when it updates the tags.
         guard state.network != nil, let cloud = try? context.infrastructure(state.place).cloud,
             let seen = try? await cloud.observe(state.identity)
         else { return }
         try await Admission(context).check(state, seen: Observation(cloud: seen), in: cloud)
     }
 
-    /// Files of the backups that the store has, each record behind what it speaks of. Copies that machines sent to a bucket stay where the
-    /// spec says that they are, also where that is this store.
+    /// Returns the files of the store's backups, each record after the files that it describes. Backups that machines uploaded stay where
+    /// the spec puts them, even if that is this store.
     private func backups(of name: String) async throws -> [String] {
         let all = try await context.store.backups.list(name)
         let records = all.filter { $0.hasSuffix("/\(BackupShelf.recordName)") }
@@ -114,7 +115,7 @@ public struct MoveState: Sendable {
         }
     }
 
-    /// What was made of the cluster names its new store. Only with both locks: another command may tag its network otherwise.
+    /// Tags the cluster's resources with the new store. Requires both locks, or another command could tag the network differently.
     private func tag(_ state: ClusterState, holding session: any StateSession, and target: any StateSession) async throws {
         guard state.network != nil || !state.machines.isEmpty else { return }
         do {
@@ -123,12 +124,12 @@ public struct MoveState: Sendable {
             let seen = try await infrastructure.cloud.observe(state.identity)
             guard seen.network != nil else {
                 context.say(
-                    "the cloud shows nothing of cluster \(state.name) from here: its tags name the store that they named, and that one has "
-                        + "to be given to a delete or a --recover without a state")
+                    "cluster \(state.name) was not found in the cloud from here: its tags still name the old store, which has "
+                        + "to be specified for a delete or a --recover without a state")
                 return
             }
-            // Whatever they say: what is observed may be what was true before an earlier move. By the network's the cluster is found,
-            // so it is the last.
+            // Write the tags regardless of their observed values, which may predate an earlier move. Tag the network last, because the
+            // cluster is found by its tags.
             let tags = [Tag.store: destination.location, Tag.storeID: try await destination.id() ?? ""]
             for machine in seen.machines where machine.status != .terminated {
                 guard machine.isSilent != true else {
@@ -141,7 +142,7 @@ public struct MoveState: Sendable {
         } catch var error as SlipwayError where error.code != .tryAgain {
             error.hint = [
                 error.hint,
-                "\(destination.location) has state and secrets already, and \(context.store.location) keeps them until the tags follow: "
+                "\(destination.location) has state and secrets already, and \(context.store.location) keeps them until the tags change: "
                     + "run the same command again where the cloud can be reached",
             ].compactMap(\.self).joined(separator: "; ")
             throw error
@@ -154,8 +155,8 @@ public struct MoveState: Sendable {
         }
         if let other = state.movingTo, other != destination.location {
             throw problem(
-                .refused, "a move to \(other) began and did not end",
-                "end it first: slipway state move \(state.name) --to \(other); then move it on from there")
+                .refused, "a move to \(other) was started and did not finish",
+                "finish it first: slipway state move \(state.name) --to \(other); then move it on from there")
         }
         guard let there = await target.state else { return }
         guard there.lineage == state.lineage else {
@@ -164,7 +165,7 @@ public struct MoveState: Sendable {
         guard state.movingTo != nil else {
             throw problem(
                 .refused, "\(destination.location) has a copy of it (serial \(there.serial), here \(state.serial))",
-                "find out which of the two was worked with last, and move the folder of the other one away")
+                "find out which of the two was used last, and move the folder of the other one away")
         }
     }
 }

@@ -6,8 +6,8 @@ import Planning
 extension Observer {
     typealias IdleObject = ClusterObservation.IdleObject
 
-    /// The digests of those that are there, which of their objects are not, which others they need, and, where a validation wants to know,
-    /// what does not serve.
+    /// Returns the installed add-ons' digests, missing objects and dependencies. For a validation, also returns their objects that aren't
+    /// running.
     func addons(
         _ access: any ClusterAccess, of state: ClusterState
     ) async throws -> (digests: [String: String]?, lost: [String: [String]]?, needs: [String: [String]]?, idle: [String: [IdleObject]]?) {
@@ -29,7 +29,7 @@ extension Observer {
         return Dictionary(grouping: found.compactMap(\.self), by: \.0).mapValues { $0.map(\.1) }
     }
 
-    /// - Parameter isBuiltIn: false for a user's manifest, which may ask for no replicas.
+    /// - Parameter isBuiltIn: false for a user's manifest, which may specify zero replicas.
     private static func idleObject(_ reference: AddonNote.Reference, isBuiltIn: Bool, _ access: any ClusterAccess) async throws
         -> IdleObject?
     {

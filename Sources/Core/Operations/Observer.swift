@@ -5,19 +5,19 @@ import Drivers
 import Foundation
 import Planning
 
-/// Reads everything that planning and validation compare with: the cloud in a few calls, all machines at once, the API.
+/// Reads the actual state for planning and validation: the cloud in a few calls, all machines concurrently, and the API.
 struct Observer: Sendable {
     let cloud: any Cloud
     let hosts: any HostAccess
     let login: MachineLogin
     let api: APIConnection
-    /// How long one machine may take to answer.
+    /// How long one machine may take to respond.
     var timeout: Duration = .seconds(15)
     var workload = Reading.nothing
-    /// Where it is set, only these machines and their nodes are read, and nothing that runs on them.
+    /// If set, only these machines and their nodes are read, and none of their pods.
     var machines: Set<String>?
 
-    /// What is read of pods.
+    /// How much of the workload to read.
     enum Reading {
         case nothing
         /// All pods, and the other things that only a validation reads.
@@ -28,16 +28,16 @@ struct Observer: Sendable {
         let inCloud =
             if let machines { try await cloud.observe(state.identity, only: machines) } else { try await cloud.observe(state.identity) }
         guard hasSecrets else { return Observation(cloud: inCloud) }
-        // Who was stopped and started behind our back is elsewhere now.
+        // A machine that was stopped and started outside Slipway may have a new address.
         let located = state.refreshed(by: inCloud)
         async let hosts = allHosts(inCloud, state: located)
         async let cluster = cluster(inCloud, state: located)
         return Observation(cloud: inCloud, hosts: await hosts, cluster: await cluster).withEndpoint
     }
 
-    /// With what a drain has to know: all pods, their budgets, and the volumes that not every node can have.
+    /// Adds the data that a drain needs: all pods, their disruption budgets, and the volumes that are bound to particular nodes.
     func addingWorkload(to seen: Observation, state: ClusterState) async -> Observation {
-        // An API that has not even listed its nodes would only be waited for again.
+        // Don't wait again for an API that couldn't even list its nodes.
         guard seen.cluster.api.status == .ready || !seen.cluster.nodes.isEmpty else { return seen }
         var whole = seen
         do {
@@ -61,7 +61,7 @@ struct Observer: Sendable {
 
     private func allHosts(_ cloud: CloudObservation, state: ClusterState) async -> [String: HostObservation] {
         await withTaskGroup(of: (String, HostObservation).self) { group in
-            // A machine of which the state knows nothing yet is not asked: its creation was never answered.
+            // Skip machines without an address in the state: their creation was never confirmed.
             for machine in cloud.machines where machine.status == .running && state.machines[machine.name]?.address != nil {
                 guard machines?.contains(machine.name) ?? true else { continue }
                 group.addTask { (machine.name, await host(machine.name, state: state)) }
@@ -111,7 +111,7 @@ struct Observer: Sendable {
         }
     }
 
-    /// One machine asks for all: each has the same way to the name service. Only a validation wants to know.
+    /// Checks cluster DNS, only for a validation. One machine is enough, because all have the same route to the DNS service.
     private func names(_ cloud: CloudObservation, state: ClusterState) async -> APIHealth? {
         guard workload == .health, let server = state.desired.spec.dnsAddress else { return nil }
         let running = cloud.machines.filter { $0.status == .running && $0.isSilent != true && state.machines[$0.name]?.address != nil }
@@ -136,8 +136,7 @@ struct Observer: Sendable {
         }
     }
 
-    /// The API server of each control plane node that runs, asked all at once. Only a validation, of the cluster or of some machines,
-    /// wants to know.
+    /// Checks the API server on each running control plane node, concurrently. Only done to validate the cluster or some machines.
     private func controlPlane(_ cloud: CloudObservation, state: ClusterState) async -> [String: APIHealth] {
         guard workload == .health || machines != nil else { return [:] }
         return await withTaskGroup(of: (String, APIHealth).self) { group in
@@ -149,7 +148,7 @@ struct Observer: Sendable {
         }
     }
 
-    /// Asked from here, or where that is not possible on the machine itself.
+    /// Checks one API server from here, or on its own machine if that is behind a bastion.
     private func ownAPI(of controlPlaneNode: MachineEntry, state: ClusterState) async -> APIHealth {
         guard state.bastion(to: controlPlaneNode) != nil else { return await api.health(of: controlPlaneNode, state: state) }
         do {
@@ -163,8 +162,8 @@ struct Observer: Sendable {
 }
 
 extension Observation {
-    /// With what the cloud says of its endpoint as the word of each control plane machine that answers: to planning and
-    /// validation it is one of the machine's services, whoever provides it.
+    /// The observation with endpoint membership, as reported by the cloud, added to each reachable control plane machine. Planning and
+    /// validation treat it as one of the machine's services, regardless of what provides it.
     var withEndpoint: Observation {
         guard let members = cloud.endpointMachines else { return self }
         var copy = self

@@ -5,8 +5,7 @@ import Planning
 import StateStore
 
 extension OperationContext {
-    /// A create that began with a clock that was ahead has left authorities that aren't valid yet. Until etcd has formed, nothing depends
-    /// on them.
+    /// Replaces CAs that aren't valid yet because the clock was ahead when the create began. Nothing depends on them until etcd has formed.
     func replaceUnusedFutureCAs(in session: any StateSession) async throws {
         let state = try await session.known()
         guard !state.etcd.isInitialised, let stored = try await session.secrets() else { return }
@@ -18,7 +17,7 @@ extension OperationContext {
         try await session.saveSecrets(try secrets.replacingFutureCAs(clusterName: state.name, now: run.now()).encoded())
     }
 
-    /// - Throws: `.refused` if this machine's clock disagrees with that of any machine that answers.
+    /// - Throws: `.refused` if this machine's clock disagrees with that of any reachable machine.
     func observeComparingClocks(in session: any StateSession) async throws -> Observation {
         let asked = run.now()
         let seen = try await ClusterSession.open(self, session, place: try await session.known().place) { try await $0.observe() }

@@ -2,14 +2,14 @@ import ClusterModel
 import SpecFormat
 
 extension OperationContext {
-    /// The spec with the component versions that its asset source now holds for its Kubernetes release.
+    /// Returns the spec with the component versions that its asset source now holds for its Kubernetes release.
     ///
     /// If the source can't be reached, the recorded versions stay: most changes need no asset, and the others report the source themselves.
     /// - Parameter state: nil for a cluster that doesn't exist yet.
     func readingMirrorVersions(of cluster: Cluster, state: ClusterState?) async throws -> Cluster {
         guard let release = cluster.spec.kubernetesVersion else { return cluster }
         var assets = cluster.spec.assets
-        // Machines keep the versions of their own release, also when the source changes with an upgrade.
+        // Machines keep the versions of their own release, even if an upgrade changes the source.
         if let stored = state?.desired { assets.keepVersions(of: stored.spec) }
         var releases = [release]
         // An upgrade first updates the machines on their current release, and must do the same there as an update would.
@@ -28,7 +28,7 @@ extension OperationContext {
                 // The recorded versions stay.
             }
         }
-        // Only together with another change: otherwise the first update after an upgrade would have something to do.
+        // Prune only along with another change, or the first update after an upgrade would have something to do.
         if let state, assets != state.desired.spec.assets {
             let inUse = Set((state.machines.values.compactMap { state.version(of: $0) } + [release]).map { "\($0)" })
             let kept = assets.mirrorVersions?.filter { inUse.contains($0.key) } ?? [:]

@@ -1,14 +1,14 @@
 public import ClusterModel
 
-/// Recognizes hosts that have a new login address, where the spec alone doesn't tell them from new hosts.
+/// Recognizes hosts with a new login address when the spec alone can't distinguish them from new hosts.
 extension OperationContext {
-    /// The spec with a `hostKey` on each line that only the key ties to its machine.
+    /// Returns the spec with a `hostKey` added to each host entry that can only be matched to its machine by key.
     func identifyingMovedHosts(in cluster: Cluster, state: ClusterState) async throws -> Cluster {
         guard cluster.spec.cloud.provider == .hosts else { return cluster }
         return cluster.pinning(try await keysOfMovedHosts(in: cluster.spec.listedHosts, state: state)).keepingHostKeys(of: state)
     }
 
-    /// Where the stored cluster is, with the new login addresses that another spec gives its hosts.
+    /// Returns the stored cluster's location, with the new login addresses that another spec gives its hosts.
     func place(of state: ClusterState, following given: CloudPlace?) async throws -> CloudPlace {
         var place = state.place
         guard var lines = given?.inventory?.listed else { return place }
@@ -17,11 +17,11 @@ extension OperationContext {
         return place
     }
 
-    /// Asks nobody unless a machine's line is gone or changed, and another line is new or changed.
+    /// Returns the keys of moved hosts. Connects only if a machine's entry was removed or changed, and another entry is new or changed.
     private func keysOfMovedHosts(in lines: [IPv4Address: HostSpec], state: ClusterState) async throws -> [IPv4Address: String] {
         var place = state.place
         guard place.provider == .hosts, var known = place.inventory else { return [:] }
-        // A spec that was stored while its host was down has lines that no machine has followed yet.
+        // A spec that was stored while its host was down has entries that the machines' records don't reflect yet.
         for name in known.members.keys { if let host = state.machines[name]?.host { known.members[name]?.host = host } }
         func isIntact(_ member: HostInventory.Member) -> Bool {
             lines[member.host.address].map { $0.clusterAddress == member.host.clusterAddress } ?? false
@@ -38,7 +38,7 @@ extension OperationContext {
 }
 
 extension Cluster {
-    /// With the keys that the stored spec has for its machines' hosts. Otherwise a file without them would always count as a change.
+    /// Adds the stored spec's host keys for existing machines. Otherwise a file without them would always count as a change.
     public func keepingHostKeys(of state: ClusterState) -> Cluster {
         let claimed = Set(state.machines.values.compactMap(\.hostKeyFingerprint))
         let listed = spec.listedHosts
@@ -49,7 +49,7 @@ extension Cluster {
         return pinning(keys)
     }
 
-    /// Gives lines without a host key the one for their address, unless another line has it.
+    /// Gives each entry without a host key the key for its address, unless another entry already has that key.
     fileprivate func pinning(_ keys: [IPv4Address: String]) -> Cluster {
         let named = Set(spec.listedHosts.values.compactMap(\.hostKey))
         func pinned(_ lines: [HostSpec]?) -> [HostSpec]? {

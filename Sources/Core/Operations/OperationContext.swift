@@ -4,33 +4,33 @@ import Drivers
 import Foundation
 public import StateStore
 
-/// Everything that an operation reaches the world through. Made in one place, by the command line; tests make their own.
+/// The external dependencies of an operation. The command line creates it in one place, and tests create their own.
 public struct OperationContext: Sendable {
     public var run: RunContext
     public var store: any StateStore
-    /// The ways to a cloud and its machines.
+    /// Returns the clients for a cloud and its machines.
     public var infrastructure: @Sendable (CloudPlace) throws -> Infrastructure
     public var interrupt: Interrupt
     public var emit: @Sendable (RunEvent) -> Void
-    /// Hears of each plan that is about to be applied.
+    /// Called with each plan just before it is applied.
     public var announce: @Sendable (Plan) -> Void = { _ in }
-    /// Asked before each machine is replaced, changed or removed; a no stops as an interrupt does. Nil for a yes to all.
+    /// Called before each machine is replaced, changed or removed. Returning false stops the run like an interrupt. Nil approves all.
     public var approve: (@Sendable (_ question: String) async -> Bool)?
-    /// How long to wait for a lock that somebody else holds.
+    /// How long to wait for a lock that another process holds.
     public var lockTimeout: Duration
-    /// Asks for what the store has lost of a cluster to be rebuilt before anything else is done with it.
+    /// If set, the cluster's lost state is rebuilt before the operation starts.
     public var recovery: RecoveryRequest?
-    /// How many machines are worked on at once. Nil: 16, or as many as the pools of the plan may have in work at once.
+    /// How many machines to work on at once. Nil means 16, or more if the plan's pools allow more at once.
     public var parallelism: Int?
-    /// What a store in a bucket of a region keeps as backups.
+    /// Opens the backups in an S3 folder in the given region.
     public var sentBackups: @Sendable (S3Folder, _ region: String?) throws -> any KeptFiles = { folder, region in
         var environment = ProcessInfo.processInfo.environment
         if let region { environment["AWS_REGION"] = region }
         return try S3StateStore(bucket: folder.bucket, prefix: folder.prefix, environment: environment).backups
     }
-    /// What a restore brings along.
+    /// The backup that a restore uses.
     var backup = RestoredBackup()
-    /// Each is worked out once, however often is planned.
+    /// A cache, so that each digest is computed once however many plans are created.
     public var digests = NodeDigests()
 
     public init(
@@ -49,7 +49,7 @@ public struct OperationContext: Sendable {
         self.parallelism = parallelism
     }
 
-    /// Takes the cluster's lock, gives the session to `body` and releases it.
+    /// Runs `body` while holding the cluster's lock.
     func locked<Result: Sendable>(
         _ cluster: String, _ operation: String, whileMoving: Bool = false, _ body: (any StateSession) async throws -> Result
     ) async throws -> Result {
@@ -61,15 +61,15 @@ public struct OperationContext: Sendable {
         }
     }
 
-    /// A cluster that two stores could change is one too many.
+    /// Returns the error for a cluster in the middle of a move. Two stores must never both be able to change it.
     private static func isMoving(_ cluster: String, to destination: String) -> SlipwayError {
         SlipwayError(
             .refused, at: Address(.state, cluster), doing: "taking the lock",
             cause: "its state is being moved to \(destination), and that move did not finish",
-            hint: "end it with: slipway state move \(cluster) --to \(destination)")
+            hint: "finish it with: slipway state move \(cluster) --to \(destination)")
     }
 
-    /// A key that was just made exists nowhere else yet.
+    /// Tells the user to back up a newly created key, which exists nowhere else yet.
     func sayIfCreated(_ key: KeyUse) {
         guard key.created else { return }
         say("created the key \(key.path), which encrypts all secrets: back it up; without it no cluster can be changed")
@@ -79,8 +79,8 @@ public struct OperationContext: Sendable {
         emit(RunEvent(time: run.now(), elapsed: 0, kind: .message, message: message))
     }
 
-    /// The state; where it was lost and the user asks for it, it is rebuilt first.
-    /// - Parameter spec: what a recovery may go by where no machine can say it.
+    /// Returns the cluster's state, after rebuilding it if the user requested a recovery.
+    /// - Parameter spec: the spec that a recovery falls back on if no machine has one.
     /// - Throws: `.notFound` when the store has no such cluster.
     func recoveredState(of name: String, spec: Cluster? = nil) async throws -> ClusterState {
         if let recovery { try await RecoverCluster(self, recovery)(name, spec: spec) }

@@ -1,10 +1,10 @@
 public import ClusterModel
 public import Engine
 
-/// What an operation planned and, when it was told to, did.
+/// An operation's plan, and the result of applying it.
 public struct OperationResult: Sendable {
     public var plan: Plan
-    /// Nil when nothing was applied.
+    /// The run's report, or nil if nothing was applied.
     public var report: RunReport?
 
     public init(plan: Plan, report: RunReport?) {

@@ -3,7 +3,7 @@ import PlanAudit
 import Planning
 
 extension Phases {
-    /// Shows one plan that stands for the whole command. Its forecast has what the plan itself doesn't show.
+    /// Shows one plan that represents the whole command. Its forecast lists the work that isn't in the plan itself.
     func preview(show: (Plan) -> Void) async throws -> [OperationResult] {
         for index in run.planners.indices {
             guard var plan = try await firstPlan(ofPhase: index, isFirstShown: true) else { continue }
@@ -54,7 +54,7 @@ extension Phases {
         return roll.plan
     }
 
-    /// The command's later roll as it would be planned now, or the obstacle that earlier phases may still remove. Nil if it has none.
+    /// Plans the command's later roll now, or returns a blocker that earlier phases may still remove. Returns nil if there is no roll.
     private func laterRoll() async throws -> Result<AuditedPlan, SlipwayError>? {
         var roll = run
         let planner: PlanRun.PlanMaker?

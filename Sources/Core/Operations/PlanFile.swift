@@ -4,32 +4,31 @@ public import Foundation
 public import Planning
 import SpecFormat
 
-/// A plan as a file, to be looked at by others and applied later: what is to be done, towards which spec, and from where it
-/// was planned. Holds no secret.
+/// A saved plan that can be reviewed and applied later: the steps, the desired spec, and the state it was based on. Contains no secrets.
 public struct PlanFile: Codable, Sendable, Equatable {
     public static let currentFormatVersion = 1
 
     public var apiVersion = Cluster.apiVersion
     public var kind = "PlanFile"
     public var formatVersion = PlanFile.currentFormatVersion
-    /// Of the state that it was planned from.
+    /// The lineage of the state that the plan was based on.
     public var lineage: String
     public var serial: Int
-    /// SHA-256 over the spec that it leads to.
+    /// The SHA-256 of the desired spec.
     public var specDigest: String
-    /// SHA-256 over what the planner looked at of what was observed: exactly that, but for pods and their budgets.
+    /// The SHA-256 of the observation that the planner used, excluding pods and their budgets.
     public var observed: String
-    /// What that was. Pods and budgets in it are advice: looked at again when it is applied.
+    /// The observation itself. Its pods and budgets are advisory, and are read again when the plan is applied.
     public var facts: Observation
-    /// The spec that was stored then.
+    /// The spec that was stored when the plan was created.
     public var stored: Cluster
-    /// The spec that it leads to; stored by apply.
+    /// The desired spec, which `apply` stores.
     public var desired: Cluster
     public var plan: Plan
-    /// What was decided about its drains; nil when nothing was.
+    /// The drain options, or nil if none were given.
     public var drain: DrainOverrides?
 
-    /// - Parameter facts: as the planner saw them.
+    /// - Parameter facts: the observation that the planner used.
     init(state: ClusterState, desired: Cluster, facts: Observation, plan: Plan, drain: DrainOverrides) throws {
         lineage = state.lineage
         serial = state.serial
@@ -42,14 +41,14 @@ public struct PlanFile: Codable, Sendable, Equatable {
         self.drain = drain == DrainOverrides() ? nil : drain
     }
 
-    /// JSON with sorted keys.
+    /// Returns the file as JSON with sorted keys.
     public func encoded() throws -> Data {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
         return try encoder.encode(self) + Data("\n".utf8)
     }
 
-    /// - Throws: `.usage` for anything that is no plan file, or was changed by hand.
+    /// - Throws: `.usage` if the data is not a plan file or was edited by hand.
     public static func decode(_ data: Data, from path: String) throws -> PlanFile {
         func refuse(_ cause: String) -> SlipwayError {
             SlipwayError(
@@ -68,11 +67,11 @@ public struct PlanFile: Codable, Sendable, Equatable {
         }
         guard let file = try? JSONDecoder().decode(PlanFile.self, from: data) else { throw refuse("the file is damaged") }
         guard file.specDigest == (try digest(file.desired)) else { throw refuse("its spec is not the one that it was created for") }
-        guard file.observed == (try digest(file.facts.withoutAdvice)) else { throw refuse("what it was planned from was changed in it") }
+        guard file.observed == (try digest(file.facts.withoutAdvice)) else { throw refuse("the observation saved in it was modified") }
         return file
     }
 
-    /// Tells it from all other plans.
+    /// A digest that identifies this plan file.
     var digest: String { get throws { try Self.digest(self) } }
 
     static func digest(_ value: some Encodable) throws -> String {
@@ -81,7 +80,7 @@ public struct PlanFile: Codable, Sendable, Equatable {
         return SHA256.hash(data: try encoder.encode(value)).hexadecimal
     }
 
-    /// Whether a plan made now only continues with this one, which was begun.
+    /// Returns whether `now` contains only the remaining work of this partly applied plan.
     func isContinued(by now: PlanFile) -> Bool {
         let steps = Dictionary(plan.steps.map { ($0.id, $0) }, uniquingKeysWith: { first, _ in first })
         let things = Set(plan.steps.map(\.machineName))
@@ -92,8 +91,8 @@ public struct PlanFile: Codable, Sendable, Equatable {
             }
     }
 
-    /// What is not as it was when the plan was made, in lines. Empty when it can be applied as it stands.
-    /// - Parameter now: planned now, with the advice of then.
+    /// Returns one line for each change since the plan was created. Empty if the plan can be applied as it is.
+    /// - Parameter now: a fresh plan, created with this plan's pods and budgets.
     func differences(from now: PlanFile) throws -> [String] {
         var lines = SpecDiff.differences(old: stored, new: now.stored).map { "the stored spec: \($0)" }
         lines += try FactDiff.differences(old: facts.withoutAdvice, new: now.facts.withoutAdvice)
@@ -115,8 +114,8 @@ public struct PlanFile: Codable, Sendable, Equatable {
 }
 
 extension Step {
-    /// Whether it takes a thing nearer to where a plan that makes or changes it leads. How that is divided into steps depends on how far
-    /// the thing is.
+    /// Whether the step only brings up a resource that a plan creates or changes. Which of these steps are needed depends on how far the
+    /// resource has progressed.
     fileprivate var onlyBringsUp: Bool {
         [
             .connect, .stageBinaries, .installBinaries, .installContent, .keepRecoveryKit, .startEtcd, .startServices, .waitForAPI,
@@ -128,7 +127,7 @@ extension Step {
 }
 
 extension Observation {
-    /// Without pods and budgets, which come and go while a plan waits.
+    /// The observation without pods and budgets, which keep changing while a plan awaits review.
     var withoutAdvice: Observation {
         var copy = self
         copy.cluster.workload = nil

@@ -2,14 +2,14 @@ public import ClusterModel
 import SpecFormat
 import StateStore
 
-/// Writes a cluster's network for Terraform, which then makes it in Slipway's place.
+/// Writes a cluster's network as Terraform configuration, so that Terraform creates it instead of Slipway.
 public struct PlanNetwork: Sendable {
     private let context: OperationContext
 
     public init(_ context: OperationContext) { self.context = context }
 
-    /// - Parameter spec: nil for the one that is stored.
-    /// - Throws: `.refused` for a cluster that has a network of its own already.
+    /// - Parameter spec: nil to use the stored spec.
+    /// - Throws: `.refused` if Slipway has already created the cluster's network.
     public func callAsFunction(_ name: String, spec: Cluster?) async throws -> String {
         let wanted = if let spec { spec } else { try await context.recoveredState(of: name).desired }
         let text = try TerraformNetwork.configuration(for: wanted)

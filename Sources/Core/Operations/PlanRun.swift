@@ -4,8 +4,8 @@ import PlanAudit
 import Planning
 import StateStore
 
-/// What a command contributes to a run: its planners, the spec that it leads to, and what the user has allowed.
-/// `OperationContext.execute` does the rest in the same way for every command.
+/// A command's part of a run: its planners, its desired spec and the user's consents. `OperationContext.execute` does the rest in the same
+/// way for every command.
 struct PlanRun {
     /// Observes the cluster and plans towards the spec.
     /// - Parameter before: the part of the plan that was just applied, or nil for the first part.
@@ -14,15 +14,15 @@ struct PlanRun {
     /// A risk that the user has accepted with a flag.
     enum Consent { case openToWorld, breakClients, removeFailedMachines }
 
-    /// Where the machines are planned that a command disrupts after its first plan.
+    /// Specifies where a command plans the machines that it disrupts after its first plan.
     enum LaterRoll {
         case lastPhase
-        /// In a run of its own, which this planner predicts.
+        /// In a separate run, which this planner predicts.
         case separateRun(CommandKind, PlanMaker)
     }
 
     var command: CommandKind
-    /// One for each phase. Where there are several, empty plans are skipped, and the last phase does whatever the others left undone.
+    /// One planner per phase. If there are several, empty plans are skipped, and the last phase does whatever the others left undone.
     var planners: [PlanMaker]
     var desired: (ClusterState) throws -> Cluster = { $0.desired }
     var drain = DrainOverrides()
@@ -38,7 +38,7 @@ struct PlanRun {
 
 extension OperationContext {
     /// Locks an existing cluster and executes the run.
-    /// - Parameter spec: what a recovery falls back on if no machine has a spec.
+    /// - Parameter spec: the spec that a recovery falls back on if no machine has one.
     /// - Returns: the result of each plan.
     func execute(
         _ run: PlanRun, on name: String, spec: Cluster? = nil, yes: Bool, preview: (Plan) -> Void
@@ -111,7 +111,7 @@ struct Phases {
         return results
     }
 
-    /// Nil if the phase is skipped.
+    /// Returns the first plan of a phase, or nil if the phase is skipped.
     func firstPlan(ofPhase index: Int, isFirstShown: Bool) async throws -> Plan? {
         var plan = try await run.planners[index](open, desired, nil)
         let state = try await session.known()
@@ -128,7 +128,7 @@ struct Phases {
         return try await mayBlockRoll(plan) ? nil : plan
     }
 
-    /// Whether the plan waits for a broken machine. If it failed there, the roll that replaces or resizes the machine would never start.
+    /// Returns whether the plan waits for a broken machine. A failure there would block the roll that replaces or resizes it.
     private func mayBlockRoll(_ plan: Plan) async throws -> Bool {
         let seen = try await open.lastObservation()
         guard seen.cluster.api.status == .ready else {
@@ -148,7 +148,7 @@ struct Phases {
             } catch let failure as RunFailure where command.savedPlan == nil {
                 if !wasStale, !open.context.interrupt.isRequested, failure.report.errors.allSatisfy(\.isStalePlan) {
                     wasStale = true
-                    open.context.say("the cluster has changed since the plan was made: planning again")
+                    open.context.say("the cluster has changed since the plan was created: planning again")
                 } else if try await !open.leaveFullZones(after: failure, of: plan, towards: desired) {
                     throw failure
                 }
@@ -193,7 +193,7 @@ struct Phases {
         return OperationResult(plan: plan, report: report)
     }
 
-    /// Machines that are changed in place keep their ordinals, so each later part of a roll of all would take them again.
+    /// Records the pools that are finished. Machines changed in place keep their ordinals, so later plans would roll them again.
     /// - Parameter left: machines whose turn hasn't come. Their pools aren't done.
     private func notePoolsChangedInPlace(by plan: Plan, left: Set<String> = []) async throws {
         let state = try await session.known()
@@ -209,7 +209,7 @@ extension [OperationResult] {
     /// - Throws: `.bug` when there is none.
     var told: OperationResult {
         get throws {
-            guard let last else { throw SlipwayError(.bug, doing: "applying a plan", cause: "nothing came of it") }
+            guard let last else { throw SlipwayError(.bug, doing: "applying a plan", cause: "the run produced no result") }
             return last
         }
     }

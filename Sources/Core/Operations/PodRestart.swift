@@ -1,16 +1,16 @@
 import ClusterModel
 import Planning
 
-/// Starts the pods of a machine again, one after the other, where the machine itself stays.
+/// Restarts the pods of a machine one at a time, without replacing the machine.
 struct PodRestart {
     let api: any ClusterAccess
     let run: RunContext
     let drain: DrainOverrides
 
-    /// How long a budget may keep a pod, and how long the one that takes its place may take to serve.
+    /// How long a budget may block an eviction, and how long the replacement pod may take to become ready.
     private static let patience: Duration = .seconds(120)
 
-    /// - Returns: the pods that were left, as they, or what they hold, would be lost. Nobody has to give up a pod for a machine that stays.
+    /// - Returns: the pods that were skipped because they or their data would be lost. A machine that stays never costs the user a pod.
     func callAsFunction(on machine: String) async throws -> [PodObservation] {
         let options = DrainOptions(deletesEmptyDirData: drain.deletesEmptyDirData)
         var left: [PodObservation] = []
@@ -33,16 +33,16 @@ struct PodRestart {
             default: nil
             }
         }
-        // Of a single pod a budget may allow none to go. It is treated as by `kubectl rollout restart`, which asks no budget: left alone it
-        // could soon no longer reach the API.
+        // A budget may never allow the eviction of a single replica. Delete the pod anyway, as `kubectl rollout restart` would: otherwise
+        // it would soon lose access to the API.
         if isGoing != true { try await api.delete(pod.reference) }
-        // One that does not come back is no reason to leave the others as they are.
+        // Continue with the other pods even if this one doesn't come back.
         _ = try await run.poll(every: .milliseconds(500), for: Self.patience, ridingOut: { _ in }) { () -> Bool? in
             try await serving(beside: pod).count { $0.uid != pod.uid } >= before ? true : nil
         }
     }
 
-    /// The pods of its controller that are ready, itself included.
+    /// Returns the ready pods that have the same controller as `pod`, including itself.
     private func serving(beside pod: PodObservation) async throws -> [PodObservation] {
         try await api.pods(namespace: pod.namespace).filter { $0.controller == pod.controller && $0.isReady && !$0.isEnding }
     }

@@ -2,13 +2,13 @@ public import ClusterModel
 import PKI
 import StateStore
 
-/// What people need to give IAM roles to pods. Reads only; takes no lock.
+/// Exports the data that users need to give IAM roles to pods. Read-only, and takes no lock.
 public struct PodRoles: Sendable {
     private let context: OperationContext
 
     public init(_ context: OperationContext) { self.context = context }
 
-    /// The issuer's documents, with all keys that the cluster has now.
+    /// Returns the issuer's documents, with all of the cluster's current keys.
     /// - Throws: `.notFound` for a spec without an issuer, `.failed` while there are no keys.
     public func documents(_ name: String) async throws -> (url: String, uid: String, documents: [IssuerDocument]) {
         let doing = "exporting the issuer"
@@ -18,13 +18,13 @@ public struct PodRoles: Sendable {
         return (issuer.url, state.uid, issuer.documents(try ClusterSecrets(decoding: stored).tokenKeys()))
     }
 
-    /// For the spec's issuer, also before API servers sign as it: roles can be prepared for a switch.
+    /// Returns a trust policy for the spec's issuer, even before API servers use it, so that roles can be prepared for a switch.
     /// - Throws: `.notFound` for a spec without an issuer, `.failed` while the cluster's account is not known.
     public func trustPolicy(_ name: String, namespace: String, serviceAccount: String) async throws -> (policy: JSONValue, region: String) {
         let doing = "exporting the trust policy"
         let state = try await context.recoveredState(of: name)
         let issuer = try Self.issuer(of: state, doing: doing)
-        // The state has it in words, which end with the number.
+        // The state stores a description of the account, which ends with its number.
         guard let account = state.account?.split(separator: " ").last, let region = state.desired.spec.cloud.aws?.region else {
             throw Self.notCreated(name, doing: doing)
         }

@@ -2,13 +2,13 @@ public import ClusterModel
 import Planning
 import StateStore
 
-/// Everything at once that brings a cluster to its spec: repair, update, rolling update, each on a fresh look.
+/// Makes a cluster match its spec with a repair, an update and a rolling update, each planned from a fresh observation.
 public struct ReconcileCluster: Sendable {
     private let context: OperationContext
 
     public init(_ context: OperationContext) { self.context = context }
 
-    /// Without `yes` it shows one plan that has every machine which the command would disrupt.
+    /// Without `yes`, shows one plan with every machine that the command would disrupt.
     public func callAsFunction(
         _ name: String, options: RollCluster.Options = RollCluster.Options(), yes: Bool, preview: @Sendable (Plan) -> Void
     ) async throws -> [OperationResult] {

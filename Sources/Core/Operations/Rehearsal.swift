@@ -1,6 +1,6 @@
 public import ClusterModel
 
-/// How a plan went on the simulated cloud. Times are seconds since its begin.
+/// The result of running a plan on the simulated cloud. Times are in seconds since the start.
 public struct Rehearsal: Codable, Sendable, Equatable {
     public struct Step: Codable, Sendable, Equatable {
         public var id: String
@@ -8,7 +8,7 @@ public struct Rehearsal: Codable, Sendable, Equatable {
         public var action: Action.Name
         public var start: Double
         public var end: Double
-        /// Whether everything would have been over sooner had it been faster.
+        /// Whether the step is on the critical path.
         public var isCritical: Bool
 
         public var duration: Double { end - start }
@@ -17,11 +17,11 @@ public struct Rehearsal: Codable, Sendable, Equatable {
     public var cluster: String
     public var intent: Plan.Intent
     public var seed: UInt64
-    /// How long all of it took.
+    /// The total duration.
     public var duration: Double
-    /// In the order of their starts.
+    /// The steps, ordered by start time.
     public var steps: [Step]
-    /// Ids of the steps that the end waited for, one after the other.
+    /// The ids of the steps that determined the total duration, in order.
     public var criticalPath: [String]
     /// The most steps that ran at once, by kind of action.
     public var concurrency: [String: Int]
@@ -58,8 +58,8 @@ public struct Rehearsal: Codable, Sendable, Equatable {
         mostAtOnce = Rehearsal.most(steps)
     }
 
-    /// Back from the step that ended last: each time to the one whose end let it start, which is the last to end of those that
-    /// it comes after, or one that made room for it.
+    /// Walks back from the last step to finish. Each predecessor is the step that let the current one start: its last dependency to finish,
+    /// or a step that freed a slot for it.
     private static func criticalPath(_ plan: Plan, _ steps: [Step]) -> [String] {
         let byID = Dictionary(steps.map { ($0.id, $0) }, uniquingKeysWith: { first, _ in first })
         let after = Dictionary(plan.steps.map { ($0.id, $0.after) }, uniquingKeysWith: { first, _ in first })
@@ -72,14 +72,14 @@ public struct Rehearsal: Codable, Sendable, Equatable {
             path.append(step.id)
             let before = (after[step.id] ?? []).compactMap { byID[$0] }.max(by: later)
             let room = byEnd[..<byEnd.partitionIndex { $0.end > step.start }].last { !seen.contains($0.id) }
-            // A step that waited for its turn only was ready before it started.
+            // A step that only waited for a free slot was ready before it started.
             current = before.map { $0.end + 0.001 >= step.start ? $0 : room ?? $0 } ?? (step.start > 0.001 ? room : nil)
         }
         return path.reversed()
     }
 
     private static func most(_ steps: [Step]) -> Int {
-        // Ends come before starts of the same moment.
+        // At equal times, ends sort before starts.
         let changes = steps.flatMap { [($0.start, 1), ($0.end, -1)] }.sorted { ($0.0, $0.1) < ($1.0, $1.1) }
         var (running, most) = (0, 0)
         for (_, change) in changes {
@@ -91,7 +91,7 @@ public struct Rehearsal: Codable, Sendable, Equatable {
 }
 
 extension Array {
-    /// Of elements that come in order, the place of the first for which the condition holds, and holds for all after it.
+    /// Returns the index of the first element that satisfies the predicate, which must also hold for all later elements.
     fileprivate func partitionIndex(where isBeyond: (Element) -> Bool) -> Int {
         var (low, high) = (0, count)
         while low < high {

@@ -5,18 +5,18 @@ import Planning
 import SimulatedCloud
 import StateStore
 
-/// Makes the plan that an operation would apply, and applies it on a simulated cloud that looks like the real one,
-/// on a clock that does not wait. Reads only; takes no lock.
+/// Creates the plan that an operation would apply, and runs it in virtual time on a simulated copy of the cloud. Read-only, and takes no
+/// lock.
 public struct RehearseCluster: Sendable {
     private let context: OperationContext
 
     public init(_ context: OperationContext) { self.context = context }
 
     /// - Parameters:
-    ///   - spec: what is wanted; nil for the stored spec. Needed for a cluster that is not stored.
+    ///   - spec: the desired spec, or nil for the stored one. Required if the cluster isn't stored.
     ///   - deleting: rehearse the delete.
-    ///   - seed: the same seed, the same draws of how long things take.
-    /// - Throws: what planning throws; `RunFailure` when the plan fails on the simulated cloud.
+    ///   - seed: determines the random step durations.
+    /// - Throws: any planning error; `RunFailure` if the plan fails on the simulated cloud.
     public func callAsFunction(
         _ name: String, spec: Cluster? = nil, deleting: Bool = false, seed: UInt64 = 1
     ) async throws -> (plan: Plan, rehearsal: Rehearsal) {

@@ -8,8 +8,7 @@ public import SimulatedCloud
 import StateStore
 import Synchronization
 
-/// Applies a plan on a simulated cloud, on a clock that does not wait. The engine and the drivers are the real ones;
-/// nothing is stored.
+/// Applies a plan to a simulated cloud in virtual time. Uses the real engine and drivers, and stores nothing.
 public struct RehearsePlan: Sendable {
     private let plan: Plan
     private let state: ClusterState
@@ -22,10 +21,10 @@ public struct RehearsePlan: Sendable {
     private let journal: (any RunJournal)?
 
     /// - Parameters:
-    ///   - state: with the spec that the plan is for.
-    ///   - world: how the cloud looks before the plan.
-    ///   - parallelism: as `OperationContext.parallelism`.
-    ///   - journal: where the run is written down. Nil: nowhere.
+    ///   - state: the state, with the spec that the plan is for.
+    ///   - world: the cloud's contents before the plan.
+    ///   - parallelism: see `OperationContext.parallelism`.
+    ///   - journal: the journal to record the run in, or nil for none.
     public init(
         _ plan: Plan, state: ClusterState, secrets: [String: Secret]?, world contents: SimulatedWorld.Contents, conditions: Conditions,
         start: Date, parallelism: Int? = nil, store: String = "rehearsal",

@@ -1,19 +1,19 @@
 import Bootstrap
 import ClusterModel
 
-/// Interfaces of the Kubernetes API that somebody has used since its servers started, and that a later release no longer has.
+/// A Kubernetes API that a client has used since the API servers started, and that a later release removes.
 struct RemovedAPI: Hashable, Comparable, CustomStringConvertible {
-    /// As `policy/v1beta1 podsecuritypolicies`.
+    /// The API version and resource, such as `policy/v1beta1 podsecuritypolicies`.
     var resource: String
     var minor: Int
 
-    var description: String { "\(resource) (gone with 1.\(minor))" }
+    var description: String { "\(resource) (removed in 1.\(minor))" }
 
     static func < (left: Self, right: Self) -> Bool { (left.minor, left.resource) < (right.minor, right.resource) }
 
     private static let metric = DeprecatedAPIMetrics.name + "{"
 
-    /// Those that API servers tell of in their metrics, up to a minor release.
+    /// Returns the APIs that the metrics report as used, and that are removed in `minor` or earlier.
     static func inUse(_ metrics: String, upTo minor: Int) -> Set<RemovedAPI> {
         var found: Set<RemovedAPI> = []
         for line in metrics.split(separator: "\n") where line.hasPrefix(metric) && !line.hasSuffix(" 0") {

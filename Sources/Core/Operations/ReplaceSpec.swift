@@ -3,16 +3,16 @@ import Planning
 import SpecFormat
 import StateStore
 
-/// Stores another spec for a cluster that exists. Touches no machine.
+/// Stores a new spec for an existing cluster, without changing any machine.
 public struct ReplaceSpec: Sendable {
     private let context: OperationContext
 
     public init(_ context: OperationContext) { self.context = context }
 
-    /// The differences that were stored; empty when the spec is the stored one already.
+    /// Stores the spec and returns the differences, which are empty if it is unchanged.
     /// - Parameters:
-    ///   - basis: the stored spec that the new one was made from. With another one stored meanwhile nothing is changed.
-    ///   - opensToWorld: whether the new one may let everybody in.
+    ///   - basis: the stored spec that the new one was derived from. If that has changed since, nothing is stored.
+    ///   - opensToWorld: whether the new spec may open the cluster to the whole internet.
     public func callAsFunction(_ cluster: Cluster, basis: Cluster? = nil, opensToWorld: Bool = false) async throws -> [Reason] {
         _ = try await context.recoveredState(of: cluster.name)
         return try await context.locked(cluster.name, "replace") { session in
@@ -20,9 +20,9 @@ public struct ReplaceSpec: Sendable {
             if let basis, basis != stored {
                 throw SlipwayError(
                     .tryAgain, at: Address(.cluster, cluster.name), doing: "storing the spec",
-                    cause: "somebody else changed it meanwhile: "
+                    cause: "another command changed it in the meantime: "
                         + SpecDiff.differences(old: basis, new: stored).map(\.description).joined(separator: "; "),
-                    hint: "look at it with: slipway get spec \(cluster.name), then run the same command again")
+                    hint: "review it with: slipway get spec \(cluster.name), then run the same command again")
             }
             try OpenToWorld.check(cluster, stored: stored, allowed: opensToWorld)
             let cluster = try await context.identifyingMovedHosts(in: cluster.resolved(as: stored), state: try await session.known())

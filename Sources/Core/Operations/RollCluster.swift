@@ -2,17 +2,17 @@ public import ClusterModel
 public import Planning
 import StateStore
 
-/// Replaces machines that differ from the spec in what cannot be changed in place, without downtime.
+/// Replaces, without downtime, the machines that differ from the spec in ways that can't be changed in place.
 public struct RollCluster: Sendable {
     private let context: OperationContext
 
     public init(_ context: OperationContext) { self.context = context }
 
-    /// What a person may decide about a roll.
+    /// The user's options for a rolling update.
     public struct Options: Sendable {
         public var selection: RollSelection
         public var drain: DrainOverrides
-        /// Whether a new machine that never served is taken away again when the roll fails.
+        /// Whether to delete a new machine that never served if the roll fails.
         public var removesOnFailure: Bool
         /// Whether a new release may be installed while clients use APIs that it has removed.
         public var breaksClients = false
@@ -31,8 +31,8 @@ public struct RollCluster: Sendable {
     }
 
     /// Plans, and with `yes` applies the plan.
-    /// - Parameter opensToWorld: whether `spec` may let everybody in.
-    /// - Throws: `.notFound`; `.refused` when pods would be lost or a budget blocks a drain; what planning and the run throw.
+    /// - Parameter opensToWorld: whether `spec` may open the cluster to the whole internet.
+    /// - Throws: `.notFound`; `.refused` if pods would be lost or a budget blocks a drain; any error from planning or the run.
     public func callAsFunction(
         _ name: String, spec: Cluster? = nil, opensToWorld: Bool = false, options: Options = Options(), yes: Bool,
         preview: @Sendable (Plan) -> Void
@@ -47,7 +47,7 @@ public struct RollCluster: Sendable {
                             before.isDeferred(by: .controlPlaneResize) ? before.targets(of: .resizeMachine) : before.changedInPlace)
                     }
                     return try await open.plan(desired, drain: options.drain) { [changed] input in
-                        // An earlier part may have dealt with the one that was chosen.
+                        // An earlier plan of this run may already have handled the selected machine.
                         if before != nil, case .machine(let name) = options.selection,
                             input.state.machines[name] == nil || changed.contains(name)
                         {

@@ -5,17 +5,17 @@ public import PKI
 public import Planning
 import StateStore
 
-/// Exchanges a cluster's authorities and keys for new ones while it serves, stage by stage (`KeyRotation`). Killed at any moment,
-/// it continues with the stage that it had reached.
+/// Rotates a running cluster's certificate authorities and keys in stages (`KeyRotation`). If it is killed, the next run resumes at the
+/// same stage.
 public struct RotateCluster: Sendable {
     private let context: OperationContext
 
     public init(_ context: OperationContext) { self.context = context }
 
-    /// Without `yes` it shows the plan of the stage that comes next.
-    /// - Parameter kinds: what to exchange. None: what is being exchanged already.
-    /// - Throws: `.usage` when there is nothing to exchange, `.refused` while something else is exchanged, or for what the release cannot do;
-    ///   what planning and the run throw.
+    /// Without `yes`, shows the plan for the next stage.
+    /// - Parameter kinds: the keys to rotate. Empty resumes the rotation in progress.
+    /// - Throws: `.usage` if there is nothing to rotate; `.refused` during a different rotation, or if the release doesn't support this
+    ///   one; any error from planning or the run.
     public func callAsFunction(
         _ name: String, _ kinds: Set<KeyRotation.Kind>, drain: DrainOverrides = DrainOverrides(), yes: Bool,
         preview: @Sendable (Plan) -> Void
@@ -34,7 +34,7 @@ public struct RotateCluster: Sendable {
             var results: [OperationResult] = []
             while secrets.rotation != nil {
                 try await refuseSilentWorkers(in: session)
-                // Before any machine sees them: a key that only a machine has can be lost with it, and all that it encrypted.
+                // Save the keys before any machine gets them. A key that only a machine has can be lost, with everything it encrypted.
                 context.sayIfCreated(try await session.saveSecrets(secrets.encoded()))
                 results += try await execute(secrets, in: session, drain: drain, preview: preview)
                 secrets = secrets.advanced(now: context.run.now())
@@ -44,7 +44,7 @@ public struct RotateCluster: Sendable {
         }
     }
 
-    /// Plans pass over a worker whose host lets nobody in. One that serves would lose the API with the next stage.
+    /// Refuses if a ready node rejects logins. Plans skip such a worker, so it would lose access to the API in the next stage.
     private func refuseSilentWorkers(in session: any StateSession) async throws {
         let state = try await session.known()
         guard state.desired.spec.cloud.provider.traits.borrowsHosts else { return }
@@ -53,14 +53,14 @@ public struct RotateCluster: Sendable {
             guard case .unreachable(let reason) = seen.hosts[node.name] else { continue }
             throw SlipwayError(
                 .unreachable, at: Address(.machine, node.name), doing: "rotating keys",
-                cause: "its node serves, and nobody can bring it the new ones: \(reason)",
+                cause: "the node is running, but Slipway can't log in to install the new keys: \(reason)",
                 hint: "fix the login, then run the same command again")
         }
     }
 
-    // MARK: The beginning
+    // MARK: Starting a rotation
 
-    /// The cluster's secrets with a rotation: the one that is under way, or a new one.
+    /// Returns the cluster's secrets with the rotation in progress, or with a new one.
     private func begin(_ kinds: Set<KeyRotation.Kind>, in session: any StateSession, yes: Bool) async throws -> ClusterSecrets {
         let state = try await session.known()
         func refusal(_ code: SlipwayError.Code, _ cause: String, _ hint: String) -> SlipwayError {
@@ -84,14 +84,14 @@ public struct RotateCluster: Sendable {
             guard kinds.isEmpty || kinds == rotation.kinds else {
                 let words = rotation.kinds.map(\.rawValue).sorted().joined(separator: ", ")
                 throw refusal(
-                    .refused, "another rotation is under way: \(words)", "end it first: slipway rotate cluster \(state.name) --yes")
+                    .refused, "another rotation is under way: \(words)", "finish it first: slipway rotate cluster \(state.name) --yes")
             }
             return secrets.leavingEndedCAs(now: context.run.now())
         }
         guard !kinds.isEmpty else {
             throw refusal(
-                .usage, "nothing is named, and no rotation is under way",
-                "name --authorities, --service-account-key, --encryption-key, --login-key, or --all")
+                .usage, "no keys were specified, and no rotation is under way",
+                "specify --authorities, --service-account-key, --encryption-key, --login-key, or --all")
         }
         guard kinds == [.authorities] || secrets.caExpiry > context.run.now() else {
             throw refusal(
@@ -102,8 +102,8 @@ public struct RotateCluster: Sendable {
             throw refusal(.refused, early.cause, "check this machine's clock; if it is right: \(early.command)")
         }
         if kinds.contains(.serviceAccountKey) { try await checkTokens(state, secrets, refusal) }
-        // Before anything new is stored: an older copy of the store would be refused by the first plan only. An earlier release of Slipway
-        // may have forgotten how often the secrets had changed.
+        // Observe before storing anything, or an outdated copy of the store would only be refused by the first plan. Also, an earlier
+        // Slipway release may have lost count of the secrets' generation.
         let seen =
             if kinds.contains(.authorities) { try await context.observeComparingClocks(in: session) } else {
                 try await ClusterSession.open(context, session, place: state.place) { try await $0.observe() }
@@ -114,7 +114,7 @@ public struct RotateCluster: Sendable {
             .replacingFutureCAs(clusterName: state.name, now: context.run.now()).leavingEndedCAs(now: context.run.now())
     }
 
-    /// Tokens in Secrets never end by themselves. Old releases have nothing else.
+    /// Checks for tokens stored in Secrets, which never expire. Old Kubernetes releases have no other kind.
     private func checkTokens(
         _ state: ClusterState, _ secrets: ClusterSecrets, _ refusal: (SlipwayError.Code, String, String) -> SlipwayError
     ) async throws {
@@ -139,7 +139,7 @@ public struct RotateCluster: Sendable {
         guard let rotation = secrets.rotation else { return [] }
         let restartsPods = rotation.stage == .keysUsed && !rotation.kinds.isDisjoint(with: [.authorities, .serviceAccountKey])
         var results: [OperationResult] = []
-        // A roll that was interrupted goes on where it was: what comes before it is done.
+        // An interrupted roll resumes where it stopped. The work before it is already done.
         let isRolling = try await session.known().rolling != nil
         if !restartsPods || !isRolling {
             results += try await update(with: secrets, in: session, drain: drain, yes: true, preview: preview)
@@ -159,7 +159,7 @@ public struct RotateCluster: Sendable {
             planners: [
                 { open, desired, before in
                     let plan = try await open.plan(desired, drain: drain) { try Planner.roll($0, .all) }
-                    // A pod trusts for its life what it found when it started, and keeps its token for an hour.
+                    // A pod keeps the CAs it read at startup for its lifetime, and its token for an hour.
                     if !isRolling, before == nil { try await restartPods(leftBy: plan, drain, by: open) }
                     return plan
                 }
@@ -178,7 +178,7 @@ public struct RotateCluster: Sendable {
         }
     }
 
-    /// On machines that the roll leaves as they are, as it does with the only one of a control plane.
+    /// Restarts the pods on machines that the roll doesn't replace, such as a single control plane machine.
     private func restartPods(leftBy roll: Plan, _ drain: DrainOverrides, by open: ClusterSession) async throws {
         let state = try await open.session.known()
         let going = roll.targets(of: .deleteMachine)
@@ -195,7 +195,7 @@ public struct RotateCluster: Sendable {
         }
     }
 
-    /// Brings the secrets, as they are in this stage, to all machines: one control plane node after the other.
+    /// Installs this stage's secrets on all machines, one control plane node at a time.
     private func update(
         with secrets: ClusterSecrets, in session: any StateSession, drain: DrainOverrides, yes: Bool, preview: @Sendable (Plan) -> Void
     ) async throws -> [OperationResult] {
@@ -212,8 +212,8 @@ public struct RotateCluster: Sendable {
                     await open.secretsCache.assume(secrets)
                     var plan = try await open.plan(desired, intent: .update, drain: drain)
                     if let warning = secrets.warning(onCopiesOf: desired) { plan.warnings.append(warning) }
-                    // An older copy of the store is known by it also where no machine lets its key in any more: from this stage on. Before the
-                    // first one there may be no network yet.
+                    // From this stage on, an outdated copy of the store can't log in, so only this tag reveals it. Before the first stage
+                    // there may be no network to tag.
                     if yes, secrets.rotation?.stage == .ended {
                         try await open.cloud.tagNetwork(try await open.session.known().identity, tags: [Tag.secrets: "\(secrets.mark)"])
                     }
@@ -241,8 +241,8 @@ public struct RotateCluster: Sendable {
     private static let tokens = "/api/v1/secrets?fieldSelector=type=kubernetes.io/service-account-token"
     private static let authorities = "/api/v1/configmaps?fieldSelector=metadata.name=kube-root-ca.crt"
 
-    /// The controller manager writes what pods trust the API by into every namespace. Whoever starts before that trusts only the
-    /// old one.
+    /// Waits until the controller manager has written the new CA bundle to every namespace. A pod that starts earlier trusts only the old
+    /// CA.
     private func waitUntilPodsLearn(_ secrets: ClusterSecrets, _ state: ClusterState) async throws {
         let trusted = secrets.trusted(.kubernetes)
         let encoded = Data(trusted.utf8).base64EncodedString()
@@ -273,17 +273,17 @@ public struct RotateCluster: Sendable {
 }
 
 extension ClusterSpec {
-    /// Whether all pods have tokens from Secrets, which never end and which another key would make worthless.
+    /// Whether all pods get their tokens from Secrets. Those never expire, and a new key would invalidate them.
     var hasEndlessTokens: Bool { kubernetesVersion.map { $0.minor < 24 } ?? false }
 }
 
 extension ClusterSecrets {
-    /// For whoever exchanges the login key and has no other: older copies of the store lead to no machine then. Hosts never had that key.
+    /// Returns a warning if the only login key is rotated, which locks older copies of the store out. User-provided hosts never use it.
     func warning(onCopiesOf cluster: Cluster) -> String? {
         guard !cluster.spec.cloud.provider.traits.borrowsHosts else { return nil }
         guard let rotation, rotation.stage == .introduced, rotation.kinds.contains(.loginKey), cluster.spec.access.sshPublicKeys.isEmpty
         else { return nil }
-        return "no copy of the store from before opens a machine afterwards, and access.sshPublicKeys is empty: "
-            + "name a key of yours there first, or copy the store again as soon as this is done"
+        return "earlier copies of the store will no longer be able to log in, and access.sshPublicKeys is empty: "
+            + "add a key of yours there first, or copy the store again as soon as this is done"
     }
 }

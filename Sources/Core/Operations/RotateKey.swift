@@ -1,8 +1,8 @@
 import ClusterModel
 import StateStore
 
-/// Encrypts secrets again, under the key that the context's store was opened to seal with. At every moment a cluster's secrets
-/// are whole and open with the old key or with the new one. Touches no machine.
+/// Re-encrypts secrets with the store's new key. A cluster's secrets are always intact, and readable with either the old key or the new
+/// one. Changes no machine.
 public struct RotateKey: Sendable {
     private let context: OperationContext
 
@@ -16,7 +16,7 @@ public struct RotateKey: Sendable {
     }
 
     /// - Parameter names: empty for every cluster of the store, and every deleted one that has backups.
-    /// - Returns: by cluster the name of the key that opens its secrets now; nil for one that has no secrets yet.
+    /// - Returns: the name of the key that now decrypts each cluster's secrets, or nil for a cluster without secrets.
     public func callAsFunction(_ names: [String]) async throws -> [(cluster: String, key: String?)] {
         try await check(names)
         let stored = try await context.store.clusters()
@@ -49,8 +49,8 @@ public struct RotateKey: Sendable {
             guard try await session.secrets() == secrets else {
                 throw SlipwayError(
                     .bug, at: Address(.secrets, name), doing: "re-encrypting the secrets",
-                    cause: "the secrets do not open with the new key",
-                    hint: "the old key opens the copy in the store's backups")
+                    cause: "the new key does not decrypt the secrets",
+                    hint: "the old key decrypts the copy in the store's backups")
             }
             try await BackupShelf(name, in: context.store).refreshSecrets(of: state.identity, from: context.store)
             try await resealBackups(of: name, besides: state.uid)

@@ -16,7 +16,7 @@ extension RunFailure {
         return failure
     }
 
-    /// Adds a way out to the errors of machines that were broken before the run or accept no login, because another attempt may fail in the same way.
+    /// Suggests replacing machines that were broken before the run or accept no login, because a retry may fail in the same way.
     func advisingToReplace(brokenIn seen: Observation, after plan: Plan, state: ClusterState) -> RunFailure {
         // Without the API, as during a restore, any machine that has served may have been broken.
         let unknown = seen.cluster.api.status == .ready ? [] : state.machines.values.filter { $0.isNew != true }
@@ -35,7 +35,7 @@ extension RunFailure {
         return failure
     }
 
-    /// Nil for the only control plane machine, which has the cluster's data.
+    /// Returns advice on replacing a machine, or nil for the only control plane machine, which holds the cluster's data.
     private static func replacement(of machine: MachineEntry, in state: ClusterState) -> String? {
         let (name, spec) = (state.name, state.desired.spec)
         let isControlPlane = machine.role == .controlPlane

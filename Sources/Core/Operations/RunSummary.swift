@@ -7,21 +7,21 @@ import StateStore
 public struct RunSummary: Codable, Sendable, Equatable {
     public enum Outcome: String, Codable, Sendable {
         case succeeded, failed, running
-        /// It stopped early in an orderly way, as after Ctrl-C or `--timeout`.
+        /// The run stopped early but cleanly, as after Ctrl-C or `--timeout`.
         case interrupted
-        /// Its log has no end, and it no longer holds the lock.
+        /// The run's log is unfinished, and the run no longer holds the lock.
         case killed
     }
 
     public var id: String
     /// The verb, such as `update` or `rolling-update`. The keeper's runs have `serve`.
     public var command: String
-    /// Nil in logs from earlier releases, as is `host`.
+    /// The user who started the run. Nil in logs from earlier releases, as is `host`.
     public var user: String?
     public var host: String?
-    /// Nil only if the log is empty and its id has no time.
+    /// The start time. Nil only if the log is empty and its id has no time.
     public var start: Date?
-    /// In seconds. A killed run counts until its last event, and a running one until now.
+    /// The duration in seconds. A killed run counts until its last event, and a running one until now.
     public var duration: Double
     public var outcome: Outcome
     public var stepsDone: Int
@@ -29,7 +29,7 @@ public struct RunSummary: Codable, Sendable, Equatable {
 }
 
 extension OperationContext {
-    /// The last `limit` runs of a cluster, oldest first. Takes no lock, and reads only the two ends of each log.
+    /// Returns a cluster's last `limit` runs, oldest first. Takes no lock, and reads only the start and end of each log.
     public func recentRuns(_ name: String, limit: Int) async throws -> [RunSummary] {
         try await summaries(ofRuns: Array(try await store.runs(name).suffix(max(0, limit))), of: name)
     }
@@ -48,7 +48,7 @@ extension OperationContext {
         return summaries
     }
 
-    /// Nil if a new run has pruned the log since it was listed.
+    /// Returns the start and end of a run's log, or nil if a new run has pruned it since it was listed.
     private func excerpt(ofRun id: String, of name: String) async throws -> RunExcerpt? {
         do {
             return try await store.runExcerpt(name, run: id)
@@ -76,7 +76,7 @@ extension RunSummary {
 }
 
 extension RunExcerpt {
-    /// Nil if the log has no end.
+    /// The run's outcome, or nil if the log is unfinished.
     fileprivate var outcome: RunSummary.Outcome? {
         // A recovery runs no plan. It logs its messages once it has succeeded.
         if first?.kind == .message { return .succeeded }
@@ -88,7 +88,7 @@ extension RunExcerpt {
 }
 
 extension RunID {
-    /// Without the phase that follows the verb in the ids of some commands.
+    /// Returns the command in a run id, without the phase that some commands append.
     fileprivate static func command(of id: String) -> String {
         let operation = id.drop { $0 != "-" }.dropFirst()
         let roll = CommandKind.roll(.all).name

@@ -3,10 +3,10 @@ import Engine
 import Foundation
 import StateStore
 
-/// The engine's journal, kept by a locked session of the state store.
+/// The engine's journal, backed by a locked session of the state store.
 struct SessionJournal: RunJournal {
     let session: any StateSession
-    /// What the state was when the run began: the end of a delete still speaks of it after it was forgotten.
+    /// The state at the start of the run. The last steps of a delete still need it after it is removed from the store.
     let initial: ClusterState
 
     func state() async -> ClusterState { await session.state ?? initial }
@@ -16,18 +16,18 @@ struct SessionJournal: RunJournal {
 }
 
 extension Cluster {
-    /// With what was chosen for it once, where it says nothing itself.
+    /// Returns the spec with its unset fields filled in from the stored one.
     public func resolved(as stored: Cluster) -> Cluster {
         var cluster = self
         cluster.spec.kubernetesVersion = spec.kubernetesVersion ?? stored.spec.kubernetesVersion
         cluster.spec.assets.keepVersions(of: stored.spec)
         cluster.spec.network.egress = spec.network.egress ?? stored.spec.network.egress
-        // Another pod network brings its own enforcer of policies.
+        // A different pod network has its own policy enforcer.
         let changesNetwork = stored.spec.network.connectsPods && !spec.network.connectsPods
         cluster.spec.addons = spec.addons ?? stored.spec.addons?.filter { !changesNetwork || $0.name != AddonSpec.networkPolicies }
-        // A file that somebody wrote says nothing of what was loaded.
+        // A hand-written spec doesn't list loaded images.
         cluster.spec.images = spec.images ?? stored.spec.images
-        // Nor of what was logged in to.
+        // It doesn't list registry logins either.
         for registry in stored.spec.registries ?? [] {
             guard let login = registry.login, login != RegistrySpec.noLogin else { continue }
             cluster.spec.login(to: registry.name) { $0 ?? login }
@@ -37,7 +37,7 @@ extension Cluster {
 }
 
 extension StateSession {
-    /// The state of a cluster that exists.
+    /// Returns the state of a cluster that is known to exist.
     func known() async throws -> ClusterState {
         guard let state = await state else {
             throw SlipwayError(
@@ -47,7 +47,7 @@ extension StateSession {
     }
 }
 
-/// Names of runs: they sort by time.
+/// Run ids, which sort by time.
 enum RunID {
     static func text(_ operation: String, at time: Date) -> String {
         let stamp = time.formatted(

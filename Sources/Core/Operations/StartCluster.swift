@@ -2,13 +2,13 @@ public import ClusterModel
 import Planning
 import StateStore
 
-/// Starts the machines that a cluster has, and all that runs on them. Makes and removes none, whatever the spec says.
+/// Starts a cluster's existing machines and their services. Never creates or deletes machines, whatever the spec says.
 public struct StartCluster: Sendable {
     private let context: OperationContext
 
     public init(_ context: OperationContext) { self.context = context }
 
-    /// - Throws: `.notFound`; `.failed` for a cluster that was never made; what planning and the run throw.
+    /// - Throws: `.notFound`; `.failed` if the cluster was never created; any error from planning or the run.
     public func callAsFunction(_ name: String, yes: Bool, preview: @Sendable (Plan) -> Void) async throws -> OperationResult {
         let run = PlanRun(
             command: .start, planners: [{ open, desired, _ in try await open.plan(desired) { try Planner.start($0) } }],

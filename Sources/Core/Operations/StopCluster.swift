@@ -8,7 +8,7 @@ public struct StopCluster: Sendable {
 
     public init(_ context: OperationContext) { self.context = context }
 
-    /// - Throws: `.notFound`; what planning and the run throw.
+    /// - Throws: `.notFound`; any error from planning or the run.
     public func callAsFunction(_ name: String, yes: Bool, preview: @Sendable (Plan) -> Void) async throws -> OperationResult {
 
         let run = PlanRun(

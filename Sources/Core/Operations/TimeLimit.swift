@@ -2,7 +2,7 @@ import ClusterModel
 
 /// Runs read-only work, and cancels it after `limit` or on an interrupt.
 ///
-/// It uses the real clock, because a simulated one would reach the limit immediately.
+/// Uses the real clock, because a simulated one would reach the limit immediately.
 func withTimeLimit<Value: Sendable>(
     _ limit: Duration, doing: String, _ work: @escaping @Sendable () async throws -> Value
 ) async throws -> Value {

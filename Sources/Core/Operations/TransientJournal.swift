@@ -1,8 +1,7 @@
 import ClusterModel
 import Engine
 
-/// A journal in memory: for a rehearsal, and for the delete of a cluster whose state was lost, when the cloud's tags are all
-/// that there is.
+/// An in-memory journal, for rehearsals and for deleting a cluster that has lost its state and is known only by its tags.
 actor TransientJournal: RunJournal {
     private var current: ClusterState
 
@@ -13,7 +12,7 @@ actor TransientJournal: RunJournal {
         current.deleting = true
     }
 
-    /// Of its spec nothing is known but the name, and nothing else is asked for.
+    /// Returns a placeholder spec. Only the name is known, and the delete needs nothing else.
     private static func unknown(_ name: String, _ provider: CloudProvider) -> Cluster {
         Cluster(
             name: name,

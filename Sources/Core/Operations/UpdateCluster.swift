@@ -4,15 +4,15 @@ import PKI
 public import Planning
 import StateStore
 
-/// Makes the cluster what its spec says: everything but replacing running machines; stopped ones are started.
+/// Makes the cluster match its spec, except that it never replaces running machines. Starts stopped machines.
 public struct UpdateCluster: Sendable {
     private let context: OperationContext
 
     public init(_ context: OperationContext) { self.context = context }
 
     /// Plans towards the stored spec, or towards `spec` when one is given, and with `yes` stores it and applies the plan.
-    /// - Parameter opensToWorld: whether `spec` may let everybody in.
-    /// - Throws: `.notFound`; what planning and the run throw.
+    /// - Parameter opensToWorld: whether `spec` may open the cluster to the whole internet.
+    /// - Throws: `.notFound`; any error from planning or the run.
     public func callAsFunction(
         _ name: String, spec: Cluster? = nil, opensToWorld: Bool = false, yes: Bool, drain: DrainOverrides = DrainOverrides(),
         preview: @Sendable (Plan) -> Void
@@ -24,16 +24,16 @@ public struct UpdateCluster: Sendable {
 }
 
 extension PlanRun {
-    /// An update.
-    /// - Parameter desired: makes the spec from what is stored once the lock is held. One that is made from what was read before takes back
-    ///   what others have changed meanwhile.
+    /// Returns the run for an update.
+    /// - Parameter desired: derives the spec from the stored state once the lock is held. A spec derived from an earlier read would undo
+    ///   concurrent changes.
     static func update(drain: DrainOverrides = DrainOverrides(), towards desired: @escaping (ClusterState) throws -> Cluster) -> PlanRun {
         PlanRun(
             command: .update,
             planners: [
                 { open, desired, _ in
                     var plan = try await open.plan(desired, intent: .update, drain: drain)
-                    // No update helps there.
+                    // An update can't fix CAs that are expired or not yet valid, so warn about them.
                     let (secrets, now) = (try await open.secretsCache.existing(), open.context.run.now())
                     let end =
                         CertificateRenewal.start(ofCAs: secrets?.latestCAStart, of: try await open.session.known(), now: now)

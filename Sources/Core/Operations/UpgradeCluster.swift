@@ -3,21 +3,20 @@ import Drivers
 public import Planning
 import StateStore
 
-/// Brings a cluster to a later release of Kubernetes, one minor release after the other: a backup first, then a rolling update,
-/// the control plane before the workers.
+/// Upgrades a cluster one minor Kubernetes release at a time. Each step takes a backup, then rolls the control plane and the workers.
 public struct UpgradeCluster: Sendable {
     private let context: OperationContext
 
     public init(_ context: OperationContext) { self.context = context }
 
-    /// What a person may decide about it.
+    /// The user's options for an upgrade.
     public struct Options: Sendable {
-        /// Nil for the newest patch of the next minor release, or of this one where the next is not supported.
+        /// The target release. Nil selects the newest patch of the next minor release, or of the current one if the next is unsupported.
         public var version: KubernetesVersion?
-        /// Where its programs come from, if it is another asset source than the spec's.
+        /// The asset source for the new binaries, if it differs from the spec's.
         public var assets: String?
         public var drain: DrainOverrides
-        /// Whether interfaces of the API may be in use that the release no longer has.
+        /// Whether to upgrade even if clients use APIs that the release has removed.
         public var breaksClients: Bool
 
         public init(
@@ -30,9 +29,8 @@ public struct UpgradeCluster: Sendable {
         }
     }
 
-    /// Without `yes` it shows the roll to the first release on the way, and names the later ones.
-    /// - Throws: `.refused` for a release that cannot be reached from here, and for one that would break clients; what planning and runs
-    ///   throw.
+    /// Without `yes`, shows the roll to the first release on the path and lists the later ones.
+    /// - Throws: `.refused` if there is no upgrade path to the release, or if it would break clients; any error from planning or the runs.
     public func callAsFunction(
         _ name: String, options: Options = Options(), yes: Bool, preview: @Sendable (Plan) -> Void
     ) async throws -> [OperationResult] {
@@ -53,11 +51,11 @@ public struct UpgradeCluster: Sendable {
                 ],
                 desired: { [seen = state.desired.spec.kubernetesVersion] state in
                     var desired = state.desired
-                    // The way was worked out before the lock was taken.
+                    // The upgrade path was computed before the lock was taken.
                     guard desired.spec.kubernetesVersion == seen else {
                         throw SlipwayError(
                             .tryAgain, at: Address(.cluster, name), doing: "planning the upgrade",
-                            cause: "somebody else has changed the release meanwhile", hint: "run the same command again")
+                            cause: "another command changed the Kubernetes version in the meantime", hint: "run the same command again")
                     }
                     desired.spec.kubernetesVersion = version
                     if let assets = options.assets { desired.spec.assets.source = assets }
@@ -65,16 +63,16 @@ public struct UpgradeCluster: Sendable {
                 }, drain: options.drain, consents: options.breaksClients ? [.breakClients] : [], laterRoll: .lastPhase)
             run.unplanned = versions.dropFirst(index + 1).map { "the upgrade to \($0) rolls every machine again, including the new ones" }
             results += try await context.execute(run, on: name, yes: yes, preview: preview)
-            // What comes next depends on what comes of this.
+            // Later upgrades depend on the result of this one, so they can't be previewed.
             guard yes else { break }
         }
         return results
     }
 
-    /// The releases on the way, each to be reached whole.
+    /// Returns the releases on the upgrade path. Each is fully installed before the next.
     private func path(_ name: String, _ options: Options) async throws -> [KubernetesVersion] {
         let state = try await context.recoveredState(of: name)
-        // With --to, a release that the spec names but no machine has is no reason to go there first.
+        // With --to, skip a release that the spec names but no machine runs.
         let running = options.version == nil ? nil : state.releaseBeforeUpgrade
         guard let now = running ?? state.desired.spec.kubernetesVersion else {
             throw SlipwayError(.bug, doing: "planning the upgrade", cause: "the Kubernetes version was not resolved")

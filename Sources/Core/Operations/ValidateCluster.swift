@@ -20,12 +20,12 @@ public struct ValidateCluster: Sendable {
         self.isStrict = isStrict
     }
 
-    /// - Throws: `.notFound` when the store does not know the cluster; what the cloud throws when it cannot be asked.
+    /// - Throws: `.notFound` if the store doesn't have the cluster; the cloud's error if it can't be queried.
     public func callAsFunction(_ name: String, spec: Cluster? = nil) async throws -> ValidationReport {
         try await inspect(name, spec: spec).report
     }
 
-    /// A report, and the data that it was made from.
+    /// A report, and the data that it is based on.
     public struct Inspection: Sendable {
         public var report: ValidationReport
         public let state: ClusterState
@@ -33,7 +33,7 @@ public struct ValidateCluster: Sendable {
     }
 
     public func inspect(_ name: String, spec: Cluster? = nil) async throws -> Inspection {
-        // A keeper's silence is measured at this time: the look at the cluster may take minutes.
+        // Measure the keeper's silence from this time, because observing the cluster may take minutes.
         let asked = context.run.now()
         async let status = KeeperFiles(name, in: context.store).status(uid: nil)
         let state = try await context.recoveredState(of: name)
@@ -86,7 +86,7 @@ public struct ValidateCluster: Sendable {
         return history
     }
 
-    /// Why the store has an older copy of the cluster; nil when it has not. Read again: a run may have gone on since the state was read.
+    /// Returns the error if the store has an outdated copy of the cluster. Rereads the state, which a run may have changed since.
     private func older(than observation: Observation, _ name: String, in cloud: any Cloud) async throws -> SlipwayError? {
         guard let state = try await context.store.readState(name) else { return nil }
         let secrets = try await context.store.readSecrets(name).map { try ClusterSecrets(decoding: $0) }

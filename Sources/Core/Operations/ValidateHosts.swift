@@ -1,14 +1,14 @@
 public import ClusterModel
 import StateStore
 
-/// Says what is wrong with the hosts of a spec. Takes no lock, changes nothing.
+/// Reports problems with the hosts in a spec. Takes no lock and changes nothing.
 public struct ValidateHosts: Sendable {
     private let context: OperationContext
 
     public init(_ context: OperationContext) { self.context = context }
 
-    /// Hosts that the store's cluster of this name has already count as well.
-    /// - Throws: `.usage` for a spec of a cloud that makes its machines.
+    /// Checks the spec's hosts, and those that the stored cluster of the same name already has.
+    /// - Throws: `.usage` if the spec's cloud creates its own machines.
     public func callAsFunction(_ spec: Cluster) async throws -> HostReport {
         var state: ClusterState?
         do { state = try await context.store.readState(spec.name) } catch let error as SlipwayError where error.code == .notFound {}

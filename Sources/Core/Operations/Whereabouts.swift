@@ -1,9 +1,9 @@
 import ClusterModel
 
-/// Refuses to take machines for gone that are only looked for in the wrong place: with other credentials, or from another host.
+/// Prevents machines from being treated as deleted when Slipway merely runs with other credentials or on another host.
 enum Whereabouts {
-    /// - Parameter forgetting: whether the cluster is about to be forgotten. Then not knowing where it was made is a reason, too.
-    /// - Throws: `.refused` when the cloud shows nothing of what the state knows, and is not where that was made.
+    /// - Parameter forgetting: whether the cluster is about to be removed from the store. An unknown account is then refused too.
+    /// - Throws: `.refused` if the cloud has none of the state's resources, and is not the account that they were created in.
     static func check(
         _ state: ClusterState, seen: CloudObservation, by cloud: any Cloud, doing: String, forgetting: Bool = false
     ) async throws {
@@ -28,7 +28,7 @@ enum Whereabouts {
 }
 
 extension ClusterState {
-    /// Whether something was made and the cloud has nothing of it.
+    /// Returns whether the state has resources, and the cloud has none of them.
     func hasUnseenMachines(in cloud: CloudObservation) -> Bool {
         (network != nil || !machines.isEmpty) && cloud.network == nil && !cloud.machines.contains { machines[$0.name] != nil }
     }

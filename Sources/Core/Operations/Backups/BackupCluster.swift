@@ -3,14 +3,14 @@ public import Foundation
 import PKI
 import StateStore
 
-/// Copies etcd's data now, and keeps the copy in the store, with all that is needed to make the cluster again.
+/// Takes an etcd snapshot and saves it in the store, with everything needed to recreate the cluster.
 public struct BackupCluster: Sendable {
     private let context: OperationContext
 
     public init(_ context: OperationContext) { self.context = context }
 
-    /// - Parameter keep: how many backups of the cluster stay in the store; nil for all.
-    /// - Throws: `.unreachable` when no member of etcd answers.
+    /// - Parameter keep: how many of the cluster's backups to keep in the store; nil keeps all.
+    /// - Throws: `.unreachable` if no etcd member responds.
     public func callAsFunction(_ name: String, keep: Int? = nil) async throws -> BackupSummary {
         let state = try await context.recoveredState(of: name)
         guard let secrets = try await context.store.readSecrets(name), let sealed = try await context.store.sealedSecrets(name),
@@ -42,7 +42,7 @@ public struct BackupCluster: Sendable {
         return BackupSummary(id: record.id, taken: BackupID.date(record.id), size: record.size, places: [shelf.files.location])
     }
 
-    /// Of what the leader has. Without one, of the newest that any machine has.
+    /// Takes a snapshot on the leader. Without a leader, returns the newest snapshot that any machine can take.
     private func snapshot(_ machines: ControlPlaneMachines) async throws -> ControlPlaneMachines.Snapshot {
         let name = machines.state.name
         let facts = try await machines.facts()
@@ -54,28 +54,28 @@ public struct BackupCluster: Sendable {
         guard let newest = snapshots.last else {
             if let failure = failures.first { throw failure }
             throw SlipwayError(
-                .unreachable, at: Address(.etcd, name), doing: "creating a backup", cause: "no machine with etcd's data answers",
+                .unreachable, at: Address(.etcd, name), doing: "creating a backup", cause: "no machine with etcd's data is reachable",
                 hint: "slipway validate cluster \(name) says why; earlier backups: slipway get backups \(name)")
         }
-        context.say("etcd has no leader: the backup has what \(newest.machine) knows, and what others wrote last may be missing")
+        context.say("etcd has no leader: the backup was taken from \(newest.machine) and may be missing the latest writes")
         return newest
     }
 }
 
-/// A copy of etcd's data, and where it is.
+/// An etcd backup and its locations.
 public struct BackupSummary: Codable, Sendable, Equatable {
     public var id: String
     public var taken: Date?
-    /// In bytes.
+    /// The size in bytes.
     public var size: Int
-    /// Machines, and the store's folder.
+    /// The machines and store folder that hold the backup.
     public var places: [String]
-    /// The uid of the cluster that it was taken from, if that is an earlier one of the same name.
+    /// The uid of the source cluster, if that is an earlier cluster with the same name.
     public var earlierCluster: String?
 }
 
 extension Inspect {
-    /// Oldest first: those in the store, also of a cluster that is no more, and those on machines that answer.
+    /// Returns the backups in the store, including those of deleted clusters, and on reachable machines. Oldest first.
     public func backups(_ name: String) async throws -> [BackupSummary] {
         let state = try await context.store.readState(name)
         let shelf = BackupShelf(name, in: context.store)

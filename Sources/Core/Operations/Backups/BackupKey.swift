@@ -4,7 +4,7 @@ import CryptoExtras
 import Foundation
 import PKI
 
-/// Encrypts a cluster's backups: derived from the keys that encrypt Secrets in its etcd, of which the first is used now.
+/// Encrypts a cluster's backups with keys derived from those that encrypt Secrets in etcd. New backups use the first key.
 struct BackupKey: Sendable {
     private let secrets: ClusterSecrets
     private let keys: [SymmetricKey]
@@ -19,7 +19,7 @@ struct BackupKey: Sendable {
 
     // MARK: In the state store
 
-    /// Binds a part to its place.
+    /// Returns the associated data that binds a part to its backup and position.
     private func place(_ index: Int, _ record: BackupRecord) -> Data {
         Data("\(record.cluster.uid) \(record.id) \(index) of \(record.parts)".utf8)
     }
@@ -36,20 +36,20 @@ struct BackupKey: Sendable {
 
     // MARK: Sent by machines
 
-    /// A multiple of AES' blocks.
+    /// The read size, a multiple of the AES block size.
     private static let chunk = 8 << 20
     private static let saltMark = Array("Salted__".utf8)
 
-    /// Opens what `slipway-etcd-backup-send` sealed with what machines have, openssl: its salt, AES-256, and behind them an HMAC. Piece by
-    /// piece: a copy may be larger than this machine's memory.
-    /// - Returns: nil for what none of the keys opens.
+    /// Decrypts a file that `slipway-etcd-backup-send` encrypted with openssl: a salt, the AES-256 ciphertext, then an HMAC. Works in
+    /// chunks, because a backup may not fit in memory.
+    /// - Returns: nil if none of the keys decrypts the file.
     func openSent(_ sealed: HiddenFile) throws -> (hidden: HiddenFile, file: AssetFile)? {
         let end = sealed.size - SHA256.byteCount
         let head = try sealed.read(from: 0, count: Self.saltMark.count + 8)
         guard head.starts(with: Self.saltMark), end > head.count, (end - head.count).isMultiple(of: 16),
             let text = try key(of: sealed, end: end)
         else { return nil }
-        // What openssl does when it is told no number of rounds. The key is as long as AES', so more would add nothing.
+        // This is openssl's default number of rounds. The input is as long as an AES key, so more rounds would add nothing.
         let derived = try KDF.Insecure.PBKDF2.deriveKey(
             from: text, salt: head.suffix(8), using: .sha256, outputByteCount: 48, unsafeUncheckedRounds: 10_000)
         let bytes = derived.withUnsafeBytes { [UInt8]($0) }
@@ -60,7 +60,7 @@ struct BackupKey: Sendable {
         for offset in stride(from: head.count, to: end, by: Self.chunk) {
             let part = try sealed.read(from: offset, count: min(Self.chunk, end - offset))
             let isLast = offset + part.count == end
-            // Each block is combined with the one before it.
+            // In CBC mode, the last block of the previous chunk is the next chunk's IV.
             guard let opened = try? AES._CBC.decrypt(part, using: key, iv: AES._CBC.IV(ivBytes: previous), noPadding: !isLast) else {
                 return nil
             }
@@ -72,7 +72,7 @@ struct BackupKey: Sendable {
         return (hidden, AssetFile(path: hidden.path, sha256: hash.finalize().hexadecimal, size: size))
     }
 
-    /// The text of the key that it was sealed with; nil where all of it was not sealed with any.
+    /// Returns the base64 text of the key that authenticates the whole file, or nil if none does.
     private func key(of sealed: HiddenFile, end: Int) throws -> Data? {
         let texts = secrets.encryptionKeys.map { Data($0.reveal()).base64EncodedData() }
         var codes = texts.map { HMAC<SHA256>(key: SymmetricKey(data: SHA256.hash(data: Data("backup ".utf8) + $0))) }

@@ -3,10 +3,10 @@ import Crypto
 import Foundation
 import StateStore
 
-/// A cluster's backups in its store: a folder each, with the copy of etcd's data in encrypted parts, the cluster's secrets as the store
-/// encrypts them, and last of all the record, without which there is no backup.
+/// A cluster's backups in the state store. Each has a folder with the etcd snapshot in encrypted parts, the cluster's secrets as the store
+/// encrypts them, and the record. The record is written last, and a backup without one doesn't count.
 struct BackupShelf: Sendable {
-    /// Small enough for a slow line, and for what a machine says at once.
+    /// Small enough for a slow connection, and for the output of a single SSH command.
     static let partSize = 8 << 20
     static let recordName = "backup.json"
     static let secretsName = "secrets.enc"
@@ -22,14 +22,14 @@ struct BackupShelf: Sendable {
     private func path(_ id: String, _ name: String) -> String { "\(cluster)/\(id)/\(name)" }
     private func part(_ id: String, _ index: Int) -> String { path(id, "\(String(10000 + index).dropFirst()).part") }
 
-    /// Oldest first.
-    /// - Parameter uid: of the cluster; nil for all that ever had its name.
+    /// Returns the backup records, oldest first.
+    /// - Parameter uid: the cluster's uid, or nil for every cluster that has had this name.
     func records(uid: String?) async throws -> [BackupRecord] {
         let paths = try await files.list(cluster).filter { $0.hasSuffix("/\(Self.recordName)") }
         let all = try await withThrowingTaskGroup(of: BackupRecord?.self) { group in
             for path in paths {
                 group.addTask {
-                    // One that cannot be read, as that of a newer version, hides none of the others.
+                    // An unreadable record, such as one from a newer version, must not hide the others.
                     try await files.read(path).flatMap { try? JSONDecoder().decode(BackupRecord.self, from: Data($0)) }
                 }
             }
@@ -40,8 +40,8 @@ struct BackupShelf: Sendable {
     }
 
     /// - Parameters:
-    ///   - secrets: as the store has them encrypted.
-    ///   - read: gives a part of the copy.
+    ///   - secrets: the cluster's secrets, as encrypted by the store.
+    ///   - read: returns one part of the snapshot.
     func save(
         _ record: BackupRecord, secrets: [UInt8], key: BackupKey, read: (Int) async throws -> [UInt8], progress: (Int) -> Void
     ) async throws {
@@ -62,7 +62,7 @@ struct BackupShelf: Sendable {
         try await save(record, secrets: secrets)
     }
 
-    /// Of a copy that is elsewhere, or whose parts are saved.
+    /// Saves the record and secrets of a backup whose parts are already saved or are stored elsewhere.
     func save(_ record: BackupRecord, secrets: [UInt8]) async throws {
         try await files.write(path(record.id, Self.secretsName), secrets)
         let encoder = JSONEncoder()
@@ -70,8 +70,8 @@ struct BackupShelf: Sendable {
         try await files.write(path(record.id, Self.recordName), [UInt8](try encoder.encode(record)) + [UInt8(ascii: "\n")])
     }
 
-    /// Replaces the secrets beside each of the cluster's backups with the current ones, which open all of them. Otherwise a cluster that
-    /// is restored after its deletion would get back keys that were rotated, or secrets that no key opens any more.
+    /// Replaces the secrets beside each of the cluster's backups with the current ones, which decrypt all of them. Otherwise a cluster
+    /// restored after deletion would get back keys that were rotated, or secrets that can no longer be decrypted.
     func refreshSecrets(of cluster: ClusterIdentity, from store: any StateStore) async throws {
         guard let sealed = try await store.sealedSecrets(cluster.name) else { return }
         _ = try await records(uid: cluster.uid).concurrentMap { record in
@@ -79,15 +79,15 @@ struct BackupShelf: Sendable {
         }
     }
 
-    /// The names that have backups, including those of deleted clusters.
+    /// Returns the cluster names that have backups, including those of deleted clusters.
     static func names(in store: any StateStore) async throws -> [String] {
         let paths = try await store.backups.list("").map { $0.split(separator: "/") }
         return Set(paths.filter { $0.count == 3 && $0[2] == recordName }.map { String($0[0]) }).sorted()
     }
 
-    /// Encrypts the secrets of deleted clusters' backups with the store's current key. Each stays readable until it is replaced whole.
-    /// - Parameter uid: of the cluster that has the name now, whose backups `refreshSecrets` covers.
-    /// - Returns: the new key, and the backups that no key here opens, each with the reason.
+    /// Re-encrypts the secrets of deleted clusters' backups with the store's current key. Each file is replaced atomically.
+    /// - Parameter uid: the cluster that has the name now, whose backups `refreshSecrets` covers.
+    /// - Returns: the new key, and the backups that no available key decrypts, each with the reason.
     func resealSecrets(besides uid: String?, in store: any StateStore) async throws -> (key: String?, failures: [(String, SlipwayError)]) {
         var key: String?
         var failures: [(String, SlipwayError)] = []
@@ -109,13 +109,13 @@ struct BackupShelf: Sendable {
 
     func secrets(of record: BackupRecord) async throws -> [UInt8]? { try await files.read(path(record.id, Self.secretsName)) }
 
-    /// The copy as a file that nobody else sees, and that is gone with this process.
+    /// Decrypts the snapshot into a private temporary file that disappears when this process exits.
     func open(_ record: BackupRecord, key: BackupKey) async throws -> HiddenFile {
         let file = try HiddenFile()
         var hash = SHA256()
         for index in 0..<record.parts {
             guard let sealed = try await files.read(part(record.id, index)) else { throw damage(record, "its part \(index) is missing") }
-            guard let bytes = key.open(sealed, index, of: record) else { throw damage(record, "its part \(index) does not open") }
+            guard let bytes = key.open(sealed, index, of: record) else { throw damage(record, "its part \(index) cannot be decrypted") }
             hash.update(data: bytes)
             try file.append(bytes)
         }
@@ -125,19 +125,19 @@ struct BackupShelf: Sendable {
 
     func remove(_ records: [BackupRecord]) async throws {
         for record in records {
-            // The record first: what is left of a removal that was interrupted is no backup.
+            // Remove the record first, so that an interrupted removal leaves nothing that passes for a backup.
             try await files.remove([path(record.id, Self.recordName)])
             try await files.remove(try await files.list("\(cluster)/\(record.id)"))
         }
     }
 
-    /// Removes parts of backups that were interrupted: they never got a record.
-    /// - Parameter id: of a backup that was just made. What was begun within a day of it may still be under way. Nil: all.
+    /// Removes the parts of interrupted backups, which have no record.
+    /// - Parameter id: the backup just created. Backups started within a day of it may still be running and are kept. Nil removes all.
     func removeUnfinished(besides id: String? = nil) async throws {
         let now = id.flatMap(BackupID.date)
         for (folder, paths) in Dictionary(grouping: try await files.list(cluster), by: { $0.split(separator: "/").dropFirst().first ?? "" })
         where !paths.contains(path(String(folder), Self.recordName)) {
-            // Copies that machines send may lie here, too, in a folder that the cluster's uid names.
+            // Backups uploaded by machines may be here too, in a folder named after the cluster's uid.
             guard let begun = BackupID.date(String(folder)) else { continue }
             if let now, abs(now.timeIntervalSince(begun)) < 86400 { continue }
             try await files.remove(paths)
@@ -147,6 +147,6 @@ struct BackupShelf: Sendable {
     private func damage(_ record: BackupRecord, _ cause: String) -> SlipwayError {
         SlipwayError(
             .failed, at: Address(.cluster, cluster), doing: "reading backup \(record.id)", cause: cause,
-            hint: "take another one: slipway get backups \(cluster)")
+            hint: "choose another backup: slipway get backups \(cluster)")
     }
 }

@@ -5,15 +5,15 @@ import Drivers
 import PKI
 import StateStore
 
-/// The machines of a control plane, asked one by one and without the API, which may be gone.
+/// Runs commands directly on the control plane machines, without the Kubernetes API, which may be down.
 struct ControlPlaneMachines: Sendable {
     let state: ClusterState
-    /// Those that their cloud has, and that do not run. One whose making was never noted was given nothing yet.
+    /// Control plane machines that are stopped. Excludes machines whose creation was never recorded, because they have no data yet.
     let stopped: [String]
     private let clients: ClusterClients
     private let seen: CloudObservation
 
-    /// - Parameter secrets: of the cluster; nobody answers without them.
+    /// - Parameter secrets: the cluster's secrets, which are needed to log in.
     init(_ state: ClusterState, secrets: [String: Secret]?, context: OperationContext) async throws {
         let infrastructure = try context.infrastructure(state.place)
         clients = ClusterClients(infrastructure, secrets: secrets, run: context.run)
@@ -34,7 +34,7 @@ struct ControlPlaneMachines: Sendable {
         try await Admission(context).check(current, secrets: mark, seen: Observation(cloud: seen), in: clients.infrastructure.cloud)
     }
 
-    /// What each prints that answers, by name, all at once.
+    /// Runs `script` on all machines concurrently, and returns the output of those that respond, by name.
     /// - Throws: only after an interrupt.
     func answers(to script: String) async throws -> [String: String] {
         let names = state.machines.values.filter { $0.role == .controlPlane && $0.address != nil }.map(\.name)
@@ -44,7 +44,7 @@ struct ControlPlaneMachines: Sendable {
         return Dictionary(uniqueKeysWithValues: zip(names, texts)).compactMapValues(\.self)
     }
 
-    /// - Throws: also for any status but zero.
+    /// - Throws: `Failure` for a nonzero exit status, as well as connection errors.
     func run(_ script: String, on machine: String, timeout: Duration = .seconds(60)) async throws -> HostResult {
         let result = try await clients.infrastructure.hosts.run(script, on: clients.login.endpoint(machine, state: state), timeout: timeout)
         guard result.exitStatus == 0 else { throw Failure(result: result) }
@@ -57,20 +57,20 @@ struct ControlPlaneMachines: Sendable {
 
     // MARK: Etcd
 
-    /// What each says of itself that answers.
+    /// Returns the facts of each machine that responds.
     func facts() async throws -> [String: HostFacts] {
         try await answers(to: ObservationScript.text).compactMapValues { try? ObservationScript.facts(from: $0) }
     }
 
-    /// The member that leads, or another one that follows it: a copy of one that lags behind lacks the newest changes.
+    /// Returns the etcd leader, or else one of its followers. A lagging follower's snapshot may lack the latest changes.
     static func leader(_ facts: [String: HostFacts]) -> String? {
         let members = facts.compactMapValues(\.etcd).filter(\.value.knowsMembers)
         return members.first { $0.value.id == $0.value.leader }?.key ?? members.keys.min()
     }
 
-    // MARK: Copies
+    // MARK: Snapshots
 
-    /// Copies of etcd's data by name, and the machines that have them with their sizes.
+    /// Returns the machines that have each snapshot, with its size, keyed by snapshot name.
     func backups() async throws -> [String: [(machine: String, size: Int)]] {
         var found: [String: [(machine: String, size: Int)]] = [:]
         for (machine, output) in try await answers(to: EtcdBackup.listScript).sorted(by: { $0.key < $1.key }) {
@@ -79,8 +79,8 @@ struct ControlPlaneMachines: Sendable {
         return found
     }
 
-    /// Copies etcd's data on a machine, and gives the copy's name.
-    /// - Parameter atRest: whether a member that does not answer is copied, too.
+    /// Takes an etcd snapshot on a machine and returns its name.
+    /// - Parameter atRest: whether to copy the member's data even if the member doesn't respond.
     func snapshot(on machine: String, atRest: Bool) async throws -> String {
         let keep = (state.desired.spec.backups ?? BackupSpec()).keep
         do {
@@ -102,7 +102,7 @@ struct ControlPlaneMachines: Sendable {
         var machine: String
     }
 
-    /// Copies all that is left of etcd's data, for a cluster without a leader. The newest is the last.
+    /// Takes a snapshot on every machine that still has etcd data, for a cluster without a leader. The newest comes last.
     func snapshots(onAllWithData facts: [String: HostFacts]) async throws -> (snapshots: [Snapshot], failures: [SlipwayError]) {
         let results = try await facts.filter(\.value.hasEtcdData).keys.sorted().concurrentMap { machine -> Result<Snapshot, SlipwayError> in
             do {
@@ -125,12 +125,12 @@ struct ControlPlaneMachines: Sendable {
         String(try await run(EtcdBackup.digestScript(snapshot), on: machine, timeout: .seconds(600)).text.prefix { $0.isHexDigit })
     }
 
-    /// A part of a copy, numbered from 0.
+    /// Reads one part of a snapshot. Parts are numbered from 0.
     func read(_ snapshot: String, part: Int, size: Int, on machine: String) async throws -> [UInt8] {
         try await run(EtcdBackup.readScript(snapshot, part: part, size: size), on: machine, timeout: .seconds(600)).output
     }
 
-    /// Brings a copy here.
+    /// Downloads a snapshot into a temporary file.
     func fetch(_ snapshot: String, from machine: String) async throws -> (hidden: HiddenFile, file: AssetFile) {
         let hidden = try HiddenFile()
         var (hash, size, part) = (SHA256(), 0, 0)

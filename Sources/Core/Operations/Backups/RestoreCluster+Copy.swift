@@ -5,7 +5,7 @@ import PKI
 import SpecFormat
 import StateStore
 
-/// A cluster under another name that begins with the data of one that may go on.
+/// Restores a backup as a copy: a new cluster with another name, while the original may keep running.
 extension RestoreCluster {
     /// A backup of another cluster, with that cluster's secrets.
     struct Original: Sendable {
@@ -32,23 +32,23 @@ extension RestoreCluster {
         return Original(record: record, shelf: shelf, secrets: secrets)
     }
 
-    /// The backup that a copy was begun with, and whose restore did not end: it goes on also where its source is not named again. Nil for any
-    /// other cluster.
+    /// Returns the source backup of a copy whose restore is unfinished, so that it can resume without naming the source again. Returns nil
+    /// for any other cluster.
     func begunOriginal(of name: String, _ wanted: String?) async throws -> Original? {
-        // A state that is lost is asked for later.
+        // A lost state is handled later.
         guard let note = try? await context.store.readState(name)?.restoring, let source = note.from,
             [nil, note.backup].contains(wanted)
         else { return nil }
-        // Once etcd serves its data nobody needs it any more.
+        // The backup is no longer needed once etcd serves its data.
         guard !note.isInPlace else { return try? await original(source, note.backup) }
         return try await original(source, note.backup)
     }
 
-    /// Begins it with the backup's spec, and with secrets of its own: the keys that the data needs are for reading alone.
+    /// Creates the copy's state from the backup's spec, with new secrets. The original's encryption keys are kept only for reading.
     func begin(_ name: String, as original: Original, yes: Bool) async throws {
         var desired = original.record.desired
         desired.metadata.name = name
-        // Two clusters cannot share a name, and the other one keeps it.
+        // Two clusters cannot share a DNS name, so the original keeps it.
         if let dnsName = desired.spec.cloud.settings.dnsName {
             desired.spec.cloud = desired.spec.cloud.unnamed
             context.say("\(dnsName) still points to \(original.record.cluster.name): the copy's API has no name yet")
@@ -63,7 +63,7 @@ extension RestoreCluster {
         context.say("began cluster \(name) from backup \(original.record.id) of \(original.record.cluster.name)")
     }
 
-    /// - Throws: `.exists` for a cluster that is no copy: nothing could read the data there.
+    /// - Throws: `.exists` if the cluster is not a copy of the original, because it couldn't decrypt the data.
     func open(_ original: Original, for name: String) async throws -> Found {
         let own = try await context.store.readSecrets(name).map { try ClusterSecrets(decoding: $0) }
         guard let own, own.reads(dataOf: original.secrets) else {
@@ -76,13 +76,13 @@ extension RestoreCluster {
 }
 
 extension ClusterSession {
-    /// Ends a restore once the cluster matches its spec, and removes what the backup brought back of earlier keys.
+    /// Finishes a restore once the cluster matches its spec, and removes traces of earlier keys that the backup brought back.
     func finishRestore() async throws {
         let state = try await session.known()
         guard let note = state.restoring else { return }
         let access = try await clusterAccess(state)
         if try await secretsCache.secrets().generation > 0 || note.from != nil { try await access.forgetPublishedAuthorities() }
-        // From then on, the original's key no longer reads a copy's Secrets.
+        // After this, the original's key can no longer decrypt the copy's Secrets.
         if note.from != nil { try await access.rewriteSecrets() }
         try await session.record(.restoring(nil))
     }

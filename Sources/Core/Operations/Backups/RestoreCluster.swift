@@ -6,19 +6,18 @@ import PKI
 import Planning
 import StateStore
 
-/// Puts a copy of etcd's data in the place of what the cluster has, whatever is left of its control plane, and then brings the
-/// cluster to its spec. One that was deleted is made again.
+/// Replaces the cluster's etcd data with a backup, whatever is left of its control plane, and then makes the cluster match its spec.
+/// Recreates a deleted cluster.
 public struct RestoreCluster: Sendable {
     let context: OperationContext
 
     public init(_ context: OperationContext) { self.context = context }
 
-    /// Run again after an interruption or a failure it continues with what is left to do. Once the cluster is what its spec says, the same
-    /// command is another restore.
+    /// Resumes the restore if it was interrupted or failed. Once the cluster matches its spec, the same command starts a new restore.
     /// - Parameters:
-    ///   - source: another cluster, whose backup it is: this one becomes a copy of it.
-    ///   - wanted: a backup's id, or the path of a file that `etcdctl snapshot save` made. Nil for the newest data that there is.
-    /// - Throws: `.notFound` when there is no such backup; what planning and the run throw.
+    ///   - source: another cluster whose backup to restore, which makes this cluster a copy of it.
+    ///   - wanted: a backup's id, or the path of a file created by `etcdctl snapshot save`. Nil restores the newest available data.
+    /// - Throws: `.notFound` if there is no such backup; any error from planning or the run.
     public func callAsFunction(
         _ name: String, from source: String? = nil, backup wanted: String? = nil, yes: Bool, preview: @Sendable (Plan) -> Void
     ) async throws -> [OperationResult] {
@@ -35,13 +34,13 @@ public struct RestoreCluster: Sendable {
             let state = try await session.known()
             let secrets = try await context.store.readSecrets(name)
             let machines = try await ControlPlaneMachines(admitting: state, secrets: secrets, context: context)
-            // The other members, and what else does not run. Which nodes the backup brought back shows only then.
+            // This plan adds the other members and starts everything else. Only then is it known which nodes the backup brought back.
             var run = PlanRun(
                 command: .restore, planners: [{ open, desired, _ in try await open.plan(desired, intent: .restore) }])
             let progress = try await RestoreProgress(state.restoring, asked: original?.record.id ?? brought?.id ?? wanted, machines)
             var found: Found?
             if case .inPlace(let note) = progress {
-                context.say("backup \(note.backup) is in place already: what is left of its restore follows")
+                context.say("backup \(note.backup) is already in place: running the remaining restore steps")
                 if yes, !note.isInPlace { try await session.record(.restoring(note.inPlace)) }
             } else {
                 let source =
@@ -64,13 +63,13 @@ public struct RestoreCluster: Sendable {
         }
     }
 
-    /// A backup where it is: on a machine, or as a file here.
+    /// A backup and its location: a machine, or a local file.
     struct Found: Sendable {
         var id: String
         var machine: String?
         var file: AssetFile?
         var hidden: HiddenFile?
-        /// Of all backups that are known.
+        /// The highest revision of all known backups.
         var highestRevision = 0
     }
 
@@ -88,7 +87,7 @@ public struct RestoreCluster: Sendable {
                 .sorted { BackupID.isOlder($0, than: $1) }
         }
         var chosen = wanted
-        // A later copy shows that etcd has served since: then that restore was given up.
+        // A later backup proves that etcd has served since, which means that the restore was abandoned.
         if case .begun(let note, _) = progress, snapshots[note.backup] != nil || known().contains(note.backup),
             !known().contains(where: { $0.prefix(16) > max(note.id.prefix(16), note.backup.prefix(16)) })
         {
@@ -113,7 +112,7 @@ public struct RestoreCluster: Sendable {
         }
         var found: Found
         if let holders = snapshots[id]?.map(\.machine), let first = holders.first {
-            // An older etcd joins no newer one: the data goes to a machine of the oldest release.
+            // An older etcd can't join a newer one, so restore on a machine with the oldest release.
             func release(_ machine: String) -> KubernetesVersion? { state.machines[machine].flatMap { state.version(of: $0) } }
             let answering = Array(try await machines.answers(to: "true").keys)
             let oldest = (answering + machines.stopped).compactMap(release).min()
@@ -134,8 +133,8 @@ public struct RestoreCluster: Sendable {
         return found
     }
 
-    /// Where no member leads, the machines may have what was written after the last backup: it is copied before anything else is done.
-    /// - Returns: the newest copy, or without `yes` what stands for it; nil where there is nothing to copy, or no need to.
+    /// Takes snapshots first if etcd has no leader, because the machines may have writes that are newer than the last backup.
+    /// - Returns: the newest snapshot, or a placeholder for it without `yes`. Nil if etcd has a leader or no machine has data.
     private func snapshotWhatIsLeft(_ machines: ControlPlaneMachines, yes: Bool) async throws -> Found? {
         let facts = try await machines.facts()
         guard ControlPlaneMachines.leader(facts) == nil else { return nil }
@@ -143,17 +142,17 @@ public struct RestoreCluster: Sendable {
         guard machines.stopped.isEmpty else {
             throw SlipwayError(
                 .refused, at: Address(.machine, machines.stopped[0]), doing: "looking for the newest data",
-                cause: "the machine is stopped, and may have what was written last",
+                cause: "the machine is stopped, and may have the latest writes",
                 hint: "start it: slipway start cluster \(name) --yes; or choose a backup with --backup: slipway get backups \(name)")
         }
         let left = facts.filter(\.value.hasEtcdData).keys.sorted()
         guard !left.isEmpty else { return nil }
         guard yes else { return Found(id: "taken now from what \(left.joined(separator: " or ")) has", machine: left[0]) }
-        context.say("etcd has no leader: copying what \(left.joined(separator: " and ")) still \(left.count == 1 ? "has" : "have")")
+        context.say("etcd has no leader: copying the remaining data from \(left.joined(separator: " and "))")
         let (snapshots, failures) = try await machines.snapshots(onAllWithData: facts)
         if var failure = failures.first {
             failure.hint =
-                "the machine may have what was written last; to do without it choose a backup with --backup: slipway get backups \(name)"
+                "the machine may have the latest writes; to do without them, choose a backup with --backup: slipway get backups \(name)"
             throw failure
         }
         return snapshots.last.map { Found(id: $0.id, machine: $0.machine) }
@@ -197,15 +196,15 @@ public struct RestoreCluster: Sendable {
     func missing(_ id: String?, of name: String, known: [String]) -> SlipwayError {
         SlipwayError(
             .notFound, at: Address(.cluster, name), doing: "looking for the backup",
-            cause: id.map { "there is no backup \($0)" } ?? "there is none, neither in the store nor on a machine that answers",
+            cause: id.map { "there is no backup \($0)" } ?? "there is no backup in the store or on any reachable machine",
             hint: known.isEmpty
                 ? "a file created by etcdctl snapshot save can be given, too: --backup FILE"
                 : "there are: \(known.suffix(5).joined(separator: ", "))")
     }
 
-    // MARK: A cluster that is no more
+    // MARK: Deleted clusters
 
-    /// Begins the cluster again as its backup has it: with its identity, secrets and spec, and without machines.
+    /// Recreates the cluster's state from its backup, with the same identity, secrets and spec, and no machines.
     private func recreate(_ name: String, _ wanted: String?, yes: Bool) async throws {
         let shelf = BackupShelf(name, in: context.store)
         let records = try await shelf.records(uid: nil)
@@ -216,7 +215,7 @@ public struct RestoreCluster: Sendable {
         guard let sealed = try await shelf.secrets(of: record) else { throw missing(record.id, of: name, known: []) }
         let secrets = try await context.store.openSecrets(sealed, cluster: name)
         var state = ClusterState(lineage: record.lineage, uid: record.cluster.uid, desired: record.desired)
-        // Nodes of the machines that it had come back with its data.
+        // The backup brings back the nodes of the old machines, so their names must not be reused.
         state.highWater = record.highWater
         if try await context.store.readState(name) != nil {
             try await context.locked(name, "restore") { session in
@@ -224,11 +223,11 @@ public struct RestoreCluster: Sendable {
             }
         }
         try await begin(state, secrets: secrets, imagesOf: name)
-        context.say("began cluster \(name) again from backup \(record.id)")
+        context.say("started re-creating cluster \(name) from backup \(record.id)")
     }
 
-    /// Stores a cluster without machines, whose data is to come from a backup.
-    /// - Parameter source: the cluster whose loaded images it gets, as far as the store still has them.
+    /// Stores a cluster that has no machines yet and will get its data from a backup.
+    /// - Parameter source: the cluster whose loaded images are copied, if the store still has them.
     func begin(_ state: ClusterState, secrets: [String: Secret], imagesOf source: String) async throws {
         var state = state
         state.etcd = .initialised(token: "\(state.name)-\(state.uid)")
@@ -236,7 +235,7 @@ public struct RestoreCluster: Sendable {
         if source != state.name { try await ImageShelf(source, in: context.store).copy(to: images) }
         for image in state.desired.spec.images ?? [] where try await !images.has(image.sha256) {
             state.desired.spec.images?.removeAll { $0 == image }
-            context.say("the store no longer has the image \(image.name): slipway load image \(state.name) \(image.name) --yes brings it")
+            context.say("the store no longer has the image \(image.name): slipway load image \(state.name) \(image.name) --yes loads it")
         }
         try await context.locked(state.name, "restore") { [state] session in
             guard await session.state == nil else { return }

@@ -1,18 +1,18 @@
 import Bootstrap
 import ClusterModel
 
-/// How far the restore is that is asked for: a command that is run again goes on, and never puts the same data in place a second time.
+/// The progress of the requested restore. Running the command again resumes it, and never restores the same data twice.
 enum RestoreProgress: Sendable {
-    /// Nothing was begun, or something else.
+    /// No restore of this backup is in progress.
     case new
-    /// The control plane was stopped for it, and etcd has served nothing since. Where its data is in place already, that machine has it.
+    /// The control plane was stopped for the restore, and etcd hasn't served since. `machine` already has the restored data, if any does.
     case begun(RestoreNote, machine: String?)
-    /// Etcd serves its data.
+    /// Etcd serves the restored data.
     case inPlace(RestoreNote)
 
     /// - Parameters:
-    ///   - note: of the restore that was begun last.
-    ///   - asked: the id of the backup that is to be restored now; nil where none was named.
+    ///   - note: the record of the most recently started restore.
+    ///   - asked: the id of the backup to restore now, or nil if the user named none.
     init(_ note: RestoreNote?, asked: String?, _ machines: ControlPlaneMachines) async throws {
         guard let note, asked == nil || asked == note.backup else {
             self = .new
@@ -23,9 +23,9 @@ enum RestoreProgress: Sendable {
         self =
             switch (hasLeader, note.isInPlace || holder != nil) {
             case (true, true): .inPlace(note)
-            // It ended before it stopped anything.
+            // The earlier restore ended before it stopped anything.
             case (true, false): .new
-            // What it had restored was lost since.
+            // The restored data has since been lost.
             case (false, _) where note.isInPlace: .new
             case (false, _): .begun(note, machine: holder)
             }

@@ -1,16 +1,16 @@
 import ClusterModel
 import StateStore
 
-/// Copies of etcd's data that a control plane sends by itself to the bucket of its spec (`slipway-etcd-backup-send`).
+/// The etcd backups that the control plane uploads by itself to the bucket in the spec (`slipway-etcd-backup-send`).
 struct SentBackups: Sendable {
-    /// Of the folder that they are sent to.
+    /// The URL of the folder that holds the backups.
     let url: String
     private let cluster: ClusterIdentity
     private let files: any KeptFiles
     private let say: @Sendable (String) -> Void
     private static let suffix = ".sealed"
 
-    /// - Parameter store: as the cluster's spec names it, or once named it; nil for a cluster that sends none.
+    /// - Parameter store: the URL from the cluster's current or an earlier spec. Nil for a cluster that uploads no backups.
     init?(_ store: String?, of cluster: ClusterIdentity, _ spec: ClusterSpec, _ context: OperationContext) throws {
         guard let store, let folder = try? S3Folder(store) else { return nil }
         url = store
@@ -19,21 +19,21 @@ struct SentBackups: Sendable {
         say = { context.say($0) }
     }
 
-    /// Those of a cluster by id, and where. A bucket that does not answer hides no other backup.
+    /// Returns the location of a cluster's uploaded backups and their sizes by id. An unreachable bucket only causes a warning.
     static func all(of state: ClusterState, _ context: OperationContext) async -> (url: String, sizes: [String: Int]) {
         let spec = state.desired.spec
         let url = spec.backups?.store ?? ""
         do {
             return (url, try await SentBackups(url, of: state.identity, spec, context)?.list() ?? [:])
         } catch {
-            context.say("\(url) does not tell which backups it has: \((error as? SlipwayError)?.cause ?? "\(error)")")
+            context.say("could not list the backups in \(url): \((error as? SlipwayError)?.cause ?? "\(error)")")
             return (url, [:])
         }
     }
 
     private func path(_ id: String) -> String { "\(BackupSpec.path(of: cluster))\(id)\(Self.suffix)" }
 
-    /// Sizes by id.
+    /// Returns the backups' sizes by id.
     func list() async throws -> [String: Int] {
         let folder = BackupSpec.path(of: cluster)
         return try await files.sizes(String(folder.dropLast())).reduce(into: [:]) { found, file in
@@ -42,7 +42,7 @@ struct SentBackups: Sendable {
         }
     }
 
-    /// As a file that nobody else sees. It is read in ranges, each with the time that a slow line needs.
+    /// Downloads and decrypts a backup into a private temporary file. Reads in ranges, so that a slow connection doesn't time out.
     func open(_ id: String, key: BackupKey) async throws -> (hidden: HiddenFile, file: AssetFile) {
         let sealed = try HiddenFile()
         var size = 0
@@ -55,7 +55,7 @@ struct SentBackups: Sendable {
             guard bytes.count == BackupShelf.partSize else { break }
             if size.isMultiple(of: 8 * BackupShelf.partSize) { say("backup \(id): read \(size >> 20) MiB") }
         }
-        guard let copy = try key.openSent(sealed) else { throw damage(id, "the cluster's keys do not open it") }
+        guard let copy = try key.openSent(sealed) else { throw damage(id, "none of the cluster's keys decrypts it") }
         return copy
     }
 
@@ -64,6 +64,6 @@ struct SentBackups: Sendable {
     private func damage(_ id: String, _ cause: String) -> SlipwayError {
         SlipwayError(
             .failed, at: Address(.cluster, cluster.name), doing: "reading backup \(id) in \(url)", cause: cause,
-            hint: "take another one: slipway get backups \(cluster.name)")
+            hint: "choose another backup: slipway get backups \(cluster.name)")
     }
 }

@@ -11,7 +11,7 @@ struct Prober: Sendable {
     /// The script gives up on its tests after about ten seconds.
     private static let machineTimeout = Duration.seconds(30)
 
-    /// Runs every test that can tell more than the observation does.
+    /// Runs every test that adds information to the observation.
     func probe(_ state: ClusterState, observation: Observation) async throws -> Probes {
         let state = state.refreshed(by: observation.cloud)
         let serving = observation.servingMachines(of: state)

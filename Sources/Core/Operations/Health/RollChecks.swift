@@ -9,7 +9,7 @@ struct RollChecks: Sendable {
     /// The name of each machine's successor.
     private let successors: [String: String]
 
-    /// - Parameter broken: the machines that were broken when the plan was made.
+    /// - Parameter broken: the machines that were broken when the plan was created.
     init(_ prober: Prober, plan: Plan, state: ClusterState, broken: Set<String>) {
         self.prober = prober
         self.broken = broken
@@ -17,13 +17,13 @@ struct RollChecks: Sendable {
         successors = Dictionary(designs.compactMap { design in design.replaces.map { ($0, design.name) } }, uniquingKeysWith: { $1 })
     }
 
-    /// Why pods wouldn't work on a machine.
+    /// Returns the problems that would keep pods from working on a machine.
     func problems(of machine: String, state: ClusterState) async throws -> [ValidationReport.Problem] {
         let probes = try await prober.probe(state, machine: machine, excluding: broken, includesScheduling: false)
         return ProbeRules(state: state, probes: probes).problems(of: machine)
     }
 
-    /// Why the pods of a worker wouldn't come back if it was drained now. A test that can't run is no obstacle.
+    /// Returns the reasons why a worker's pods wouldn't come back if it were drained now. A test that can't run doesn't block the drain.
     func obstacles(toDraining machine: String, state: ClusterState) async throws -> [ValidationReport.Problem] {
         // A broken machine may be the cause of the problems, and then its replacement is the cure.
         guard state.machines[machine]?.role == .worker, !broken.contains(machine) else { return [] }
@@ -38,7 +38,7 @@ struct RollChecks: Sendable {
             + (try await missingDaemons(on: successor, comparedWith: machine, state: state, access))
     }
 
-    /// The DaemonSet pods that are ready on the old machine, but not on its successor. One that is broken everywhere doesn't stop a roll.
+    /// Reports DaemonSet pods that are ready on the old machine but not on its successor. One that fails everywhere doesn't stop a roll.
     private func missingDaemons(
         on successor: String, comparedWith old: String, state: ClusterState, _ access: any ClusterAccess
     ) async throws -> [ValidationReport.Problem] {
@@ -47,7 +47,7 @@ struct RollChecks: Sendable {
         }
         let working = Set(try await access.pods(onNode: old).filter(\.isReady).compactMap(daemonSet))
         guard !working.isEmpty else { return [] }
-        // The unscheduled ones first, so that a pod that gets its node in between is in one of the lists.
+        // List unscheduled pods first, so that a pod that is scheduled in between appears in one of the lists.
         let unscheduled = try await access.pods(onNode: "").filter { $0.details?.targetNode == successor }
         let pods = unscheduled + (try await access.pods(onNode: successor))
         return pods.filter { !$0.isReady && !$0.isEnding && daemonSet(of: $0).map(working.contains) == true }.map { pod in

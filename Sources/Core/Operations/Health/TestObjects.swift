@@ -3,9 +3,9 @@ import ClusterModel
 
 /// The Kubernetes objects of one `validate --deep`.
 ///
-/// A Job without pods owns all the others. If Slipway is killed, the Job's deadline passes, and Kubernetes deletes it with all that it owns.
+/// A Job without pods owns all the others. If Slipway is killed, the Job's deadline passes and Kubernetes deletes them all.
 struct TestObjects: Sendable {
-    /// It exists in every cluster, and rarely has quotas or policies. A namespace of our own couldn't be owned by the Job.
+    /// This namespace exists in every cluster, and rarely has quotas or policies. A dedicated one couldn't be owned by the Job.
     static let namespace = "kube-public"
     static let label = "slipway.dev/validate"
     private static let lifetimeSeconds = 180
@@ -70,7 +70,7 @@ struct TestObjects: Sendable {
         return ["apiVersion": apiVersion, "kind": kind, "metadata": .object(metadata), "spec": .object(spec)]
     }
 
-    /// It meets the restricted Pod Security Standard, and uses the image that every node has.
+    /// Returns a pod spec that meets the restricted Pod Security Standard and uses the image that every node has.
     private static func podSpec(in pool: PoolSpec? = nil, mounts: [JSONValue] = []) -> [String: JSONValue] {
         let container: JSONValue = [
             "name": "pause", "image": .string(NodeImages.pause), "imagePullPolicy": "Never", "volumeMounts": .array(mounts),

@@ -3,8 +3,8 @@ import Crypto
 import Foundation
 import StateStore
 
-/// Archives of images in a cluster's store: a folder each, named after its digest, with numbered parts. The last of them is empty, so that
-/// one that was truncated is told from a whole one.
+/// The image archives in a cluster's store. Each has a folder named after its digest, with numbered parts. The last part is empty, which
+/// distinguishes a complete archive from a truncated one.
 struct ImageShelf: Sendable {
     private static let partSize = 8 << 20
 
@@ -16,11 +16,11 @@ struct ImageShelf: Sendable {
         files = store.images
     }
 
-    /// Named one by one: whatever else lies in the folder does not count.
+    /// Returns a part's path. Parts are read by name, so other files in the folder are ignored.
     private func part(_ digest: String, _ index: Int) -> String { "\(cluster)/\(digest)/\(String(10000 + index).dropFirst()).part" }
 
-    /// Keeps the archive, unless it is there and whole.
-    /// - Throws: `.failed` when somebody changes the file meanwhile. No spec may name it then.
+    /// Saves the archive, unless the store already has an intact copy.
+    /// - Throws: `.failed` if the file changes while it is read. The spec must not refer to it then.
     func save(_ archive: AssetFile) async throws {
         guard try await read(archive.sha256, { _ in }) == nil else { return }
         let file = try FileHandle(forReadingFrom: URL(filePath: archive.path))
@@ -33,20 +33,20 @@ struct ImageShelf: Sendable {
         }
         guard hash.finalize().hexadecimal == archive.sha256 else {
             throw SlipwayError(
-                .failed, doing: "keeping the images of \(archive.path)", cause: "the file was changed while it was read",
-                hint: "run the same command again once nobody writes to it")
+                .failed, doing: "saving the images of \(archive.path)", cause: "the file was changed while it was read",
+                hint: "run the same command again once the file is no longer being written")
         }
         try await files.write(part(archive.sha256, index), [])
     }
 
-    /// The archive as a file that is gone with this process; nil where the store has it not, or not whole.
+    /// Reads the archive into a temporary file. Returns nil if the archive is missing or incomplete.
     func open(_ digest: String) async throws -> (file: HiddenFile, size: Int)? {
         let file = try HiddenFile()
         return try await read(digest) { try file.append($0) }.map { (file, $0) }
     }
 
-    /// Gives the parts to `take`, one after the other.
-    /// - Returns: the size of all; nil for an archive that is not there, or not what its digest says.
+    /// Passes the parts to `take` in order.
+    /// - Returns: the total size, or nil if the archive is missing or doesn't match its digest.
     private func read(_ digest: String, _ take: ([UInt8]) throws -> Void) async throws -> Int? {
         var (hash, size, index) = (SHA256(), 0, 0)
         while let bytes = try await files.read(part(digest, index)) {
@@ -59,23 +59,23 @@ struct ImageShelf: Sendable {
         return nil
     }
 
-    /// Removes all but these. Under the cluster's lock, and by the spec that is stored then: somebody else may have loaded one.
+    /// Removes all other archives. Call this under the cluster's lock with the stored spec's digests: another user may have loaded one.
     func removeAll(but digests: Set<String> = []) async throws {
         let wanted = digests.map { "\(cluster)/\($0)/" }
         try await files.removeLeftovers(cluster)
         try await files.remove(try await files.list(cluster).filter { path in !wanted.contains { path.hasPrefix($0) } })
     }
 
-    /// Whether its last part is there.
+    /// Returns whether the archive's last part exists.
     func has(_ digest: String) async throws -> Bool { try await files.sizes("\(cluster)/\(digest)").values.contains(0) }
 
-    /// Refuses a spec that names images again whose archives are not here: once it is stored, no update works.
+    /// Refuses a spec that adds images whose archives are missing, because every update would fail once it is stored.
     func check(_ desired: Cluster, stored: Cluster? = nil) async throws {
         let known = Set((stored?.spec.images ?? []).map(\.sha256))
         for image in desired.spec.images ?? [] where !known.contains(image.sha256) {
             guard try await !has(image.sha256) else { continue }
             throw SlipwayError(
-                .notFound, at: Address(.cluster, cluster), doing: "looking at the images of the spec",
+                .notFound, at: Address(.cluster, cluster), doing: "checking the spec's images",
                 cause: "\(files.location) has no archive of \(image.name) with the digest \(image.sha256.prefix(12))",
                 hint: stored == nil
                     ? "take images out of the spec, and load them once the cluster is there: slipway load image \(cluster) ARCHIVE --yes"
@@ -84,13 +84,13 @@ struct ImageShelf: Sendable {
         }
     }
 
-    /// Brings them to another store, or to another cluster.
+    /// Copies the archives to another store or cluster.
     func copy(to other: ImageShelf) async throws {
         try await files.copy(try await files.list(cluster), of: cluster, to: other.cluster, in: other.files)
     }
 }
 
-/// What a run has brought here of the images that the cluster's user has loaded: each once, for all machines.
+/// Fetches the images that the user has loaded, once per run for all machines.
 actor LoadedImages {
     private let shelf: ImageShelf
     private let wanted: @Sendable () async -> [ImageSpec]
@@ -101,21 +101,21 @@ actor LoadedImages {
         self.wanted = wanted
     }
 
-    /// Nil for an image that was not loaded.
+    /// Returns the image's archive, or nil if the image was not loaded.
     func archive(of image: ContainerImage) async throws -> AssetFile? {
         guard let spec = await wanted().first(where: { $0.name == "\(image)" }) else { return nil }
         let task = opened[spec.sha256] ?? Task { [shelf] in try await shelf.open(spec.sha256) }
         opened[spec.sha256] = task
         guard let (file, size) = try await task.value else {
             throw SlipwayError(
-                .notFound, doing: "bringing the image \(image)", cause: "\(shelf.files.location) has not its archive",
+                .notFound, doing: "fetching the image \(image)", cause: "\(shelf.files.location) does not have its archive",
                 hint: "load it again: slipway load image \(shelf.cluster) ARCHIVE --yes")
         }
         return AssetFile(path: file.path, sha256: spec.sha256, size: size)
     }
 }
 
-/// An asset source, and before it what the cluster's user has loaded.
+/// An asset source in which the images that the user has loaded take precedence.
 struct SourceWithImages: AssetSource {
     let base: any AssetSource
     let images: LoadedImages

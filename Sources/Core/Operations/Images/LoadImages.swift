@@ -1,16 +1,16 @@
 public import ClusterModel
 import StateStore
 
-/// Gives images to all machines that run pods, present and future ones: the store keeps their archives, and the spec names them.
+/// Loads images onto all current and future nodes. The store keeps the archives, and the spec lists the images.
 public struct LoadImages: Sendable {
     private let context: OperationContext
 
     public init(_ context: OperationContext) { self.context = context }
 
     /// - Parameters:
-    ///   - archives: each with the images in it.
-    ///   - replacing: whether other tags of the same images leave the cluster. Kubelet removes them when it needs the room.
-    /// - Throws: `.notFound` when the store does not know the cluster; what an update throws.
+    ///   - archives: the archive files, each with the images it contains.
+    ///   - replacing: whether to drop other tags of the same images. The kubelet removes them when it needs the space.
+    /// - Throws: `.notFound` if the store doesn't have the cluster; any error of an update.
     public func callAsFunction(
         _ name: String, _ archives: [(file: AssetFile, images: [ContainerImage])], replacing: Bool = false, yes: Bool,
         preview: @Sendable (Plan) -> Void
@@ -18,7 +18,7 @@ public struct LoadImages: Sendable {
         _ = try await context.recoveredState(of: name)
         let loaded = archives.flatMap { archive in archive.images.map { ImageSpec(name: "\($0)", sha256: archive.file.sha256) } }
         let repositories = Set(archives.flatMap(\.images).map(\.untagged))
-        /// Of an image in the spec: the same with another tag.
+        /// Whether an image in the spec is one of the loaded images with another tag.
         let isEarlier = { @Sendable (old: ImageSpec) in
             !loaded.contains { $0.name == old.name } && ContainerImage(old.name).map { repositories.contains($0.untagged) } == true
         }
@@ -30,9 +30,9 @@ public struct LoadImages: Sendable {
             desired.spec.images = (kept + loaded).sorted { $0.name < $1.name }
             return desired
         }
-        // A preview keeps none.
+        // A preview doesn't save the archives.
         run.needsImages = yes
-        // One lock for all of it: an archive that no spec names yet looks to others like one that nobody needs.
+        // Hold one lock throughout: other commands would remove an archive that no spec lists yet.
         return try await context.locked(name, "load images into") { session in
             let shelf = ImageShelf(name, in: context.store)
             if yes {
@@ -42,7 +42,7 @@ public struct LoadImages: Sendable {
             let result = try await context.execute(run, in: session, yes: yes) { plan in
                 var plan = plan
                 if !earlier.isEmpty {
-                    plan.warnings.append("machines keep \(earlier.joined(separator: ", ")), too; --replace lets go of other tags")
+                    plan.warnings.append("machines keep \(earlier.joined(separator: ", ")), too; --replace drops other tags")
                 }
                 preview(plan)
             }.told

@@ -3,11 +3,11 @@ import Planning
 import StateStore
 
 extension ClusterSession {
-    /// Observes and plans a keeper's repair. It passes over spare hosts that cannot be claimed: no person is there to fix them.
+    /// Observes and plans a keeper's repair. Skips spare hosts that can't be claimed, because no operator is there to fix them.
     func plan(_ desired: Cluster, for repair: KeeperRepair, failedHosts: [IPv4Address]) async throws -> Plan {
         let known = try await session.known().machines
         var unfit: Set<IPv4Address> = []
-        // That ends: each turn leaves out hosts that the plan before it had.
+        // The loop terminates, because each iteration excludes hosts that the previous plan used.
         while true {
             let leftOut = unfit
             let made = try await plan(desired) { (facts: PlanningInput) throws -> Plan in
@@ -18,7 +18,7 @@ extension ClusterSession {
             }
             let claims: [MachineDesign] = made.newMachines.filter { $0.host != nil && known[$0.name] == nil }
             guard !claims.isEmpty else { return made }
-            // Those that were removed while they did not answer pass the checks, as an update cleans them first. The keeper does not.
+            // Hosts that were removed while unreachable pass the checks, because an update cleans them first. The keeper doesn't.
             let returned: [IPv4Address] = try await lastObservation().cloud.machines.filter { known[$0.name] == nil }.map(\.loginAddress)
             unfit.formUnion(returned)
             if unfit == leftOut { unfit.formUnion(try await unfitHosts(of: claims, in: desired)) }
@@ -36,7 +36,7 @@ extension ClusterSession {
                 fit.append(claim)
                 continue
             }
-            context.say("passing over the spare host \(address): \(cause)")
+            context.say("skipping the spare host \(address): \(cause)")
             unfit.append(address)
         }
         return unfit

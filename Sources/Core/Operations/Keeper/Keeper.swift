@@ -4,10 +4,10 @@ import Planning
 public import StateStore
 import Synchronization
 
-/// Looks after clusters of a store until it is told to stop, each in a loop of its own.
+/// Monitors and repairs a store's clusters until it is stopped, each in its own loop.
 public struct Keeper: Sendable {
-    /// The ways to the world for one round. Each round has new ones: connections, credentials and resolved images get old, and an interrupt
-    /// works once.
+    /// The clients for one round. Each round gets new ones, because connections, credentials and resolved images go stale, and an interrupt
+    /// fires only once.
     public struct Ways: Sendable {
         var context: OperationContext
         var close: @Sendable () async -> Void
@@ -19,22 +19,22 @@ public struct Keeper: Sendable {
     }
 
     public let board: KeeperBoard
-    /// Opens a cluster's scaler to cluster-autoscaler, and returns what closes it again.
+    /// Starts serving a cluster's scaler to cluster-autoscaler, and returns a closure that stops it.
     public var listen: (@Sendable (_ cluster: String, PoolScaler) async throws -> @Sendable () async -> Void)?
-    /// Whether it runs in the network of its clusters, as one that `spec.keeper` starts does.
+    /// Whether the keeper runs in its clusters' network, like one started by `spec.keeper`.
     public var isInside = false
     let store: any StateStore
     let run: RunContext
-    /// Without it nothing is written anywhere, and no lock is taken.
+    /// Whether the keeper makes repairs. If false, it writes nothing and takes no lock.
     let acts: Bool
     let stop: Interrupt
     let emit: @Sendable (RunEvent) -> Void
     let open: @Sendable (Interrupt) -> Ways
     var identity: LockInfo
-    /// How often a pass looks whether somebody wants it to end, in real time: it is about other processes.
+    /// How often a pass checks for a request to stop. Measured in real time, because requests come from other processes.
     var glance = Duration.seconds(1)
 
-    /// How often the store is asked for new clusters.
+    /// How often the store is checked for new clusters.
     private static let listing = Duration.seconds(60)
 
     public init(
@@ -52,16 +52,16 @@ public struct Keeper: Sendable {
     }
 
     /// Returns once `stop` is requested and all passes have ended.
-    /// - Parameter names: empty for every cluster that the store has, or gets.
+    /// - Parameter names: empty for all of the store's clusters, including future ones.
     /// - Throws: `.notFound` for a name that the store does not have at the start.
     public func serve(_ names: [String]) async throws {
-        // A keeper that cannot read its store would look healthy, and have nothing to alert on.
+        // A keeper that can't read its store would appear healthy, and have nothing to alert on.
         if names.isEmpty, try await store.clusters().isEmpty { say("\(store.location) has no cluster yet (is --state right?)") }
         let ways = open(stop)
         for name in names { _ = try await ways.context.recoveredState(of: name) }
         await ways.close()
         let which = names.isEmpty ? "all clusters" : names.joined(separator: ", ")
-        say(acts ? "keeping \(which) of \(store.location)" : "looking at \(which) of \(store.location); without --yes nothing is repaired")
+        say(acts ? "keeping \(which) of \(store.location)" : "watching \(which) of \(store.location); without --yes nothing is repaired")
         let kept = Names()
         await withDiscardingTaskGroup { group in
             repeat {
@@ -75,11 +75,11 @@ public struct Keeper: Sendable {
         }
     }
 
-    /// - Parameter kept: the store is not asked for these: their loops notice when they are gone.
+    /// - Parameter kept: clusters that needn't be checked, because their own loops notice a deletion.
     private func clusters(among names: [String], besides kept: Names) async -> [String] {
         do {
             guard !names.isEmpty else { return try await store.clusters() }
-            // A listing reads objects of other clusters, and a keeper may have no right to those.
+            // Listing reads other clusters' objects, which a keeper may not have permission to do.
             var present: [String] = []
             for name in names where !kept.contains(name) {
                 if await has(name) { present.append(name) }
@@ -91,7 +91,7 @@ public struct Keeper: Sendable {
         }
     }
 
-    /// A state that cannot be read counts: its loop says what is wrong with it.
+    /// Returns whether the store has the cluster. An unreadable state counts, so that the cluster's loop reports the problem.
     private func has(_ name: String) async -> Bool {
         do {
             return try await store.readState(name) != nil
@@ -100,7 +100,7 @@ public struct Keeper: Sendable {
         }
     }
 
-    /// False when it is time to end.
+    /// Sleeps for `time`. Returns false if the keeper should stop.
     func rest(_ time: Duration) async -> Bool {
         do {
             try await stop.cancelling { try await run.sleep(time) }
@@ -118,7 +118,7 @@ public struct Keeper: Sendable {
 private final class Names: Sendable {
     private let names = Mutex<Set<String>>([])
 
-    /// False when it was there already.
+    /// Returns false if the name was already present.
     func insert(_ name: String) -> Bool { names.withLock { $0.insert(name).inserted } }
     func contains(_ name: String) -> Bool { names.withLock { $0.contains(name) } }
     func remove(_ name: String) { names.withLock { _ = $0.remove(name) } }

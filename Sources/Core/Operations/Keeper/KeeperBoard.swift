@@ -2,7 +2,7 @@ import Foundation
 import Planning
 import Synchronization
 
-/// What one process knows of its clusters, for whoever monitors it. Answers come from memory, never from a cloud.
+/// The status of this process's clusters, for monitoring. Served from memory, never from a cloud.
 public final class KeeperBoard: Sendable {
     enum Outcome: String, CaseIterable, Sendable {
         case done, failed, interrupted
@@ -32,13 +32,13 @@ public final class KeeperBoard: Sendable {
 
     func forget(_ cluster: String) { entries.withLock { $0[cluster] = nil } }
 
-    /// Clusters whose loop has stopped turning. It speaks of the keeper, not of them: a restart helps only there.
+    /// The clusters whose loop has stalled. This reflects the keeper's health, not theirs, because a restart only fixes the keeper.
     public var stuck: [String] {
         let time = now()
         return entries.withLock { $0 }.filter { $0.value.status.isSilent(at: time) }.keys.sorted()
     }
 
-    /// In Prometheus' text format. No cluster's name has a character that a label must escape.
+    /// The metrics in Prometheus text format. Cluster names never contain a character that a label must escape.
     public var metrics: String {
         let all = entries.withLock { $0 }.sorted { $0.key < $1.key }
         var phases = ["# HELP slipway_keeper_phase 1 for what the keeper is doing.", "# TYPE slipway_keeper_phase gauge"]

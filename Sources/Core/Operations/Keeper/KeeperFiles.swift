@@ -3,26 +3,26 @@ import Foundation
 import Planning
 import StateStore
 
-/// What keepers and people tell each other of one cluster. It is apart from the state, so programs without a keeper never meet it.
-/// Each file has one kind of writer, as these files are written without conditions.
+/// The files through which keepers and users coordinate on one cluster. They are separate from the state, so versions without a keeper
+/// never read them. Each file has one kind of writer, because the writes are unconditional.
 struct KeeperFiles: Sendable {
     private enum File: String, CaseIterable {
-        /// By the keeper that works.
+        /// Written by the active keeper.
         case status = "status.json"
-        /// By a keeper that has the cluster's lock.
+        /// Written by a keeper that holds the cluster's lock.
         case history = "history.json"
-        /// By people.
+        /// Written by users.
         case pause = "pause.json"
-        /// By commands that want the keeper's lock. A change of its content is the request, so no clocks are compared and nothing is
-        /// left to tidy up.
+        /// Written by commands that want the keeper's lock. Any change of content is a request, so there are no clocks to compare and
+        /// nothing to clean up.
         case request
-        /// By commands that have the cluster's lock. It is here because a keeper may read only its own folders.
+        /// Written by commands that hold the cluster's lock. Stored here because a keeper may read only its own folders.
         case notes = "notes.json"
     }
 
     private struct Document<Body: Codable>: Codable {
         var formatVersion = 1
-        /// A new cluster of the same name inherits nothing.
+        /// The cluster's uid, so that a new cluster with the same name inherits nothing.
         var uid: String
         var body: Body
     }
@@ -35,17 +35,17 @@ struct KeeperFiles: Sendable {
         files = store.keepers
     }
 
-    /// What a keeper's lock is taken for.
+    /// The operation name in a keeper's lock.
     var operation: String { "serve cluster \(cluster)" }
 
-    /// Nil when the cluster has no keeper, or its word cannot be read: that must fail no other command.
+    /// Returns the keeper's status, or nil if there is no keeper. An unreadable status is nil too, so that it fails no other command.
     /// - Parameter uid: nil for any cluster of this name.
     func status(uid: String?) async -> KeeperStatus? {
         guard let status = try? await read(KeeperStatus.self, .status, uid: uid), status.phase != .ended else { return nil }
         return status
     }
 
-    /// The same for a keeper, which must not take a store that does not answer for a cluster that nobody keeps.
+    /// Returns the last status for a keeper. Throws if the store is unreachable, which must not be mistaken for having no keeper.
     func lastStatus(uid: String) async throws -> KeeperStatus? {
         guard let bytes = try await files.read(path(.status)) else { return nil }
         return try? decode(KeeperStatus.self, bytes, of: .status, uid: uid)
@@ -56,7 +56,7 @@ struct KeeperFiles: Sendable {
     func history(uid: String) async throws -> KeeperHistory { try await read(KeeperHistory.self, .history, uid: uid) ?? KeeperHistory() }
     func save(_ history: KeeperHistory, uid: String) async throws { try await write(history, .history, uid: uid) }
 
-    /// The end of a pause that lasts now.
+    /// Returns the end of the current pause, or nil if there is none.
     func pause(uid: String, at now: Date) async throws -> Date? {
         guard let end = try await read(Date.self, .pause, uid: uid), end > now else { return nil }
         return end
@@ -74,7 +74,7 @@ struct KeeperFiles: Sendable {
     func request() async throws -> [UInt8] { try await files.read(path(.request)) ?? [] }
     func request(_ token: String) async throws { try await files.write(path(.request), Array("\(token)\n".utf8)) }
 
-    /// Writes nothing if there are no files.
+    /// Removes the cluster's keeper files. Writes nothing if there are none.
     func removeAll() async throws {
         let there: [String] = try await files.list(cluster)
         try await files.remove(File.allCases.map { path($0) }.filter { there.contains($0) })

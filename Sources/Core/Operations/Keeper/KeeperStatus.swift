@@ -2,31 +2,31 @@ public import Foundation
 import Planning
 public import StateStore
 
-/// What a keeper last said of a cluster.
+/// A keeper's latest report on a cluster.
 public struct KeeperStatus: Codable, Sendable, Equatable {
     public enum Phase: String, Codable, Sendable, CaseIterable {
         case watching, waiting, repairing, held, paused, stopped, ended
         case needsPerson = "needs-person"
-        /// These two are never stored: the store has the word of the keeper that works.
+        /// These two phases are never stored, because the store holds only the active keeper's status.
         case wouldRepair = "would-repair"
         case standingBy = "standing-by"
     }
 
-    /// The cluster's.
+    /// The cluster's uid.
     public var uid: String
     public var keeper: LockInfo
     public var time: Date
     public var phase: Phase
     public var detail: String
-    /// Whether its last look failed, or said nothing of nodes.
+    /// Whether the last observation failed or had no data on nodes.
     var isBlind: Bool?
-    /// Whether `spec.keeper` has started it.
+    /// Whether the keeper was started by `spec.keeper`.
     var isOfSpec: Bool?
 
-    /// Seconds after which a keeper says the same again.
+    /// The number of seconds after which a keeper writes an unchanged status again.
     static let heartbeat: TimeInterval = 60
 
-    /// Whether its keeper has missed three heartbeats.
+    /// Returns whether the keeper has missed three heartbeats.
     public func isSilent(at now: Date) -> Bool { now.timeIntervalSince(time) > 3 * Self.heartbeat }
 
     var text: String { detail.isEmpty ? phase.rawValue : "\(phase.rawValue): \(detail)" }
@@ -34,14 +34,14 @@ public struct KeeperStatus: Codable, Sendable, Equatable {
 }
 
 extension ValidationReport {
-    /// The same for a cluster without a keeper. One that gave up fails only a cluster that is not healthy anyway: its word may be from
-    /// before the command that has just fixed everything.
+    /// Adds the keeper's status to the report, if there is a keeper. One that gave up counts as a problem only if the cluster is unhealthy
+    /// anyway, because its status may predate a command that has just fixed everything.
     /// - Parameter isExpected: whether the spec has keepers on the control plane.
     func with(_ status: KeeperStatus?, isExpected: Bool = false, now: Date) -> ValidationReport {
         let remedy = "read its log on a control plane machine: slipway ssh \(cluster) MACHINE -- journalctl -u slipway-keeper"
         guard let status else {
             guard isExpected else { return self }
-            return with(keeper: "none", problem: (cause: "the spec has a keeper, and none is at work", remedy: remedy))
+            return with(keeper: "none", problem: (cause: "the spec has a keeper, but none is running", remedy: remedy))
         }
         var problem: (cause: String, remedy: String)?
         if status.isSilent(at: now) {
@@ -52,7 +52,7 @@ extension ValidationReport {
         } else if isExpected, status.phase == .held, status.isBlind == true {
             problem = ("its keeper cannot see the cluster: \(status.detail)", remedy)
         } else if !isHealthy, status.phase == .held || status.phase == .needsPerson {
-            problem = ("its keeper repairs nothing: \(status.detail)", "fix that, and the keeper continues by itself")
+            problem = ("its keeper is not making repairs: \(status.detail)", "fix that, and the keeper continues by itself")
         }
         return with(keeper: "\(status.keeper.who): \(status.phase.rawValue)", problem: problem)
     }

@@ -5,17 +5,17 @@ import Planning
 import StateStore
 import Synchronization
 
-/// One keeper's loop for one cluster: look, decide, and if there is something to do, lock, look and decide again, and do it.
+/// A keeper's loop for one cluster. Each round observes and decides. If there is work, it locks, observes and decides again, and acts.
 final class KeptCluster: Sendable {
     private struct Memory: Sendable {
         var status: KeeperStatus
         var watch = KeeperWatch()
-        /// Whether this keeper is the one that works.
+        /// Whether this keeper is the active one.
         var leads = false
-        /// What the store has of it.
+        /// The status that was last written to the store.
         var stored: KeeperStatus?
         var said = ""
-        /// The last word of another keeper, and since when this one has known it.
+        /// Another keeper's last status, and when this keeper first read it.
         var heard: (status: KeeperStatus, since: Date)?
     }
 
@@ -37,7 +37,7 @@ final class KeptCluster: Sendable {
     var status: KeeperStatus { memory.withLock { $0.status } }
     private var now: Date { keeper.run.now() }
 
-    /// Until the keeper ends, or the cluster.
+    /// Runs until the keeper stops or the cluster is deleted.
     func keep() async {
         var door = ScalerDoor(cluster: name, scaler: scaler, keeper: keeper)
         repeat {
@@ -51,7 +51,7 @@ final class KeptCluster: Sendable {
         keeper.board.forget(name)
     }
 
-    /// - Returns: false when the cluster is no more.
+    /// - Returns: false if the cluster no longer exists.
     @discardableResult
     func round() async -> Bool {
         scaler.beginRound()
@@ -96,13 +96,13 @@ final class KeptCluster: Sendable {
         return true
     }
 
-    /// Of two that begin at once, the one that wrote last stays. Until then the cluster's lock keeps them apart.
-    /// - Returns: the word of another keeper that works.
+    /// Tries to become the active keeper. If two start at once, the last writer wins. Until then the cluster's lock separates them.
+    /// - Returns: the status of another keeper that is active, or nil if this one is.
     private func claim(_ state: ClusterState, _ context: OperationContext) async throws -> KeeperStatus? {
         let last = try await files.lastStatus(uid: state.uid)
         let isOwn = last?.keeper.id == keeper.identity.id
         if let last, !isOwn, last.phase != .ended, !isSilent(last), !last.keeper.isOfDeadProcess {
-            // One that is cut off makes way for one that is not.
+            // A keeper that can't reach the cluster yields to one that can.
             guard last.phase == .held, last.isBlind == true, let look = try? await context.look(at: state), look.blindness == nil else {
                 return last
             }
@@ -111,12 +111,12 @@ final class KeptCluster: Sendable {
             memory.leads = true
             if !isOwn { (memory.stored, memory.status.phase, memory.status.detail) = (nil, .watching, "") }
         }
-        // Before any pass: commands ask only a keeper that they know of for the lock.
+        // Write the status before any pass, because commands request the lock only from a keeper that they know about.
         try await beat()
         return nil
     }
 
-    /// Its clock may have been ahead: a word that does not change is silence, too.
+    /// Returns whether another keeper is silent. Its clock may have been ahead, so a status that stops changing counts as silence too.
     private func isSilent(_ other: KeeperStatus) -> Bool {
         let time = now
         let since = memory.withLock { memory -> Date in
@@ -167,7 +167,7 @@ final class KeptCluster: Sendable {
         }
     }
 
-    /// Interrupts the pass when a command wants the lock, or a person a pause. Keeps up the heartbeat and the scaler's answers meanwhile.
+    /// Interrupts the pass when a command requests the lock or a user pauses the keeper. Also keeps the heartbeat and scaler current.
     private func giveWay(in session: any StateSession, after request: [UInt8], by interrupt: Interrupt) async {
         while (try? await Task.sleep(for: keeper.glance)) != nil {
             let latest = try? await files.request()
@@ -227,7 +227,7 @@ final class KeptCluster: Sendable {
         scaler.follow(await session.state)
         if outcome == .done, !scaler.wishes.isEmpty { scaler.ring() }
         keeper.board.count(repair.kind, outcome, of: name)
-        // Whoever has lost the lock must not write over what its next holder notes.
+        // A keeper that lost the lock must not overwrite the next holder's history.
         try await session.ensureHeld(for: .zero)
         try await files.save(history, uid: state.uid)
         try await report(outcome == .done ? .watching : .waiting, detail)
@@ -239,7 +239,7 @@ final class KeptCluster: Sendable {
 
     private static func text(_ error: SlipwayError) -> String { "\(error)" + (error.hint.map { "; \($0)" } ?? "") }
 
-    // MARK: Telling
+    // MARK: Reporting
 
     private func report(_ verdict: KeeperVerdict) async throws {
         switch verdict {
@@ -252,7 +252,7 @@ final class KeptCluster: Sendable {
         }
     }
 
-    /// For a round without a look: how long faults have lasted is counted from the next one.
+    /// Reports a round without an observation. The duration of problems is counted again from the next observation.
     private func standBack(_ phase: KeeperStatus.Phase, _ detail: String) async throws {
         memory.withLock { $0.watch = KeeperWatch() }
         try await report(phase, detail)
@@ -271,7 +271,7 @@ final class KeptCluster: Sendable {
         try await beat()
     }
 
-    /// The store hears of a change at once, and of the same once in a while.
+    /// Writes the status to the store: immediately if it changed, and otherwise once per heartbeat.
     private func beat() async throws {
         let time = now
         let known = memory.withLock { memory -> Memory in

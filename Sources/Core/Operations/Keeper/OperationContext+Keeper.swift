@@ -6,9 +6,9 @@ import PKI
 import Planning
 import StateStore
 
-/// A keeper's ways to a cluster, besides running plans.
+/// A keeper's access to a cluster, apart from running plans.
 extension OperationContext {
-    /// Machines and nodes. Only if something is wrong with them does it log in: to the control plane, and to what is not healthy.
+    /// Observes machines and nodes. Logs in only if there is a problem, and then only to the control plane and the unhealthy machines.
     func look(at state: ClusterState, wishes: [KeeperRepair] = []) async throws -> KeeperLook {
         let clients = try await keepersClients(state)
         return try await clients.closing { () async throws -> KeeperLook in
@@ -30,7 +30,7 @@ extension OperationContext {
         }
     }
 
-    /// Leaves an Event on each node, where `kubectl describe node` shows it. No repair fails for that.
+    /// Creates an Event on each node, for `kubectl describe node`. A failure here never fails a repair.
     func tell(_ nodes: [String], of state: ClusterState, reason: String, message: String, isWarning: Bool) async {
         do {
             let clients = try await keepersClients(state)
@@ -42,14 +42,14 @@ extension OperationContext {
                 }
             }
         } catch {
-            say("no event was left on \(nodes.joined(separator: ", ")): \(SlipwayError(wrapping: error, doing: "leaving it").cause)")
+            say("no event was created on \(nodes.joined(separator: ", ")): \(SlipwayError(wrapping: error, doing: "creating it").cause)")
         }
     }
 
     private func event(on node: String, reason: String, message: String, isWarning: Bool) -> JSONValue {
         let time = JSONValue.string(run.now().formatted(.iso8601))
         let metadata: JSONValue = ["name": .string("\(node).\(run.randomHex(16))"), "namespace": "default"]
-        // Kubelet gives a node's name as its uid, too, and kubectl looks for that.
+        // The kubelet also uses a node's name as its uid, and kubectl filters on that.
         let object: JSONValue = ["kind": "Node", "name": .string(node), "uid": .string(node)]
         let source: JSONValue = ["component": "slipway-keeper"]
         return [

@@ -2,7 +2,7 @@ import ClusterModel
 import StateStore
 
 extension OperationContext {
-    /// Keepers on the control plane would look into another store than this command, or could not open its secrets.
+    /// Rejects a spec whose keepers would use a different store than this command, or couldn't decrypt its secrets.
     /// - Throws: `.invalidSpec`
     func checkKeeper(of cluster: Cluster) throws {
         guard let keeper = cluster.spec.keeper else { return }

@@ -3,12 +3,12 @@ import StateStore
 import Synchronization
 
 extension OperationContext {
-    /// How long a keeper may take to give way. It finishes steps that act, and a cloud can take minutes for one.
+    /// How long a keeper may take to release the lock. It finishes running steps first, and a cloud can take minutes for one.
     private static let keepersTime = Duration.seconds(600)
-    /// How often a waiting command looks at who holds the lock of a cluster that has a keeper.
+    /// How often a waiting command checks who holds the lock of a cluster that has a keeper.
     private static let turn = Duration.seconds(1)
 
-    /// Takes the lock. It waits `lockTimeout` for people, and asks a keeper to give way.
+    /// Takes the lock. Waits up to `lockTimeout` for other commands, and asks a keeper to release it.
     func lock(_ cluster: String, as owner: LockInfo) async throws -> any StateSession {
         let files = KeeperFiles(cluster, in: store)
         do {
@@ -32,7 +32,7 @@ extension OperationContext {
                 if holder?.operation == files.operation {
                     forKeeper += Self.turn
                     guard forKeeper < max(Self.keepersTime, lockTimeout) else { throw error }
-                    // On a full disk the pass ends by itself, and this may be the delete that makes room.
+                    // Ignore a failed write: on a full disk the keeper's pass ends by itself, and this may be the delete that frees space.
                     try? await files.request(run.randomHex(12))
                 } else {
                     forOthers += Self.turn

@@ -1,7 +1,7 @@
 public import ClusterModel
 public import Foundation
 
-/// Has keepers leave a cluster alone for a while. Takes no lock, and needs no keeper to run.
+/// Pauses a cluster's keepers for a while. Takes no lock, and works even if no keeper is running.
 public struct PauseKeeper: Sendable {
     private let context: OperationContext
 

@@ -2,7 +2,7 @@ import ClusterModel
 public import Planning
 import Synchronization
 
-/// Where cluster-autoscaler and the keeper of one cluster meet. It answers from memory, and a wish wakes the keeper.
+/// Connects cluster-autoscaler to a cluster's keeper. Responds from memory, and wakes the keeper on a scale request.
 public final class PoolScaler: Sendable {
     private struct Hardware: Sendable {
         var type: InstanceType
@@ -15,7 +15,7 @@ public final class PoolScaler: Sendable {
         var pools: [String: ScaledPool] = [:]
         var hardware: [String: Hardware] = [:]
         var bell = Interrupt()
-        /// Pools with a wish that came after the keeper's round began. Its verdict says nothing against that wish.
+        /// Pools with a scale request that arrived after the keeper's round began, so the round's verdict doesn't apply to it.
         var unseen: Set<String> = []
 
         mutating func note(_ state: ClusterState, history: KeeperHistory) {
@@ -39,16 +39,16 @@ public final class PoolScaler: Sendable {
 
     // MARK: For the autoscaler
 
-    /// By name.
+    /// The pools, sorted by name.
     public var pools: [ScaledPool] { memory.withLock { $0.pools }.values.sorted { $0.spec.name < $1.spec.name } }
 
-    /// - Throws: `.tryAgain` while the autoscaler should do nothing: it drains nodes before it asks for their removal.
+    /// - Throws: `.tryAgain` while the autoscaler should do nothing, because it drains nodes before it requests their removal.
     public func checkAttended() throws {
         try checkStaying()
         let status = memory.withLock { $0.status }
         let absent: [KeeperStatus.Phase] = [.paused, .stopped, .standingBy, .ended]
         guard absent.contains(status?.phase ?? .ended) else { return }
-        throw SlipwayError(.tryAgain, doing: "asking the keeper", cause: status?.text ?? "it has not looked yet")
+        throw SlipwayError(.tryAgain, doing: "asking the keeper", cause: status?.text ?? "it has not checked the cluster yet")
     }
 
     /// - Throws: `.notFound`.
@@ -57,18 +57,18 @@ public final class PoolScaler: Sendable {
         return pool
     }
 
-    /// Running steps may take minutes to finish, and what is promised meanwhile ends with the process.
+    /// Refuses requests during shutdown. Running steps may take minutes to finish, and a request accepted meanwhile would be lost.
     private func checkStaying() throws {
-        if stop.isRequested { throw SlipwayError(.tryAgain, doing: "asking the keeper", cause: "it is ending") }
+        if stop.isRequested { throw SlipwayError(.tryAgain, doing: "asking the keeper", cause: "it is shutting down") }
     }
 
-    /// - Throws: `.notFound`; `.tryAgain` once the keeper ends; what `change` throws.
+    /// - Throws: `.notFound`; `.tryAgain` once the keeper is stopping; any error from `change`.
     public func wish(_ name: String, _ change: (inout ScaledPool) throws -> Void) throws {
         try checkStaying()
         try memory.withLock { memory in
             guard var pool = memory.pools[name] else { throw Self.unknown(name) }
             try change(&pool)
-            // The keeper says again if it cannot.
+            // The keeper reports the blocker again if it still applies.
             pool.obstacle = nil
             memory.unseen.insert(name)
             memory.pools[name] = pool
@@ -94,7 +94,7 @@ public final class PoolScaler: Sendable {
 
     var wishes: [KeeperRepair] { pools.flatMap(\.wishes) }
 
-    /// Is requested by the next wish.
+    /// Returns a new interrupt that the next scale request triggers.
     func newBell() -> Interrupt {
         let bell = Interrupt()
         memory.withLock { $0.bell = bell }
@@ -107,7 +107,7 @@ public final class PoolScaler: Sendable {
 
     func note(_ state: ClusterState, history: KeeperHistory) { memory.withLock { $0.note(state, history: history) } }
 
-    /// During a pass, where two tasks bring states: an older one would bring back a machine that is gone.
+    /// Applies a newer state during a pass. Two tasks deliver states, and an older one would bring back a deleted machine.
     func follow(_ state: ClusterState?) {
         memory.withLock { memory in
             guard let state, let known = memory.state, state.serial > known.serial else { return }
@@ -119,7 +119,7 @@ public final class PoolScaler: Sendable {
         let obstacle: String? = status.phase == .held || status.phase == .needsPerson ? status.text : nil
         memory.withLock { memory in
             memory.status = status
-            // Its wishes would be stale by the time that it leads again.
+            // The scale requests would be stale by the time this keeper is active again.
             if status.phase == .standingBy { memory.pools = [:] }
             for name in Set(memory.pools.keys).subtracting(memory.unseen) { memory.pools[name]?.obstacle = obstacle }
         }
@@ -139,7 +139,7 @@ public final class PoolScaler: Sendable {
         }
     }
 
-    /// Asks the cloud once for each instance type. No repair waits for that: where it fails, the next round asks again.
+    /// Queries the cloud once per instance type. A failure blocks no repair, and the next round tries again.
     func learnTypes(of state: ClusterState, by context: OperationContext) async {
         let known = memory.withLock { $0.hardware }
         let missing = Set(state.desired.spec.pools.filter(\.scales).map(\.instanceType)).subtracting(known.keys)
@@ -152,7 +152,7 @@ public final class PoolScaler: Sendable {
     }
 }
 
-/// Keeps a scaler open to cluster-autoscaler while it has pools. One that stands by has none, and leaves the socket to the other.
+/// Serves a scaler to cluster-autoscaler while it has pools. A standby keeper has none, and leaves the socket to the active one.
 struct ScalerDoor {
     let cluster: String
     let scaler: PoolScaler

@@ -4,30 +4,30 @@ import Drivers
 import Foundation
 import PKI
 
-/// Reads what control plane nodes keep for their cluster's recovery, each over a login with the host key that its tag names.
+/// Reads the recovery bundles on control plane nodes. Each login verifies the host key in the machine's tag.
 struct KitReading: Sendable {
     let cluster: ClusterIdentity
     let hosts: any HostAccess
-    /// Tried in this order where a machine lets the first not in.
+    /// The login keys, tried in order until a machine accepts one.
     let identities: [Secret]
-    /// Whether machines are known by keys of their own, and not by those that the secrets give them.
+    /// Whether machines generate their own host keys, instead of using keys derived from the secrets.
     let hasOwnHostKeys: Bool
-    /// Which logins lead through; nil where control plane nodes are reached directly.
+    /// The jump host for logins, or nil if control plane nodes are reached directly.
     var bastion: MachineRecord?
-    /// How long one machine may take to answer.
+    /// How long one machine may take to respond.
     var timeout: Duration = .seconds(15)
 
-    /// What came of one control plane node.
+    /// The result for one control plane node.
     enum Answer: Sendable {
         case kit(RecoveryKit)
-        /// It let us in and has none that is whole.
+        /// The login succeeded, but the machine has no intact bundle.
         case without(why: String)
         case silent(why: String)
-        /// It lets none of the keys in.
+        /// The machine accepts none of the keys.
         case locked(why: String)
     }
 
-    /// All at once, by machine name.
+    /// Reads all machines concurrently and returns the results by machine name.
     func answers(of controlPlane: [MachineRecord]) async -> [String: Answer] {
         await withTaskGroup(of: (String, Answer).self) { group in
             for controlPlaneNode in controlPlane { group.addTask { (controlPlaneNode.name, await answer(of: controlPlaneNode)) } }
@@ -46,7 +46,7 @@ struct KitReading: Sendable {
 
     private func answer(of controlPlaneNode: MachineRecord, identity: Secret) async -> Answer {
         guard let pin = controlPlaneNode.tags[Tag.hostKey] else {
-            return .silent(why: "no tag names its host key: nobody logs in to it unverified")
+            return .silent(why: "no tag has its host key, and Slipway doesn't log in to unverified hosts")
         }
         var host = HostEndpoint(
             machine: controlPlaneNode.name, address: controlPlaneNode.loginAddress, hostKeyFingerprint: pin, identity: identity)
@@ -56,7 +56,7 @@ struct KitReading: Sendable {
         do {
             let result = try await hosts.run(RecoveryKit.readScript, on: host, timeout: timeout)
             guard result.exitStatus == 0 else {
-                return .without(why: result.exitStatus == 3 ? "the machine keeps no recovery kit" : "its recovery kit is damaged")
+                return .without(why: result.exitStatus == 3 ? "the machine has no recovery bundle" : "its recovery bundle is damaged")
             }
             return try checked(RecoveryKit(Secret(result.output)), from: controlPlaneNode, pin: pin)
         } catch let error as SlipwayError where error.doing == RecoveryKit.reading {
@@ -68,16 +68,15 @@ struct KitReading: Sendable {
         }
     }
 
-    /// A kit counts for the cluster that it was found on, and only with the secrets that this machine's host key comes from, where
-    /// it comes from secrets.
+    /// Accepts a bundle only if it belongs to this cluster and, where host keys are derived, its secrets yield this machine's host key.
     private func checked(_ kit: RecoveryKit, from controlPlaneNode: MachineRecord, pin: String) throws -> Answer {
         guard kit.cluster == cluster else {
-            return .without(why: "its recovery kit is of cluster \(kit.cluster.name) (\(kit.cluster.uid))")
+            return .without(why: "its recovery bundle belongs to cluster \(kit.cluster.name) (\(kit.cluster.uid))")
         }
         guard let secrets = try? ClusterSecrets(decoding: kit.secrets),
             hasOwnHostKeys || secrets.hostKey(for: controlPlaneNode.name).fingerprint == pin
         else {
-            return .without(why: "the secrets in its recovery kit are not those that its host key was derived from")
+            return .without(why: "the secrets in its recovery bundle do not match its host key")
         }
         return .kit(kit)
     }

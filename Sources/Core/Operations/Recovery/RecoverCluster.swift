@@ -6,15 +6,15 @@ import PKI
 import Planning
 import StateStore
 
-/// Rebuilds what the store has lost of a cluster: its state, its secrets, or both; also where it has an older copy of them.
+/// Rebuilds a cluster's state, its secrets or both, if the store has lost them or has an outdated copy.
 ///
-/// The tags of the cloud say which machines there are and how far etcd came; the control plane nodes keep spec and secrets for
-/// root alone, reached with the cluster's own SSH key where the store still has it and they still take it, else with one that the operator
-/// brings; nodes and etcd's members tell of machines that are gone. Nothing is changed but the store, and nothing is guessed.
+/// The cloud's tags list the machines and show whether etcd was initialised. Control plane nodes keep the spec and secrets, readable only
+/// by root. They are reached with the cluster's SSH key if the store still has it and they accept it, or else with the operator's key.
+/// Nodes and etcd members reveal machines that no longer exist. Only the store is changed, and nothing is guessed.
 public struct RecoverCluster: Sendable {
-    /// A kit is older than the last state. No state before had so high a serial.
+    /// Added to the serial, because a bundle predates the last state and the new serial must exceed every earlier one.
     private static let serialsLeftOut = 1000
-    /// How long machines that were started may take to answer, and their API after them.
+    /// How long restarted machines may take to respond, and after that their API.
     private static let wakingPatience: Duration = .seconds(120)
 
     private let context: OperationContext
@@ -25,10 +25,10 @@ public struct RecoverCluster: Sendable {
         self.request = request
     }
 
-    /// Does nothing when the store has everything as it is now.
-    /// - Parameter spec: what is wanted, where no control plane node can say it.
-    /// - Throws: `.notFound` when the cloud does not know the cluster either; `.refused` when neither the secrets nor a key are
-    ///   here, or no member of its control plane can be asked.
+    /// Recovers the cluster. Does nothing if the store is complete and current.
+    /// - Parameter spec: the spec to use if no control plane node has one.
+    /// - Throws: `.notFound` if the cloud doesn't have the cluster either; `.refused` if there are neither secrets nor an SSH key, or if no
+    ///   control plane machine is reachable.
     public func callAsFunction(_ name: String, spec: Cluster? = nil) async throws {
         let isLost = try await isLost(name)
         if !isLost, try await !isOlder(name, spec: spec) { return }
@@ -36,7 +36,7 @@ public struct RecoverCluster: Sendable {
             guard let state = await session.state else { return try await recoverState(of: name, spec: spec, into: session) }
             let secrets = try await session.secrets()
             if secrets == nil, state.livesBySecrets { return try await recoverSecrets(of: state, into: session) }
-            // Somebody else may have done it while this one waited for the lock.
+            // Another process may have recovered the cluster while this one waited for the lock.
             guard await isOlder(state, secrets, spec: spec) else { return }
             var spec = spec
             if let given = spec { spec = try await context.identifyingMovedHosts(in: given, state: state) }
@@ -52,7 +52,7 @@ public struct RecoverCluster: Sendable {
         return await isOlder(state, secrets, spec: spec)
     }
 
-    /// Whether the cluster has something that came after this. False where it cannot be asked: whoever needs it is told why.
+    /// Returns whether the cluster is ahead of this state. Returns false if it is unreachable; later steps report that error.
     private func isOlder(_ state: ClusterState, _ secrets: [String: Secret]?, spec: Cluster?) async -> Bool {
         guard !state.deleting, state.movingTo == nil, let place = try? await context.place(of: state, following: spec?.spec.place),
             let infrastructure = try? context.infrastructure(place)
@@ -73,14 +73,14 @@ public struct RecoverCluster: Sendable {
         do {
             return try await context.store.readSecrets(name) == nil
         } catch {
-            // They are there and cannot be read: whoever needs them is told why.
+            // The secrets exist but can't be read. The step that needs them reports the error.
             return false
         }
     }
 
     // MARK: The state
 
-    /// - Parameter old: the state of an older copy; nil where it is lost.
+    /// - Parameter old: the outdated state, or nil if the state is lost.
     private func recoverState(of name: String, spec: Cluster?, after old: ClusterState? = nil, into session: any StateSession) async throws
     {
         let (cluster, open) =
@@ -93,18 +93,18 @@ public struct RecoverCluster: Sendable {
         let identities = identities(stored, on: infrastructure.cloud)
         guard !identities.isEmpty else {
             throw Self.noKey(
-                name, on: infrastructure.cloud, "the state and the secrets are lost, and no key is here that its machines let in")
+                name, on: infrastructure.cloud, "the state and the secrets are lost, and there is no SSH key that its machines accept")
         }
         var asked = try await ask(cluster, infrastructure, identities: identities)
         let kit = newest(asked.answers)
-        // A state that is here says what no control plane is left to say.
+        // If no control plane machine is left, the outdated state stands in for its bundle.
         let isAlone = old != nil && !asked.seen.machines.contains { $0.role == .controlPlane }
         let hasOlderSpec = if let old { try await Admission(context).hasOlderSpec(old, seen: asked.seen) } else { false }
         if kit == nil, !isAlone {
             try refuse(
                 cluster, asked, on: infrastructure.cloud, spec: spec ?? (hasOlderSpec ? nil : old?.desired), hasSecrets: stored != nil)
         }
-        // Edits that were never applied may have raised the older copy's serial above the kit's.
+        // Edits that were never applied may have raised the older copy's serial above the bundle's.
         let isKitLater = kit.map { hasOlderSpec || $0.serial > old?.serial ?? -1 } ?? false
         let given = hasOlderSpec ? old.flatMap { spec?.resolved(as: $0.desired) } : old == nil ? spec : nil
         guard var secrets = try newestSecrets(asked.answers, stored, prefersKits: old != nil && isKitLater),
@@ -131,7 +131,7 @@ public struct RecoverCluster: Sendable {
             cloud: asked.seen)
         let remark = try await addLost(to: &rebuilt, infrastructure: infrastructure, secrets: &secrets, asked)
         if remark != nil, let strict = place.strict {
-            // Only its node tells of a machine whose host is silent. Without the API, a look that forgives no silence has to pass.
+            // A machine on an unreachable host is known only by its node. Without the API, every listed host must therefore respond.
             _ = try await context.infrastructure(strict).cloud.observe(cluster)
         }
         var state = rebuilt.state
@@ -142,7 +142,7 @@ public struct RecoverCluster: Sendable {
             note.stores = noted.stores
             state.issuers = note
         }
-        // Its tags were found there.
+        // The cluster's tags were found in this account.
         state.account = try await infrastructure.cloud.account()
         context.sayIfCreated(try await session.rebuild(state, secrets: secrets.encoded()))
         try await ClusterNotes.update(for: state, in: context.store) { $0.appliedSerial = asked.seen.appliedSerial ?? 0 }
@@ -157,8 +157,8 @@ public struct RecoverCluster: Sendable {
         await say([text] + rebuilt.remarks + [remark, rotation].compactMap(\.self), log: session)
     }
 
-    /// Machines of which only their nodes, or their places in etcd, are left.
-    /// - Returns: what could not be asked.
+    /// Adds the machines that survive only as nodes or etcd members.
+    /// - Returns: a warning about anything that couldn't be queried.
     private func addLost(
         to rebuilt: inout StateRebuild, infrastructure: Infrastructure, secrets: inout ClusterSecrets, _ asked: Asked
     ) async throws -> String? {
@@ -176,22 +176,22 @@ public struct RecoverCluster: Sendable {
             do {
                 return try await clients.observe(state)
             } catch let error as CancellationError {
-                // After an interrupt nothing is stored: it would be without what was not asked.
+                // Store nothing after an interrupt, because the state would be incomplete.
                 throw error
             } catch {
                 return nil
             }
         }
-        guard let seen else { return "nodes and members of etcd could not be asked" }
+        guard let seen else { return "the nodes and etcd members could not be listed" }
         secrets = try follow(secrets, seen.hosts, asked)
         rebuilt.add(seen)
-        return seen.cluster.api.status == .ready ? nil : "the API does not answer: of machines that are gone nothing could be asked there"
+        return seen.cluster.api.status == .ready ? nil : "the API does not answer, so nodes of deleted machines were not found"
     }
 
     // MARK: The secrets
 
-    /// Of the store's and of all that control plane nodes keep those that were exchanged last.
-    /// - Parameter prefersKits: where nothing was exchanged in between. Logins to registries differ all the same.
+    /// Returns the most recently rotated secrets, out of the store's and those on the control plane nodes.
+    /// - Parameter prefersKits: whether bundles win if neither side was rotated later. Registry logins may still differ.
     private func newestSecrets(
         _ answers: [String: KitReading.Answer], _ stored: ClusterSecrets?, prefersKits: Bool
     ) throws -> ClusterSecrets? {
@@ -200,15 +200,15 @@ public struct RecoverCluster: Sendable {
         return all.dropFirst().reduce(all.first) { newest, next in newest.map { next.isNewer(than: $0) ? next : $0 } }
     }
 
-    /// The same secrets, as successors of what machines have.
-    /// - Throws: `.refused` when a machine has later ones, and one of the control plane may keep them that did not say so.
+    /// Returns the secrets, marked as successors of those on the machines.
+    /// - Throws: `.refused` if a machine has newer secrets, and a control plane node that returned no bundle may hold them.
     private func follow(
         _ secrets: ClusterSecrets, _ hosts: [String: HostObservation], _ asked: Asked
     ) throws -> ClusterSecrets {
         let known = hosts.values.compactMap(\.facts?.secrets) + [asked.seen.latestSecrets].compactMap(\.self)
         let later = known.filter(secrets.mark.isBehind).max { $0.generation < $1.generation }
         guard let later else { return secrets }
-        // A rotation that was interrupted between the content of a machine and what it keeps.
+        // A rotation was interrupted after it updated a machine's files, but before it updated the bundle.
         let next = secrets.advanced(now: context.run.now())
         if next.mark == later { return next }
         let silent = asked.seen.machines.filter { machine in
@@ -221,15 +221,15 @@ public struct RecoverCluster: Sendable {
                 .refused, at: Address(.secrets, asked.cluster.name), doing: "recovering the secrets",
                 cause:
                     "machines have later keys and certificate authorities than the store, "
-                    + "and \(silent.joined(separator: ", ")) cannot be asked for them",
-                hint: "bring back one of the control plane, then run the same command again; or a later copy of the store")
+                    + "and \(silent.joined(separator: ", ")) cannot provide them",
+                hint: "bring back a control plane machine, then run the same command again; or use a later copy of the store")
         }
         context.say("the latest keys and certificate authorities no longer exist anywhere: using those that were found")
         return secrets.following(later)
     }
 
-    /// Those of the store; where they are lost, those that it keeps with the newest backup: machines let their key in, unless it was exchanged
-    /// since, and keep later ones.
+    /// Returns the store's secrets or, if they are lost, those of the newest backup. Unless it was rotated since, that SSH key still opens
+    /// the machines, which hold the newer secrets.
     private func knownSecrets(of cluster: ClusterIdentity, in session: any StateSession) async throws -> ClusterSecrets? {
         if let stored = try await session.secrets() { return try ClusterSecrets(decoding: stored) }
         let shelf = BackupShelf(cluster.name, in: context.store)
@@ -247,7 +247,7 @@ public struct RecoverCluster: Sendable {
         let known = try await knownSecrets(of: state.identity, in: session)
         let identities = identities(known, on: infrastructure.cloud)
         guard !identities.isEmpty else {
-            throw Self.noKey(state.name, on: infrastructure.cloud, "the secrets are lost, and no key is here that its machines let in")
+            throw Self.noKey(state.name, on: infrastructure.cloud, "the secrets are lost, and there is no SSH key that its machines accept")
         }
         let asked = try await ask(state.identity, infrastructure, identities: identities)
         guard let kit = newest(asked.answers), let secrets = try newestSecrets(asked.answers, nil, prefersKits: true) else {
@@ -257,21 +257,21 @@ public struct RecoverCluster: Sendable {
         guard kit.lineage == state.lineage else {
             throw SlipwayError(
                 .refused, at: Address(.secrets, state.name), doing: "recovering the secrets",
-                cause: "the state is of another lineage than what its machines keep",
-                hint: "move state.json and journal.jsonl away and run the same again: the state is rebuilt, too")
+                cause: "the state's lineage differs from the one in its machines' recovery bundles",
+                hint: "move state.json and journal.jsonl away and run the same command again: the state is rebuilt, too")
         }
         context.sayIfCreated(try await session.saveSecrets(secrets.encoded()))
         await say(["recovered the secrets of cluster \(state.name) from its control plane"], log: session)
     }
 
-    // MARK: Parts
+    // MARK: Helpers
 
-    /// The keys to try. On people's hosts their own login serves, whichever key is named.
+    /// Returns the SSH keys to try. User-provided hosts use their own login, whichever key is given.
     private func identities(_ secrets: ClusterSecrets?, on cloud: any Cloud) -> [Secret] {
         cloud.provider.traits.borrowsHosts ? [Secret([])] : [secrets?.sshKey.privateKeyFile, request.sshKey].compactMap(\.self)
     }
 
-    /// Where its tags are.
+    /// Finds the cluster by its tags.
     private func find(_ name: String, spec: Cluster?) async throws -> (ClusterIdentity, Infrastructure) {
         let lost = LostCluster(name: name, store: context.store)
         var clouds: [any Cloud] = []
@@ -285,26 +285,26 @@ public struct RecoverCluster: Sendable {
                 }
                 clouds.append(infrastructure.cloud)
             } catch let error as SlipwayError where error.code == .unreachable && places.count > 1 {
-                context.say("\(place.provider.rawValue) cannot be asked for it: \(error.cause)")
+                context.say("\(place.provider.rawValue) could not be searched for the cluster: \(error.cause)")
                 unanswered = error
             }
         }
-        // The cluster may be just there.
+        // The cluster may be on the cloud that didn't respond.
         if let unanswered { throw unanswered }
         throw try await lost.unknown(clouds, doing: "recovering the cluster")
     }
 
-    /// What the cloud shows, and what came of each control plane node.
+    /// The cloud's observation, and the result for each control plane node.
     private struct Asked {
         var cluster: ClusterIdentity
         var seen: CloudObservation
         var answers: [String: KitReading.Answer]
-        /// Control plane nodes were started to be asked: they have their time.
+        /// Whether control plane nodes were just started, and need time to come up.
         var isWaking: Bool
     }
 
-    /// Asks every control plane node that runs; those that are stopped are started first where that is allowed.
-    /// - Parameter identities: the keys to log in with, one after the other: an exchange may have left the first worthless.
+    /// Reads the bundle of every running control plane node. Starts stopped ones first, if that is allowed.
+    /// - Parameter identities: the SSH keys to try in order, because a rotation may have invalidated the first.
     private func ask(_ cluster: ClusterIdentity, _ infrastructure: Infrastructure, identities: [Secret]) async throws -> Asked {
         var seen = try await infrastructure.cloud.observe(cluster)
         let isWaking = request.mayStart ? try await wake(cluster, seen, infrastructure.cloud) : false
@@ -327,7 +327,7 @@ public struct RecoverCluster: Sendable {
         return Asked(cluster: cluster, seen: seen, answers: answers ?? [:], isWaking: isWaking)
     }
 
-    /// Brings the network up and starts control plane nodes that are stopped, as after a reboot of their host. True when it did
+    /// Brings up the network and starts stopped control plane nodes, as is needed after their host reboots. Returns whether it did
     /// anything.
     private func wake(_ cluster: ClusterIdentity, _ seen: CloudObservation, _ cloud: any Cloud) async throws -> Bool {
         guard let network = seen.network, let pods = IPv4CIDR(NetworkSpec.defaultPodCIDR),
@@ -335,15 +335,15 @@ public struct RecoverCluster: Sendable {
         else { return false }
         let stopped = seen.machines.filter { $0.role == .controlPlane && $0.status == .stopped }
         guard !network.isUp || !stopped.isEmpty else { return false }
-        context.say("bringing up the network and the control plane of cluster \(cluster.name), which keeps what is asked for")
-        // It exists: its ranges are its own, whatever is asked for.
+        context.say("bringing up the network and the control plane of cluster \(cluster.name) to read its recovery bundle")
+        // The network exists, so it keeps its own ranges whatever is requested.
         _ = try await cloud.ensureNetwork(
             NetworkRequest(cluster: cluster, cidr: network.record.cidr, podCIDR: pods, serviceCIDR: services, tags: [:]))
         for machine in stopped { _ = try await cloud.startMachine(cluster, name: machine.name) }
         return true
     }
 
-    /// Of several the one that was written last.
+    /// Returns the most recently written bundle.
     private func newest(_ answers: [String: KitReading.Answer]) -> RecoveryKit? { kits(answers).max { $0.serial < $1.serial } }
 
     private func kits(_ answers: [String: KitReading.Answer]) -> [RecoveryKit] {
@@ -352,9 +352,9 @@ public struct RecoverCluster: Sendable {
         }
     }
 
-    /// Why it ends here when no control plane node gave a kit.
+    /// Throws an error that explains why recovery can't continue when no control plane node returned a bundle.
     /// - Parameters:
-    ///   - hasSecrets: whether the store has them: with a spec as well the kit can be done without.
+    ///   - hasSecrets: whether the store has the secrets. With those and a spec, no bundle is needed.
     private func refuse(_ cluster: ClusterIdentity, _ asked: Asked, on cloud: any Cloud, spec: Cluster?, hasSecrets: Bool) throws {
         let (seen, answers) = (asked.seen, asked.answers)
         let controlPlane = seen.machines.filter { $0.role == .controlPlane }
@@ -375,17 +375,17 @@ public struct RecoverCluster: Sendable {
         throw SlipwayError(
             .refused, at: Address(.cluster, cluster.name), doing: "recovering the cluster",
             cause: (isReached
-                ? "no machine of its control plane has what a successor needs" : "no machine of its control plane can be asked")
+                ? "no control plane machine has a usable recovery bundle" : "no control plane machine is reachable")
                 + (each.isEmpty ? ": it has none" : " (\(each.joined(separator: "; ")))")
                 + (isInitialised ? "; it was initialised once, and is never initialised again" : ""),
             hint: isLocked
                 ? "their key was rotated since this store was copied: bring a later copy of the store; or give the private key of one of "
                     + "access.sshPublicKeys: slipway update cluster \(cluster.name) --recover --ssh-key FILE"
                 : isStopped && !request.mayStart
-                    ? "with --yes the network is brought up and the control plane started, to be asked"
+                    ? "add --yes to bring up the network and start the control plane, so that it can be read"
                     : isReached && spec == nil && hasSecrets
                         ? "give the spec with -f FILE: the secrets are here, and the rest is in tags"
-                        : "bring the control plane back, or a copy of the store; else all that is left is: "
+                        : "bring the control plane back, or a copy of the store; otherwise the only option is: "
                             + LostCluster.deletion(of: cluster.name, on: cloud.provider))
     }
 
@@ -393,10 +393,10 @@ public struct RecoverCluster: Sendable {
         SlipwayError(
             .refused, at: Address(.cluster, name), doing: "recovering the cluster", cause: cause,
             hint: "bring a copy of the store back; or give the private key of one of the spec's access.sshPublicKeys with --ssh-key FILE; "
-                + "else all that is left is: \(LostCluster.deletion(of: name, on: cloud.provider)), which finds what it owns by tags")
+                + "otherwise the only option is: \(LostCluster.deletion(of: name, on: cloud.provider)), which finds what it owns by tags")
     }
 
-    /// Also in a log of its own, among those of the cluster's runs.
+    /// Prints the lines, and also writes them to a new run log.
     private func say(_ lines: [String], log session: any StateSession) async {
         for line in lines { context.say(line) }
         guard let log = try? await session.runLog(RunID.text("recover", at: context.run.now())) else { return }
@@ -406,6 +406,6 @@ public struct RecoverCluster: Sendable {
 }
 
 extension ClusterState {
-    /// Secrets were made for it, and its machines live by them.
+    /// Whether the cluster has machines or etcd data that depend on its secrets.
     fileprivate var livesBySecrets: Bool { machines.values.contains { $0.providerID != nil } || etcd != .none }
 }

@@ -1,17 +1,17 @@
 import ClusterModel
 
-/// Where a recovery looks for a cluster. Only hosts need more than one look: no service lists them, so specs have to.
+/// The location that a recovery searches. Only user-provided hosts need several searches, because only specs list them.
 struct RecoveryPlace {
     private let spec: ClusterSpec
     private let old: ClusterState?
 
-    /// Of a cluster whose state is lost.
+    /// Creates the location for a cluster whose state is lost.
     init(_ given: Cluster) {
         spec = given.spec
         old = nil
     }
 
-    /// An older copy of the state says where its cluster is. A spec that was given counts before it only for its list of hosts.
+    /// Takes the location from an outdated state. A given spec takes precedence only for its list of hosts.
     init(_ old: ClusterState, given: Cluster?) {
         if let given, given.spec.place.inventory != nil, old.place.inventory != nil {
             spec = given.spec
@@ -21,15 +21,15 @@ struct RecoveryPlace {
         self.old = old.followingHosts(of: spec)
     }
 
-    /// For the first look.
+    /// The location for the first search.
     var first: CloudPlace { place(adding: [:], insists: false) }
 
-    /// With the hosts that the control plane's spec lists besides. Nil on other clouds.
+    /// Returns the location with the additional hosts in the control plane's spec, or nil on other clouds.
     func widened(by known: Cluster) -> CloudPlace? {
         spec.place.inventory == nil ? nil : place(adding: known.spec.listedHosts, insists: false)
     }
 
-    /// For a look that fails if a listed host is silent. Nil on other clouds.
+    /// The location for a search that fails if a listed host is unreachable. Nil on other clouds.
     var strict: CloudPlace? { spec.place.inventory == nil ? nil : place(adding: [:], insists: true) }
 
     private func place(adding more: [IPv4Address: HostSpec], insists: Bool) -> CloudPlace {

@@ -1,12 +1,12 @@
 public import ClusterModel
 
-/// That a lost state or lost secrets are to be rebuilt before anything else is done.
+/// A request to rebuild lost state or secrets before an operation starts.
 public struct RecoveryRequest: Sendable {
     /// The private key of one of `access.sshPublicKeys`, for when the cluster's own is lost with its secrets.
     public var sshKey: Secret?
-    /// Where to look for the cluster.
+    /// The locations to search for the cluster.
     public var places: [CloudPlace]
-    /// Whether control plane nodes that are stopped may be started to be asked.
+    /// Whether stopped control plane nodes may be started to read their recovery bundles.
     public var mayStart: Bool
 
     public init(sshKey: Secret? = nil, places: [CloudPlace] = [CloudPlace(.local)], mayStart: Bool = false) {

@@ -2,14 +2,14 @@ public import ClusterModel
 import PKI
 import StateStore
 
-/// Lets a cluster's machines pull from a registry that asks who they are. The password is only among the cluster's secrets.
+/// Lets a cluster's machines pull from a registry that requires a login. The password is stored only in the cluster's secrets.
 public struct LoginToRegistry: Sendable {
     private let context: OperationContext
 
     public init(_ context: OperationContext) { self.context = context }
 
-    /// - Parameter login: `USER:PASSWORD`; nil takes away what there is.
-    /// - Throws: `.notFound` when the store does not know the cluster; what an update throws.
+    /// - Parameter login: `USER:PASSWORD`, or nil to remove the existing login.
+    /// - Throws: `.notFound` if the store doesn't have the cluster; any error of an update.
     public func callAsFunction(
         _ name: String, registry: String, login: Secret?, yes: Bool, preview: @Sendable (Plan) -> Void
     ) async throws -> OperationResult {
@@ -17,7 +17,7 @@ public struct LoginToRegistry: Sendable {
         let id = context.run.randomHex(RegistrySpec.loginDigits)
         let run = PlanRun.update { state in
             var desired = state.desired
-            // Absent it would stay.
+            // Use an explicit marker, because an absent login means that the stored one is kept.
             desired.spec.login(to: registry) { login == nil ? $0.map { _ in RegistrySpec.noLogin } : id }
             return desired
         }
@@ -27,12 +27,12 @@ public struct LoginToRegistry: Sendable {
         }
     }
 
-    /// Before the spec names it. Those that it names now stay until the machines have the new one.
+    /// Saves the login before the spec refers to it. The spec's current logins stay until the machines have the new one.
     private func save(_ login: Secret, named id: String, in session: any StateSession) async throws {
         let state = try await session.known()
         guard let secrets = try await session.secrets() else {
             throw SlipwayError(
-                .notFound, at: Address(.secrets, state.name), doing: "keeping the login", cause: "the cluster has no secrets yet",
+                .notFound, at: Address(.secrets, state.name), doing: "saving the login", cause: "the cluster has no secrets yet",
                 hint: "run slipway update cluster \(state.name) --yes first")
         }
         let kept = Set((state.desired.spec.registries ?? []).compactMap(\.login))

@@ -22,16 +22,16 @@ public struct ClusterReport: Sendable {
 
     public var cluster: String
     public var time: Date
-    /// YAML.
+    /// The spec as YAML.
     public var spec: String?
-    /// JSON.
+    /// The state as JSON.
     public var state: [UInt8]?
-    /// JSON.
+    /// The observation as JSON.
     public var observation: [UInt8]?
     public var validation: ValidationReport?
-    /// Sorted by name.
+    /// The machines, sorted by name.
     public var machines: [ReportedMachine] = []
-    /// Newest first.
+    /// The run logs, newest first.
     public var runs: [Run] = []
     public var journals: [Journal] = []
     public var omissions: [Omission] = []

@@ -9,7 +9,7 @@ import StateStore
 
 /// Collects the data for a bug report. Takes no lock and changes nothing.
 ///
-/// Reports matter most when things are broken, so a part that fails is noted and the rest is still collected.
+/// Reports matter most when things are broken, so a part that fails is recorded as an omission and the rest is still collected.
 public struct CollectReport: Sendable {
     public struct Limits: Sendable {
         public var runs = 10

@@ -7,7 +7,7 @@ struct JournalCollector: Sendable {
     let hosts: any HostAccess
     let login: MachineLogin
     let redactor: Redactor
-    /// For each machine, including the login.
+    /// The time limit for each machine, including the login.
     let timeLimit: Duration
 
     /// Chooses up to `limit` machines: unhealthy ones first, then the control plane, then the rest.

@@ -19,7 +19,7 @@ public struct ReportedMachine: Codable, Sendable, Equatable {
 }
 
 extension ReportedMachine {
-    /// The machines of the state, sorted by name.
+    /// Returns the state's machines, sorted by name.
     static func all(in state: ClusterState, observation: Observation?, validation: ValidationReport?) -> [ReportedMachine] {
         let problems = validation.map(problemsByName) ?? [:]
         let records = Dictionary(grouping: observation?.cloud.machines ?? [], by: \.name)

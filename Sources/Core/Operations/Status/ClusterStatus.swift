@@ -6,7 +6,7 @@ public import Planning
 public struct ClusterStatus: Encodable, Sendable {
     public enum Health: String, Codable, Sendable {
         case healthy, unhealthy, stopped
-        /// Its spec is stored, and it has no network and no machine.
+        /// The spec is stored, but the cluster has no network and no machines.
         case notBuilt = "not-built"
         /// The check itself failed, for example because the cloud didn't answer.
         case unknown
@@ -21,14 +21,14 @@ public struct ClusterStatus: Encodable, Sendable {
     public var pools: [Inspect.PoolSummary]
     public var machines: [Inspect.MachineSummary]
     public var pending: [PendingChange] = []
-    /// Why no update can be planned. Then `pending` has only what needs a roll.
+    /// The reason no update can be planned. If set, `pending` has only the changes that need a roll.
     public var planningError: String?
-    /// Oldest first.
+    /// The recent runs, oldest first.
     public var runs: [RunSummary] = []
-    /// Why the health is unknown.
+    /// The reason the health is unknown.
     public var failure: SlipwayError?
 
-    /// Without `failure`, which commands report like any other error.
+    /// Omits `failure`, which commands report like any other error.
     private enum CodingKeys: String, CodingKey {
         case time, cluster, health, problems, warnings, pools, machines, pending, planningError, runs
     }

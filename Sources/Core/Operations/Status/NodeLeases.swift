@@ -1,12 +1,12 @@
 import ClusterModel
 import Foundation
 
-/// When each node joined the cluster, from the Lease that its kubelet creates on registering. Neither the state nor every cloud
-/// knows a machine's age, and Leases are a tenth of the size of Nodes.
+/// Reads when each node joined, from the Lease that its kubelet creates on registering. The state and some clouds don't record a machine's
+/// age, and Leases are a tenth of the size of Nodes.
 enum NodeLeases {
     static let path = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"
 
-    /// By node name.
+    /// Returns the join times by node name.
     static func joinTimes(in list: JSONValue?) -> [String: Date] {
         var times: [String: Date] = [:]
         for lease in list?["items"]?.elements ?? [] {

@@ -10,7 +10,7 @@ public struct PendingChange: Codable, Sendable, Equatable {
 }
 
 extension PendingChange {
-    /// One change for each pool and reason.
+    /// Returns one change for each pool and reason.
     static func rolls(of state: ClusterState) -> [PendingChange] {
         let reasons = state.rollReasons
         let groups = Dictionary(grouping: state.machines.values.filter { reasons[$0.name] != nil }) { entry in
@@ -25,7 +25,7 @@ extension PendingChange {
     static func updates(in plan: Plan, state: ClusterState) -> [PendingChange] {
         var pools = state.machines.mapValues(\.design.pool)
         for design in plan.newMachines { pools[design.name] = design.pool }
-        // Whether an issuer is published takes calls to the cloud, which a status doesn't make.
+        // Checking whether an issuer is published takes cloud calls, which `status` doesn't make.
         let steps = plan.steps.filter { ![.publishIssuer, .useIssuer, .keepRecoveryKit].contains($0.action.name) }
         let actions = Dictionary(grouping: steps.filter { pools[$0.machineName] != nil }, by: \.machineName)
         let verbs: [(Action.Name, String)] = [(.createMachine, "create"), (.deleteMachine, "remove"), (.startMachine, "start")]
@@ -52,9 +52,9 @@ extension PendingChange {
         if changes.isEmpty, steps.contains(where: { $0.action.name != .connect }) {
             changes.append(PendingChange(command: update, summary: "run \(TerminalText.counted(steps.count, "step"))"))
         }
-        // The kits hold the spec, so any other change would imply this one.
+        // The recovery bundles hold the spec, so any other change would imply this one.
         if changes.isEmpty, state.rollReasons.isEmpty, !plan.targets(of: .keepRecoveryKit).isEmpty {
-            changes.append(PendingChange(command: update, summary: "refresh the recovery kit"))
+            changes.append(PendingChange(command: update, summary: "refresh the recovery bundle"))
         }
         return changes
     }

@@ -29,7 +29,7 @@ public struct ReadStatus: Sendable {
         return status
     }
 
-    /// Reads the status again and again, until an interrupt or until `show` returns false.
+    /// Reads the status repeatedly, until an interrupt or until `show` returns false.
     public func watch(_ name: String, every interval: Duration, show: (ClusterStatus) throws -> Bool) async throws {
         var later = context
         later.recovery = nil
@@ -45,7 +45,7 @@ public struct ReadStatus: Sendable {
         }
     }
 
-    /// The name of the store's only cluster.
+    /// Returns the name of the store's only cluster.
     /// - Throws: `.notFound` if it has none, and `.usage` if it has several.
     public func onlyCluster() async throws -> String {
         let names = try await context.store.clusters()
