@@ -2,7 +2,7 @@ public import ClusterModel
 import Foundation
 import Synchronization
 
-/// Runs any plan. Knows order, limits, retries, journal and events; knows nothing of clouds or machines.
+/// Runs a plan. Handles ordering, concurrency limits, retries, the journal and events, and leaves clouds and machines to the drivers.
 public struct Engine: Sendable {
     private let drivers: [Action.Kind: any Driver]
     private let journal: any RunJournal
@@ -14,7 +14,7 @@ public struct Engine: Sendable {
     private let emit: @Sendable (RunEvent) -> Void
     private let questions = SerialQueue()
 
-    /// - Parameter approve: asked before each step, one at a time; false stops the run as an interrupt does. Nil for yes.
+    /// - Parameter approve: called before each step, one at a time. Returning false stops the run like an interrupt. Nil approves all.
     public init(
         drivers: [Action.Kind: any Driver], journal: any RunJournal, run: RunContext, limits: EngineLimits = .standard,
         retry: RetryPolicy = .standard, interrupt: Interrupt = Interrupt(), approve: (@Sendable (Step) async -> Bool)? = nil,
@@ -30,7 +30,7 @@ public struct Engine: Sendable {
         self.emit = emit
     }
 
-    /// Applies the plan. When a step fails for good, what depends on it is left out and the rest is finished.
+    /// Applies the plan. When a step fails permanently, its dependents are skipped and the remaining steps still run.
     /// - Throws: `RunFailure` with every error when steps failed; `SlipwayError(.tryAgain)` when interrupted.
     public func run(_ plan: Plan) async throws -> RunReport {
         var schedule = try Schedule(plan, limits: limits)
@@ -83,7 +83,7 @@ public struct Engine: Sendable {
         if !schedule.isFinished {
             let stuck = schedule.interrupt()
             report.errors.append(
-                SlipwayError(.bug, doing: "running the plan", cause: "\(stuck.count) steps wait for tokens that nobody gives back"))
+                SlipwayError(.bug, doing: "running the plan", cause: "\(stuck.count) steps wait for tokens that are never released"))
         }
         report.skipped = schedule.steps(.skipped).map(\.id)
         clock.emit(.runFinished, message: report.summary)
@@ -98,9 +98,9 @@ public struct Engine: Sendable {
 
     private enum Ending: Sendable {
         case interrupted
-        /// Nobody wants it now.
+        /// The step was not approved.
         case declined(Step)
-        /// It waited, or was to be tried again, when the interrupt came: the next run does it.
+        /// The step was waiting, or about to be retried, when the interrupt arrived. The next run performs it.
         case left(Step)
         case step(Step, Result<StepOutcome, SlipwayError>)
     }
@@ -109,7 +109,7 @@ public struct Engine: Sendable {
         guard let approve else { return true }
         let answer = Mutex(false)
         await questions.run {
-            // After a first no nothing more is asked.
+            // Stop prompting once a step has been declined.
             guard !interrupt.isRequested else { return }
             let isWanted = await approve(step)
             if !isWanted { interrupt.request() }
@@ -137,7 +137,7 @@ public struct Engine: Sendable {
         }
     }
 
-    /// - Throws: what the last attempt threw; `CancellationError` when an interrupt ended a wait, or the pause before another attempt.
+    /// - Throws: the last attempt's error, or `CancellationError` if an interrupt cut short a wait or the pause between attempts.
     private func attempt(_ step: Step, clock: RunClock) async throws -> StepOutcome {
         guard let driver = drivers[step.action.kind] else {
             throw SlipwayError(.bug, doing: "choosing a driver", cause: "there is none for \(step.action.kind.rawValue) actions")

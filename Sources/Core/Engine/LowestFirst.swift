@@ -1,4 +1,4 @@
-/// A queue of numbers that gives the lowest first (a binary heap).
+/// A binary min-heap of integers.
 struct LowestFirst: Sendable {
     private var heap: [Int] = []
 

@@ -1,9 +1,9 @@
 import ClusterModel
 import Foundation
 
-/// The machines of a roll that are through, and what that says of those that are not.
+/// Estimates the remaining time of a rolling update from the machines that are finished.
 struct RollPace: Sendable {
-    /// Machines that go or are changed in place.
+    /// The number of machines to delete or update in place.
     private let total: Int
     private var done = 0
     private var began: Date?
@@ -23,7 +23,7 @@ struct RollPace: Sendable {
     func remaining(at now: Date) -> Double? {
         guard total > 0, let began, let latest, done > 0 else { return nil }
         let perTurn = latest.timeIntervalSince(began) / Double(done)
-        // What the one at work has taken already is not to come any more.
+        // Subtract the time already spent on the current machine.
         return max(0, perTurn * Double(total - done) - min(now.timeIntervalSince(latest), perTurn))
     }
 }

@@ -1,6 +1,6 @@
 public import ClusterModel
 
-/// Where the engine writes down what it does. Every call returns once the record is durable.
+/// Records the engine's progress. Every call returns once the record is durable.
 public protocol RunJournal: Sendable {
     func state() async -> ClusterState
     func record(_ change: StateChange) async throws

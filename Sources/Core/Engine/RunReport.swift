@@ -1,10 +1,10 @@
 public import ClusterModel
 
-/// What came of a run.
+/// The result of a run.
 public struct RunReport: Sendable, Equatable {
-    /// By step id, of the steps that were done.
+    /// The outcomes of completed steps, by step id.
     public var outcomes: [String: StepOutcome] = [:]
-    /// Ids of steps that were never started, or only waited when the run was interrupted.
+    /// The ids of steps that never started, or were only waiting when the run was interrupted.
     public var skipped: [String] = []
     public var errors: [SlipwayError] = []
 
@@ -15,7 +15,7 @@ public struct RunReport: Sendable, Equatable {
 
     public var changed: Int { outcomes.values.count { $0 == .changed } }
 
-    /// One line: how many steps were done, failed and left out. `RunSummary` searches it for "failed".
+    /// A one-line count of completed, failed and skipped steps. `RunSummary` searches it for "failed".
     public var summary: String {
         var parts = ["\(TerminalText.counted(outcomes.count, "step")) done", "\(changed) changed something"]
         if !errors.isEmpty { parts.append("\(errors.count) failed") }
@@ -24,7 +24,7 @@ public struct RunReport: Sendable, Equatable {
     }
 }
 
-/// A run in which steps failed for good. Carries all failures, not only the first.
+/// A run in which steps failed permanently. Carries all failures, not only the first.
 public struct RunFailure: Error, Sendable {
     public var report: RunReport
 

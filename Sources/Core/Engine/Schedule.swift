@@ -1,7 +1,7 @@
 public import ClusterModel
 
-/// Which step may start when: a pure state machine over a plan. Events go in (`finish`, `interrupt`), steps to start come
-/// out (`next`). Order is `after`; caution is tokens, granted as they come free, and a limit per kind of action.
+/// A pure state machine that decides when each step of a plan may start. Events go in (`finish`, `interrupt`) and steps to start come out
+/// (`next`). `after` sets the order. Tokens and a limit per kind of action bound the concurrency.
 public struct Schedule: Sendable {
     public enum Result: Sendable, Equatable {
         case done, failed
@@ -9,7 +9,7 @@ public struct Schedule: Sendable {
 
     public enum Status: Sendable, Equatable {
         case waiting, running, done, failed
-        /// Not done: something before it failed, or the run was interrupted.
+        /// The step didn't run, because an earlier one failed or the run was interrupted.
         case skipped
     }
 
@@ -19,10 +19,10 @@ public struct Schedule: Sendable {
     private let dependents: [[Int]]
     private var openDependencies: [Int]
     private var statuses: [Status]
-    /// Steps whose dependencies are done, by kind: of a kind that is at its limit none has to be looked at.
+    /// Steps whose dependencies are done, grouped by kind so that a kind at its limit can be skipped as a whole.
     private var ready: [Action.Kind: LowestFirst] = [:]
-    /// Steps whose dependencies are done and that wait for a token, each under one that was not free. A roll has as many of
-    /// them as the pool has machines, so they are looked at only when their token comes free.
+    /// Steps whose dependencies are done, keyed by a token they are waiting for. A rolling update has one such step per machine, so they
+    /// are only checked again when their token is released.
     private var parked: [Token: LowestFirst] = [:]
     private var runningByKind: [Action.Kind: Int] = [:]
     private var freeTokens: [Token: Int]
@@ -45,11 +45,11 @@ public struct Schedule: Sendable {
             for id in step.after {
                 guard let before = indexByID[id] else { throw bug("\(step.id) comes after \(id), which is not in the plan") }
                 // The plan's own order respects `after`, which also rules out cycles.
-                guard before < index else { throw bug("\(step.id) stands before \(id), which it comes after") }
+                guard before < index else { throw bug("\(step.id) is listed before \(id), which it depends on") }
                 dependents[before].append(index)
             }
             for token in step.tokens + (step.takes ?? []) where (granted[token] ?? 0) < 1 && !given.contains(token) {
-                throw bug("\(step.id) needs a token that nobody grants: \(token)")
+                throw bug("\(step.id) needs a token that is never granted: \(token)")
             }
         }
         self.indexByID = indexByID
@@ -64,7 +64,7 @@ public struct Schedule: Sendable {
     public var runningCount: Int { runningByKind.values.reduce(0, +) }
     public func steps(_ status: Status) -> [Step] { steps.indices.filter { statuses[$0] == status }.map { steps[$0] } }
 
-    /// The steps to start now; they count as running from here on.
+    /// Returns the steps to start now and marks them as running.
     public mutating func next() -> [Step] {
         guard !interrupted else { return [] }
         var started: [Int] = []
@@ -92,7 +92,7 @@ public struct Schedule: Sendable {
         ready[steps[index].action.kind, default: LowestFirst()].insert(index)
     }
 
-    /// Takes out the first in plan order of those whose kind is below its limit. What was left out meanwhile is passed over.
+    /// Removes and returns the first ready step, in plan order, whose kind is below its limit. Ignores steps that were skipped since.
     private mutating func nextReady() -> Int? {
         while true {
             let open = ready.filter { kind, queue in
@@ -105,7 +105,7 @@ public struct Schedule: Sendable {
         }
     }
 
-    /// Makes ready, of the steps that wait for a token that is free now, as many as it is free for. False when there are none.
+    /// Makes one parked step ready for each free token. Returns false if there was none.
     private mutating func wake() -> Bool {
         var woken = false
         for (token, free) in freeTokens where free > 0 {
@@ -118,7 +118,7 @@ public struct Schedule: Sendable {
         return woken
     }
 
-    /// A running step has ended. Returns the steps that can never start because of it.
+    /// Marks a running step as finished. Returns the steps that can no longer start as a result.
     @discardableResult
     public mutating func finish(_ id: String, _ result: Result) -> [Step] {
         guard let index = indexByID[id], statuses[index] == .running else { return [] }
@@ -135,7 +135,7 @@ public struct Schedule: Sendable {
         return []
     }
 
-    /// A running step is left to another run: nobody wants it now, or it was interrupted.
+    /// Leaves a running step to a later run, because it was declined or interrupted.
     public mutating func withdraw(_ id: String) {
         guard let index = indexByID[id], statuses[index] == .running else { return }
         for token in steps[index].tokens + (steps[index].takes ?? []) { freeTokens[token, default: 0] += 1 }
@@ -143,7 +143,7 @@ public struct Schedule: Sendable {
         statuses[index] = .skipped
     }
 
-    /// Starts nothing from now on. Returns the steps that will not be started.
+    /// Stops starting steps. Returns the steps that will not be started.
     @discardableResult
     public mutating func interrupt() -> [Step] {
         interrupted = true
@@ -154,8 +154,8 @@ public struct Schedule: Sendable {
         return waiting.map { steps[$0] }
     }
 
-    /// Leaves out what depends on the step, and begins nothing that only a later step would end, as the replacement of a machine. Unless it
-    /// was about one machine that none of these waits for: a sick one that stays holds up nothing but itself.
+    /// Skips the step's dependents, and starts no more multi-step work such as replacing a machine. The exception is a failure of a single
+    /// machine that no such work waits for: an unhealthy machine that stays in the cluster blocks only its own steps.
     private mutating func fail(_ index: Int) -> [Step] {
         var skipped = skipDependents(of: index)
         let isOfOneMachine = [.machine, .host, .service, .node, .route].contains(steps[index].address.kind)
