@@ -11,7 +11,7 @@ struct Audit {
     /// Running machines whose nodes are ready and admitted.
     private let serving: Set<String>
 
-    /// - Parameter state: with the spec that the plan leads to.
+    /// - Parameter state: the state, with the spec that the plan leads to.
     init(_ plan: Plan, state: ClusterState, observation: Observation, permissions: Permissions) {
         self.plan = plan
         self.state = state
@@ -42,16 +42,16 @@ struct Audit {
         if !permissions.contains(.removeMachines) { found += deleted.sorted().map { "this command may not delete \($0)" } }
         guard !permissions.contains(.rollMachines), plan.intent != .stop else { return found }
         let changed = plan.targets(of: .drainNode).union(plan.targets(of: .stopMachine)).subtracting(deleted)
-        // A host whose line has left the spec is removed, not rolled, even if another one takes its place.
+        // A host that was taken out of the spec is removed, not rolled, even if another one takes its place.
         let replaced = created.filter { $0.host == nil }.compactMap(\.replaces).filter(running.contains)
         return found + changed.union(replaced).sorted().map { "this command may not roll \($0)" }
     }
 
-    /// A serving machine is drained before anything ends its pods.
+    /// Violations of the rule that a serving machine is drained before its pods are terminated.
     private var undrained: [String] {
         var afterDrain: [String: String] = [:]
         var found: [String] = []
-        // Steps are sorted, so each comes after those that it waits for.
+        // Steps are sorted, so each comes after its dependencies.
         for step in plan.steps where serving.contains(step.machineName) {
             if step.action.name == .drainNode || step.after.contains(where: { afterDrain[$0] == step.machineName }) {
                 afterDrain[step.id] = step.machineName
@@ -62,7 +62,7 @@ struct Audit {
         return found
     }
 
-    /// The pods of a drained worker run again before the plan moves on, as long as another worker can take them.
+    /// Violations of the rule that a drained worker's pods run again before the plan moves on, if another worker can take them.
     private var strandedPods: [String] {
         guard !permissions.contains(.skipPodWait) else { return [] }
         let hasWorkers =
@@ -85,7 +85,8 @@ struct Audit {
         return pool.update.strategy == .replace && pool.update.maxSurge.count(of: 100, roundingUp: true) > 0
     }
 
-    /// A serving machine of an outdated size goes only if it has a successor, or if its pool ends up complete in the new size.
+    /// Violations of the rule that a serving machine of an outdated size is deleted only if it has a successor, or if its pool ends up
+    /// complete in the new size.
     private var lostCapacity: [String] {
         guard !permissions.contains(.scaleDown) else { return [] }
         let resized = plan.targets(of: .resizeMachine)

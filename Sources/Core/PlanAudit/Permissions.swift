@@ -1,4 +1,4 @@
-/// What a command may do to a cluster's machines.
+/// The changes that a command may make to a cluster's machines.
 public struct Permissions: OptionSet, Sendable {
     public let rawValue: Int
 
