@@ -34,7 +34,7 @@ extension Redactor {
         return result + json[position...]
     }
 
-    /// The ranges include the quotation marks.
+    /// Returns the ranges of the string literals, including their quotation marks.
     private static func stringLiterals(in json: [UInt8]) -> [Range<Int>] {
         let (quote, backslash) = (UInt8(ascii: "\""), UInt8(ascii: "\\"))
         var ranges: [Range<Int>] = []

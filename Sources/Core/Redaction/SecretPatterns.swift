@@ -13,7 +13,7 @@ struct SecretPatterns: Sendable {
         }
     }
 
-    /// How the names of fields, flags and variables that hold a secret end.
+    /// Matches the endings of field, flag and variable names that hold a secret.
     private static let nameEnding =
         #"(?i:password|passwd|passphrase|[_-]pass|[_-]pwd|secret|token|credentials?|signature|"#
         + #"(?:api|access|secret|private|client|account|encryption|license)[_-]?key(?:[_-]?data)?)"#
@@ -109,7 +109,7 @@ struct SecretPatterns: Sendable {
         "/etc/", "/var/", "/run/", "/usr/", "/opt/", "/home/", "/root/", "/tmp/", "/srv/", "/mnt/", "/dev/",
     ]
 
-    /// A switch, an empty value, the path of a file, or a value that is already redacted.
+    /// Returns whether the value is a switch, empty, a file path, or already redacted.
     private static func isSetting(_ value: String) -> Bool {
         settings.contains(value.lowercased()) || value == Redactor.marker || systemFolders.contains { value.hasPrefix($0) }
     }
@@ -119,7 +119,7 @@ struct SecretPatterns: Sendable {
         return letters.count <= 15 && letters.first?.isLetter == true && letters.dropFirst().allSatisfy(\.isLowercase)
     }
 
-    /// `namespace/name`, which is how kubelet refers to a Secret.
+    /// Returns whether the value has the form `namespace/name`, which is how the kubelet refers to a Secret.
     private static func isObjectName(_ value: String) -> Bool {
         value.split(separator: "/").count == 2 && value.allSatisfy { $0.isLowercase || $0.isNumber || "-./".contains($0) }
     }
