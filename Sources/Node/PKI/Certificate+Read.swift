@@ -3,14 +3,14 @@ import SwiftASN1
 import X509
 
 extension Certificate {
-    /// To parse one is slow, and the same is asked for its dates, its names and its issuer in turn. Certificates are public.
+    /// Parsing is slow, and one certificate is read in turn for its dates, names and issuer. Certificates are public, so caching is safe.
     private static let parsed = Memo<PEMDocument, Certificate>(limit: 256)
 
-    /// The same as `init(pemDocument:)`.
+    /// A cached version of `init(pemDocument:)`.
     static func read(_ document: PEMDocument) throws -> Certificate {
         try parsed.value(for: document) { try Certificate(pemDocument: document) }
     }
 
-    /// The same as `init(pemEncoded:)`.
+    /// A cached version of `init(pemEncoded:)`.
     static func read(pem: String) throws -> Certificate { try read(PEMDocument(pemString: pem)) }
 }

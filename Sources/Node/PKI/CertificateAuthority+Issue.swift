@@ -5,10 +5,10 @@ import SwiftASN1
 import X509
 
 extension CertificateAuthority {
-    /// Signs a new certificate for a new P-256 key, with exactly the names and usages that are asked for.
+    /// Signs a new certificate for a new P-256 key, with exactly the requested names and usages.
     ///
     /// Valid from five minutes before `now` for `lifetime` (whole seconds), but never longer than the authority itself.
-    /// `request.authority` is not looked at: `ClusterSecrets.issue` is what finds the authority of a request.
+    /// `request.authority` is ignored: `ClusterSecrets.issue` selects the authority for a request.
     /// - Throws: `SlipwayError` when the request is not safe to sign (see `CertificateRequest.problems`), `lifetime` is
     ///   less than a second, or the authority has expired.
     public func issue(
@@ -21,7 +21,7 @@ extension CertificateAuthority {
                 .failed, doing: doing, cause: problems.joined(separator: "; "), hint: "Correct the names that the certificate is for.")
         }
         guard lifetime >= .seconds(1) else {
-            throw SlipwayError(.failed, doing: doing, cause: "its lifetime is not positive", hint: "Ask for a longer lifetime.")
+            throw SlipwayError(.failed, doing: doing, cause: "its lifetime is not positive", hint: "Request a longer lifetime.")
         }
         guard now < notAfter else {
             throw SlipwayError(
@@ -54,7 +54,7 @@ extension CertificateAuthority {
         let names = request.alternativeNames
         return try Certificate.Extensions {
             Critical(BasicConstraints.notCertificateAuthority)
-            // What a TLS peer with an elliptic key does is sign, nothing else.
+            // A TLS peer with an elliptic curve key only ever signs with it.
             Critical(KeyUsage(digitalSignature: true))
             try ExtendedKeyUsage(request.usages.withoutRepetition.map { $0 == .server ? .serverAuth : .clientAuth })
             SubjectKeyIdentifier(hash: publicKey)
@@ -65,7 +65,7 @@ extension CertificateAuthority {
 }
 
 extension CertificateRequest {
-    /// Each organization is an attribute of its own, before the common name: the order in which Go writes them.
+    /// The subject, with one attribute per organization followed by the common name. This is the order that Go uses.
     var subject: DistinguishedName {
         get throws {
             try DistinguishedName(
@@ -83,7 +83,7 @@ extension CertificateRequest {
 }
 
 extension Array where Element: Equatable {
-    /// The same elements in the same order, each once.
+    /// The elements in their original order, without duplicates.
     fileprivate var withoutRepetition: [Element] {
         reduce(into: []) { if !$0.contains($1) { $0.append($1) } }
     }

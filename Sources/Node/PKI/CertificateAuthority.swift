@@ -6,21 +6,20 @@ import X509
 
 /// A certificate authority of a cluster: a self-signed P-256 certificate and its private key.
 ///
-/// It signs leaf certificates only (path length 0). Its key appears in no description and no reflection.
+/// It signs leaf certificates only (path length 0). Its key never appears in descriptions or reflection.
 public struct CertificateAuthority: Sendable {
     /// How long an authority is valid: 3650 days, about ten years.
     public static let lifetime: Duration = .seconds(3650 * 86_400)
-    /// How long a leaf certificate is valid unless asked otherwise: 365 days.
+    /// The default lifetime of a leaf certificate: 365 days.
     public static let leafLifetime: Duration = .seconds(365 * 86_400)
-    /// Certificates are valid from this long before they are made, so that a machine whose clock is a little behind
-    /// accepts them.
+    /// How far certificates are backdated, so that a machine whose clock is slightly behind accepts them.
     static let backdating: Duration = .seconds(300)
 
     /// The certificate, PEM, ending in a newline.
     public let certificatePEM: String
     /// The private key, PEM in PKCS #8 (`PRIVATE KEY`).
     public let key: Secret
-    /// The moment from which nothing that this authority signed is valid any more.
+    /// The expiry date, after which nothing that this authority signed is valid.
     public let notAfter: Date
 
     let notBefore: Date
@@ -28,7 +27,7 @@ public struct CertificateAuthority: Sendable {
     let keyIdentifier: ArraySlice<UInt8>
     let signingKey: P256.Signing.PrivateKey
 
-    /// Makes a new authority with a new key.
+    /// Creates a new authority with a new key.
     ///
     /// The key and the serial number come from the system's random generator; there is no way to pass another one in.
     /// - Throws: `SlipwayError` when `commonName` is empty, longer than 256 bytes or holds control characters.
@@ -76,7 +75,7 @@ public struct CertificateAuthority: Sendable {
         guard let certificate = try? Certificate.read(pem: certificatePEM) else {
             throw SlipwayError(.failed, doing: doing, cause: "the certificate is not one PEM certificate", hint: hint)
         }
-        // The parser's own error is not passed on: it might quote what it read.
+        // Drop the parser's error, because it might quote the key.
         guard let signingKey = try? P256.Signing.PrivateKey(pemRepresentation: key.revealText()) else {
             throw SlipwayError(.failed, doing: doing, cause: "the private key is not a P-256 key in PEM", hint: hint)
         }

@@ -4,13 +4,13 @@ import X509
 
 public import struct Foundation.Date
 
-/// When certificates begin and end to be valid, read from their PEM.
+/// Reads the validity dates of PEM certificates.
 public enum CertificateDates {
-    /// When the first certificate in `pem` stops being valid. Text and other PEM blocks around it are passed over.
+    /// Returns the expiry date of the first certificate in `pem`. Surrounding text and other PEM blocks are ignored.
     /// - Throws: `SlipwayError` when there is no certificate that can be read.
     public static func notAfter(pem: String) throws -> Date { try first(in: pem).notValidAfter }
 
-    /// When the first certificate in `pem` begins to be valid.
+    /// Returns the date from which the first certificate in `pem` is valid.
     /// - Throws: `SlipwayError` when there is no certificate that can be read.
     public static func notBefore(pem: String) throws -> Date { try first(in: pem).notValidBefore }
 

@@ -1,10 +1,10 @@
 import ClusterModel
 
 extension CertificateRequest {
-    /// Why this must not be signed as it is: empty when it may be.
+    /// The reasons why this request must not be signed. Empty if it is safe.
     ///
-    /// Names are checked here because a certificate says what a peer will believe: a name with a newline, a NUL or a
-    /// comma in it reads differently in different programs.
+    /// Names are checked here because peers trust what a certificate says, and different programs parse a name with a newline, a NUL or a
+    /// comma differently.
     var problems: [String] {
         var problems: [String] = []
         if let problem = SubjectRules.problem(inName: commonName) {
@@ -29,12 +29,12 @@ extension CertificateRequest {
     }
 }
 
-/// What may stand in a certificate's names.
+/// The rules for names in a certificate.
 enum SubjectRules {
-    /// What is wrong with a common name or organization, nil when nothing is.
+    /// Returns the problem with a common name or organization, or nil if it is valid.
     ///
-    /// X.520 ends a common name at 64 characters; node names may be 63 long and carry a prefix, and Go and OpenSSL read
-    /// longer ones, so the limit here only keeps out nonsense.
+    /// X.520 limits a common name to 64 characters. But node names can have 63 plus a prefix, and Go and OpenSSL accept longer names, so
+    /// this limit only rejects nonsense.
     static func problem(inName name: String) -> String? {
         if name.isEmpty { return "is empty" }
         if name.utf8.count > 256 { return "is longer than 256 bytes" }
@@ -42,8 +42,8 @@ enum SubjectRules {
         return nil
     }
 
-    /// What is wrong with a DNS name, nil when nothing is. Letters, digits and hyphens in labels of 1 to 63 (RFC 1123);
-    /// no wildcards, for nothing here needs them.
+    /// Returns the problem with a DNS name, or nil if it is valid. Labels have 1 to 63 letters, digits and hyphens (RFC 1123). Wildcards
+    /// are rejected, because Slipway doesn't need them.
     static func problem(inDNSName name: String) -> String? {
         if name.isEmpty { return "is empty" }
         if name.utf8.count > 253 { return "is longer than 253 bytes" }
@@ -53,18 +53,18 @@ enum SubjectRules {
             if label.utf8.count > 63 { return "has a label longer than 63 bytes" }
             if label.hasPrefix("-") || label.hasSuffix("-") { return "has a label that begins or ends with a hyphen" }
             guard label.unicodeScalars.allSatisfy({ $0.isASCII && ($0.properties.isAlphabetic || ("0"..."9").contains($0) || $0 == "-") })
-            else { return "holds something else than letters, digits, hyphens and dots" }
+            else { return "contains characters other than letters, digits, hyphens and dots" }
         }
         return nil
     }
 }
 
 extension Unicode.GeneralCategory {
-    /// Control characters, line separators, and marks that change the order of what is read.
+    /// Whether the category covers control characters, line separators or marks that change the text direction.
     var isInvisible: Bool { [.control, .format, .lineSeparator, .paragraphSeparator, .surrogate, .unassigned].contains(self) }
 }
 
-/// Foreign text for an error message: shortened, and nothing in it that could move a cursor or begin a new line.
+/// Sanitizes untrusted text for an error message: truncates it, and replaces anything that could move the cursor or start a line.
 func printable(_ text: String) -> String {
     let shown = text.unicodeScalars.prefix(80).map { $0.properties.generalCategory.isInvisible ? "?" : String($0) }.joined()
     return text.unicodeScalars.count > 80 ? shown + "..." : shown

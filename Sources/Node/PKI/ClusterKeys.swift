@@ -21,8 +21,8 @@ struct CASet: Sendable, Equatable {
 }
 
 extension CASet {
-    /// New ones.
-    /// - Throws: `SlipwayError` when the cluster's name cannot stand in a certificate.
+    /// Creates a new set of authorities.
+    /// - Throws: `SlipwayError` if the cluster's name is not valid in a certificate.
     init(clusterName: String, now: Date) throws {
         func authority(_ name: CAName) throws -> CertificateAuthority {
             try CertificateAuthority(commonName: "\(clusterName) \(name.rawValue) CA", now: now)
@@ -44,12 +44,12 @@ struct ServiceAccountKey: Sendable, Equatable {
     }
 }
 
-/// Encrypts Secrets in etcd. What it has written bears its name, so no two of a cluster have the same.
+/// A key that encrypts Secrets in etcd. Encrypted data carries the key's name, so names are unique within a cluster.
 struct EncryptionKey: Sendable, Equatable {
     static let firstName = "key1"
 
     let number: Int
-    /// 32 of them.
+    /// The 32 bytes of the key.
     let bytes: Secret
 
     init(number: Int, bytes: Secret = Secret(randomBytes(ClusterSecrets.symmetricKeySize))) {
@@ -59,6 +59,6 @@ struct EncryptionKey: Sendable, Equatable {
 
     var name: String { "key\(number)" }
 
-    /// As the API server's configuration has it, in the list that it belongs to.
+    /// The key as a list item in the API server's encryption configuration.
     var item: String { "      - name: \(name)\n        secret: '\(bytes.base64.revealText())'\n" }
 }

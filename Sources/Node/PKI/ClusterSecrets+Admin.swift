@@ -4,26 +4,26 @@ public import struct Foundation.Date
 
 /// The certificate that an administrator's commands and kubeconfig use.
 public enum AdminCertificate {
-    /// How long it is valid unless asked otherwise: 18 hours, a long working day.
+    /// The default lifetime: 18 hours, a long working day.
     public static let defaultLifetime: Duration = .seconds(18 * 3600)
     /// The common name: the user that audit logs show.
     public static let defaultUser = "slipway-admin"
-    /// The group that may do everything in a cluster; it cannot be taken away by RBAC.
+    /// The group with full access to a cluster. RBAC can't revoke it.
     public static let group = "system:masters"
 }
 
 extension ClusterSecrets {
-    /// PEM of what the API's certificate is checked against.
+    /// The PEM bundle that the API's certificate is verified against.
     public var apiAuthority: String { trusted(.kubernetes) }
 
-    /// Issues a short-lived administrator's certificate and puts together all that a client of the API needs.
+    /// Issues a short-lived administrator certificate, and returns everything that an API client needs.
     ///
     /// - Parameters:
     ///   - url: `https://ADDRESS:PORT` of the API.
     ///   - ttl: How long the certificate is to be valid, in whole seconds.
     ///   - user: The common name.
-    ///   - groups: What the API takes for the user's groups. Without any the cluster's roles decide alone.
-    /// - Throws: `SlipwayError` when `ttl` is not positive or `user` cannot stand in a certificate.
+    ///   - groups: The user's groups. If empty, only the cluster's role bindings for the user apply.
+    /// - Throws: `SlipwayError` if `ttl` is not positive or `user` is not valid in a certificate.
     public func adminEndpoint(
         url: String, ttl: Duration = AdminCertificate.defaultLifetime, now: Date, user: String = AdminCertificate.defaultUser,
         groups: [String] = [AdminCertificate.group]

@@ -11,21 +11,21 @@ extension ClusterSecrets {
         static let sshKey = "ssh.key"
         static let hostKeySeed = "host-key.seed"
         static let registryLogin = "registry-login."
-        /// Number of the key in `encryptionKey`; absent for the first one.
+        /// The number of the key in `encryptionKey`. Absent for the first key.
         static let encryptionNumber = "encryption.number"
-        /// Before the number of another one.
+        /// The prefix for other encryption keys, followed by the key's number.
         static let otherEncryptionKey = "encryption.key."
-        /// Absent while it is 0.
+        /// Absent while the generation is 0.
         static let generation = "generation"
-        /// Stage and kinds, with a blank between them.
+        /// The rotation's stage and kinds, separated by spaces.
         static let rotation = "rotation"
-        /// Before the names of those parts that are exchanged.
+        /// The prefix for the inactive counterparts of parts that are being rotated.
         static let other = "other."
         static func certificate(_ authority: CAName) -> String { "\(authority.rawValue)-ca.crt" }
         static func key(_ authority: CAName) -> String { "\(authority.rawValue)-ca.key" }
     }
 
-    /// The set as named texts: PEM for certificates and keys, base64 for plain bytes. `init(decoding:)` reads it back.
+    /// Encodes the secrets as named parts: PEM for certificates and keys, base64 for raw bytes. `init(decoding:)` reads them back.
     public func encoded() -> [String: Secret] {
         var parts: [String: Secret] = [
             Part.id: Secret(id),
@@ -57,8 +57,8 @@ extension ClusterSecrets {
         }
     }
 
-    /// Reads a set back. Parts of other names are passed over.
-    /// - Throws: `SlipwayError` that names every part that is missing or malformed, and no content.
+    /// Decodes the secrets. Parts with unknown names are ignored.
+    /// - Throws: a `SlipwayError` that names every missing or malformed part, without revealing any content.
     public init(decoding parts: [String: Secret]) throws {
         var reader = PartReader(parts: parts)
         let id = reader.read(Part.id) { secret -> String? in
@@ -94,7 +94,7 @@ extension ClusterSecrets {
     }
 }
 
-/// Reads named parts and remembers all that was wrong, so that one error tells everything.
+/// Reads named parts and collects every problem, so that one error can report them all.
 private struct PartReader {
     let parts: [String: Secret]
     private var problems: [String] = []
@@ -120,7 +120,7 @@ private struct PartReader {
         {
             return authority
         }
-        // Each part is read by itself only to say which one is wrong.
+        // Read the parts separately, only to report which one is wrong.
         let pem = read(certificate) { secret in (try? CertificateDates.notAfter(pem: secret.revealText())).map { _ in secret } }
         let secret = read(key) { secret in (try? P256.Signing.PrivateKey(pemRepresentation: secret.revealText())).map { _ in secret } }
         guard let pem, let secret else { return nil }
@@ -151,7 +151,7 @@ private struct PartReader {
 
     mutating func readSSHKey(_ name: String) -> SSHKeyPair? { read(name) { try SSHKeyPair(privateKeyFile: $0) } }
 
-    /// What an exchange that is under way has put beside the rest.
+    /// Reads the rotation in progress and its additional keys.
     mutating func readRotation() -> KeyRotation? {
         let words = read(ClusterSecrets.Part.rotation) { secret -> (KeyRotation.Stage, Set<KeyRotation.Kind>)? in
             let words = secret.revealText().split(separator: " ").map(String.init)
@@ -181,7 +181,7 @@ private struct PartReader {
 extension Secret {
     var base64: Secret { Secret(Data(reveal()).base64EncodedString()) }
 
-    /// Nil unless `text` is the base64 of exactly `count` bytes.
+    /// Returns nil unless `text` is the base64 of exactly `count` bytes.
     init?(base64 text: Secret, count: Int) {
         guard let data = Data(base64Encoded: text.revealText()), data.count == count else { return nil }
         self.init([UInt8](data))

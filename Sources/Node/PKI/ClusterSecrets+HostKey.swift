@@ -3,8 +3,8 @@ import Crypto
 import Foundation
 
 extension ClusterSecrets {
-    /// The host key of a machine: derived from the seed and the machine's name (HKDF-SHA256), so it needs no storage,
-    /// is known before the first connection, and is the same again whenever it is asked for.
+    /// Derives a machine's host key from the seed and the machine's name (HKDF-SHA256). The key is deterministic, so it needs no storage
+    /// and is known before the first connection.
     public func hostKey(for machine: String) -> SSHKeyPair {
         let derived = HKDF<SHA256>.deriveKey(
             inputKeyMaterial: SymmetricKey(data: hostKeySeed.reveal()), salt: Array("slipway.dev ssh host key v1".utf8),

@@ -3,7 +3,7 @@ import SwiftASN1
 import X509
 
 extension ClusterSecrets {
-    /// Whether `pem` was issued by the cluster's authority for exactly this request. Says nothing of its dates.
+    /// Returns whether the cluster's authority issued `pem` for exactly this request. Doesn't check its dates.
     public func issued(_ pem: String, for request: CertificateRequest) -> Bool {
         guard let certificate = try? Certificate.read(pem: pem),
             let issuer = try? Certificate.read(pem: authority(request.authority).certificatePEM),

@@ -1,7 +1,7 @@
 public import ClusterModel
 
 extension ClusterSecrets {
-    /// The content that a reference stands for, as a file on a machine holds it.
+    /// Resolves a reference to the content of the file on a machine.
     public func bytes(of reference: SecretReference) -> Secret {
         switch reference {
         case .authorityCertificate(let name): Secret(trusted(name))
@@ -11,7 +11,7 @@ extension ClusterSecrets {
         case .serviceAccountPublicKey: Secret(serviceAccount.publicKey + (rotation?.serviceAccount?.publicKey ?? ""))
         case .encryptionKeys: Secret(allEncryptionKeys.map(\.item).joined())
         case .sshPublicKey: Secret(authorizedKeys(comment: "").joined(separator: "\n"))
-        // Without one the registry says what is wrong, at the pull.
+        // If the login is missing, the registry reports the problem when an image is pulled.
         case .registryLogin(let id): registryLogins[id]?.base64 ?? Secret("")
         }
     }

@@ -3,7 +3,7 @@ import Crypto
 import Foundation
 
 extension ClusterSecrets {
-    /// The keys by which API servers check tokens: while one is exchanged, the old and the new one.
+    /// Returns the keys that API servers verify tokens with. During a rotation, that is both the old and the new key.
     public func tokenKeys() throws -> [TokenKey] {
         let keys: [ServiceAccountKey?] = [serviceAccount, rotation?.serviceAccount]
         return try keys.compactMap { $0 }.map { try TokenKey(pem: $0.publicKey) }

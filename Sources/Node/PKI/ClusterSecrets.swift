@@ -2,23 +2,23 @@ public import ClusterModel
 import Crypto
 public import Foundation
 
-/// Everything that a cluster must keep secret, made once with the cluster and kept for its life.
+/// All of a cluster's secrets. They are created with the cluster and kept for its lifetime.
 ///
 /// No description, reflection or error shows a key.
 public struct ClusterSecrets: Sendable, Equatable {
-    /// Random, made with the set, not secret: 32 lower-case hexadecimal digits. Two sets never share it.
+    /// A random id that is unique to this set and not secret: 32 lower-case hexadecimal digits.
     public let id: String
-    /// What issues certificates now.
+    /// The authorities that currently issue certificates.
     var authorities: CASet
-    /// What signs the tokens of service accounts now.
+    /// The key that currently signs service account tokens.
     var serviceAccount: ServiceAccountKey
-    /// What Secrets are encrypted with in etcd now.
+    /// The key that currently encrypts Secrets in etcd.
     var encryption: EncryptionKey
-    /// What Secrets in etcd are read with besides: those of a copy of its data may be older than the key that is used now.
+    /// Additional keys for decrypting Secrets, because an etcd backup may be older than the current key.
     var otherEncryptionKeys: [EncryptionKey] = []
-    /// How often any of this was exchanged, stage by stage: copies of the set are told apart by it.
+    /// A counter that increases with each rotation stage, to tell older copies of the secrets from newer ones.
     public internal(set) var generation = 0
-    /// Nil while nothing is exchanged.
+    /// The rotation in progress, or nil if there is none.
     public internal(set) var rotation: KeyRotation?
     /// The key that Slipway logs in to the machines with.
     public internal(set) var sshKey: SSHKeyPair
@@ -29,8 +29,8 @@ public struct ClusterSecrets: Sendable, Equatable {
 
     static let symmetricKeySize = 32
 
-    /// Makes a complete new set from the system's random generator.
-    /// - Throws: `SlipwayError` when the cluster's name cannot stand in a certificate.
+    /// Generates a complete new set with the system's random generator.
+    /// - Throws: `SlipwayError` if the cluster's name is not valid in a certificate.
     public static func generate(clusterName: String, now: Date) throws -> ClusterSecrets {
         ClusterSecrets(
             id: randomBytes(16).hexadecimal, authorities: try CASet(clusterName: clusterName, now: now),
@@ -38,9 +38,9 @@ public struct ClusterSecrets: Sendable, Equatable {
             hostKeySeed: Secret(randomBytes(symmetricKeySize)))
     }
 
-    /// A new set for another cluster that begins with this one's data. Nobody who may log in to one cluster may for that log in to the
-    /// other. The keys that the data was encrypted with are there for reading alone.
-    /// - Parameter keepsTokens: whether tokens that this cluster has signed are to serve there, and the other way round.
+    /// Returns new secrets for a cluster that starts with this one's data. Credentials for one cluster don't work on the other. The
+    /// existing encryption keys are kept only for reading.
+    /// - Parameter keepsTokens: whether service account tokens from either cluster are valid on both.
     public func forCopy(named clusterName: String, now: Date, keepsTokens: Bool = false) throws -> ClusterSecrets {
         var copy = try Self.generate(clusterName: clusterName, now: now)
         if keepsTokens { copy.serviceAccount = serviceAccount }
@@ -50,29 +50,29 @@ public struct ClusterSecrets: Sendable, Equatable {
         return copy
     }
 
-    /// No two of a cluster's data have the same.
+    /// The next unused key number. Numbers must be unique within a cluster's data.
     var nextEncryptionNumber: Int { (allEncryptionKeys.map(\.number).max() ?? 0) + 1 }
 
-    /// Whether Secrets of a cluster's data can be read with these keys.
+    /// Returns whether these keys can decrypt the Secrets of the cluster that `other` belongs to.
     public func reads(dataOf other: ClusterSecrets) -> Bool { encryptionKeys.contains(other.encryptionKey) }
 
     public func authority(_ name: CAName) -> CertificateAuthority { authorities[name] }
-    /// When the first of those that issue certificates ends.
+    /// The earliest expiry date of the issuing authorities.
     public var caExpiry: Date { min(authorities.kubernetes.notAfter, authorities.etcd.notAfter, authorities.frontProxy.notAfter) }
-    /// When the last of those that issue certificates becomes valid.
+    /// The date from which all issuing authorities are valid.
     public var caStart: Date { authorities.start }
-    /// The same, counting those that a rotation holds besides.
+    /// The date from which all authorities are valid, including those of a rotation in progress.
     public var latestCAStart: Date { max(caStart, rotation?.authorities?.start ?? caStart) }
     /// PEM (PKCS #8) of the P-256 key that signs the tokens of service accounts.
     public var serviceAccountKey: Secret { serviceAccount.key }
     /// The 32 bytes that Secrets are encrypted with in etcd.
     public var encryptionKey: Secret { encryption.bytes }
-    /// The same and those that were used before, or will be.
+    /// All encryption keys: the current one, earlier ones, and any that is about to be used.
     public var encryptionKeys: [Secret] { allEncryptionKeys.map(\.bytes) }
-    /// The one that is used now comes first.
+    /// All encryption keys, with the current one first.
     var allEncryptionKeys: [EncryptionKey] { [encryption] + otherEncryptionKeys }
 
-    /// The same with the logins `kept`, and another one.
+    /// Returns a copy with `login` added, and with only the existing logins in `kept`.
     public func adding(_ login: Secret?, named id: String, keeping kept: Set<String>) -> ClusterSecrets {
         var secrets = self
         secrets.registryLogins = registryLogins.filter { kept.contains($0.key) }
@@ -89,13 +89,13 @@ public struct ClusterSecrets: Sendable, Equatable {
 
     /// A short name for exactly this set: 16 lower-case hexadecimal digits, the same on every machine and in every run.
     ///
-    /// Made from the authorities' certificates, the public keys and `id`, never from a private key or a symmetric one:
-    /// it stands in plans and logs.
+    /// It is derived from the authorities' certificates, the public keys and `id`, never from a private or symmetric key, because it
+    /// appears in plans and logs.
     public var versionID: String {
         var hash = SHA256()
         var parts = [id] + CAName.allCases.map { authority($0).certificatePEM }
         parts += [serviceAccount.publicKey, sshKey.authorizedKey(comment: "")]
-        // A set that never exchanged anything has the name that it always had.
+        // Add these only when present, so that the id of a set that was never rotated stays the same.
         if let other = rotation?.authorities { parts += CAName.allCases.map { other[$0].certificatePEM } }
         if let other = rotation?.serviceAccount { parts.append(other.publicKey) }
         if let other = rotation?.sshKey { parts.append(other.authorizedKey(comment: "")) }
@@ -103,7 +103,7 @@ public struct ClusterSecrets: Sendable, Equatable {
         if encrypting != [EncryptionKey.firstName] { parts += encrypting }
         for part in parts {
             hash.update(data: Data(part.utf8))
-            // Parts hold no NUL: the boundaries between them are part of what is hashed.
+            // Parts contain no NUL, so this separator makes their boundaries part of the hash.
             hash.update(data: [0])
         }
         return hash.finalize().prefix(8).hexadecimal
@@ -113,15 +113,15 @@ public struct ClusterSecrets: Sendable, Equatable {
 extension ClusterSecrets {
     public var mark: SecretsMark { SecretsMark(generation: generation, version: versionID) }
 
-    /// The same as a successor of those that a machine has.
+    /// Returns a copy whose generation is later than that of a machine's secrets.
     public func following(_ mark: SecretsMark) -> ClusterSecrets {
         var secrets = self
         secrets.generation = max(generation, mark.generation + 1)
         return secrets
     }
 
-    /// Whether these are from after the others. Keys for Secrets never leave a set, so their numbers come first: earlier releases of
-    /// Slipway count nothing else.
+    /// Returns whether these secrets are newer than `other`. Compares encryption key numbers first, because those keys are never removed
+    /// and earlier Slipway releases count nothing else.
     public func isNewer(than other: ClusterSecrets) -> Bool {
         func age(_ secrets: ClusterSecrets) -> (Int, Int) { (secrets.allEncryptionKeys.map(\.number).max() ?? 0, secrets.generation) }
         return age(self) > age(other)

@@ -1,10 +1,10 @@
 import Foundation
 
 extension Date {
-    /// Cut to whole seconds, all that a certificate can hold.
+    /// The date truncated to whole seconds, which is a certificate's precision.
     var wholeSeconds: Date { Date(timeIntervalSince1970: timeIntervalSince1970.rounded(.down)) }
 
-    /// As `2026-01-31T12:00:00Z`.
+    /// The date in the form `2026-01-31T12:00:00Z`.
     var rfc3339: String { formatted(.iso8601) }
 
     static func + (date: Date, duration: Duration) -> Date { date.addingTimeInterval(TimeInterval(duration.components.seconds)) }
@@ -12,6 +12,6 @@ extension Date {
 }
 
 extension String {
-    /// PEM blocks are files of their own and are put one after the other: each ends in a newline.
+    /// The text with a trailing newline, which PEM blocks need because they are written as files and concatenated.
     var endingInNewline: String { hasSuffix("\n") ? self : self + "\n" }
 }

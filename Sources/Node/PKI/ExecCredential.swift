@@ -1,15 +1,15 @@
 public import ClusterModel
 public import Foundation
 
-/// What a credential plugin of kubectl prints.
+/// The output of a kubectl credential plugin.
 public struct ExecCredential: Encodable, Sendable {
-    /// The version that every kubectl since 1.11 knows.
+    /// The version that kubectl has supported since 1.11.
     static let version = "client.authentication.k8s.io/v1beta1"
 
     public struct Status: Encodable, Sendable {
         public var clientCertificateData: String
         public var clientKeyData: String
-        /// When kubectl asks again.
+        /// The time at which kubectl requests a new credential.
         public var expirationTimestamp: Date
     }
 

@@ -2,46 +2,46 @@ public import ClusterModel
 
 public import struct Foundation.Date
 
-/// An exchange of authorities and keys for new ones, and how far it is.
+/// A rotation of authorities and keys, and its progress.
 ///
-/// Nothing new is used before every machine knows it, and nothing old is forgotten while it is used. Each stage is stored before machines
-/// see it: whoever finds the secrets goes on from there.
+/// Nothing new is used before every machine has it, and nothing old is dropped while it is in use. Each stage is stored before machines get
+/// it, so any later run can resume from the stored secrets.
 public struct KeyRotation: Sendable, Equatable {
     public enum Stage: String, Sendable, CaseIterable {
-        /// Old ones are used, new ones are trusted.
+        /// The old keys and authorities are in use, and the new ones are trusted.
         case introduced
-        /// New keys sign tokens, encrypt Secrets and open logins; old authorities issue certificates.
+        /// The new keys sign tokens, encrypt Secrets and log in. The old authorities still issue certificates.
         case keysUsed = "keys-used"
         /// New authorities issue certificates, old ones are trusted.
         case authoritiesUsed = "authorities-used"
-        /// Old ones are trusted no more.
+        /// The old keys and authorities are no longer trusted.
         case ended
     }
 
-    /// What can be exchanged by itself.
+    /// The secrets that can be rotated independently.
     public enum Kind: String, Sendable, CaseIterable {
-        /// All of them: etcd's, Kubernetes' own, and the one of aggregated APIs.
+        /// All certificate authorities: those of etcd, Kubernetes and the aggregated APIs.
         case authorities
-        /// What signs the tokens of service accounts.
+        /// The key that signs service account tokens.
         case serviceAccountKey = "service-account-key"
-        /// What encrypts Secrets in etcd.
+        /// The key that encrypts Secrets in etcd.
         case encryptionKey = "encryption-key"
-        /// What Slipway logs in to the machines with.
+        /// The SSH key that Slipway logs in to the machines with.
         case loginKey = "login-key"
     }
 
     public internal(set) var stage: Stage
     public let kinds: Set<Kind>
-    /// Those that do not issue certificates now: the new ones at first, then the old ones.
+    /// The inactive authorities: first the new ones, later the old ones.
     var authorities: CASet?
-    /// The one that signs no tokens now.
+    /// The inactive service account key.
     var serviceAccount: ServiceAccountKey?
-    /// The one that Slipway does not log in with now.
+    /// The inactive SSH key.
     var sshKey: SSHKeyPair?
 }
 
 extension ClusterSecrets {
-    /// The same with something new for each kind, which is not used yet.
+    /// Starts a rotation: returns a copy with a new, still unused secret for each kind.
     public func introducing(_ kinds: Set<KeyRotation.Kind>, clusterName: String, now: Date) throws -> ClusterSecrets {
         var next = self
         next.generation += 1
@@ -57,11 +57,11 @@ extension ClusterSecrets {
         return next
     }
 
-    /// The same one stage further; without a rotation after the last one.
+    /// Returns a copy advanced by one stage. After the last stage, the copy has no rotation.
     public func advanced(now: Date) -> ClusterSecrets {
         guard let rotation else { return self }
         var next = self
-        // After the end nothing changes but that it is over.
+        // Leaving the last stage only clears the rotation, so the generation stays.
         if rotation.stage != .ended { next.generation += 1 }
         switch rotation.stage {
         case .introduced:
@@ -80,7 +80,8 @@ extension ClusterSecrets {
             }
         case .keysUsed:
             next.rotation?.stage = .authoritiesUsed
-            // Those that had ended were left before. The new ones need not outlast the old: a clock may have been ahead when those were made.
+            // Expired CAs were already swapped out. The new ones may expire before the old ones, if a clock was ahead when those were
+            // created.
             if let new = rotation.authorities, new.kubernetes.notAfter > now {
                 next.authorities = new
                 next.rotation?.authorities = authorities
@@ -91,8 +92,8 @@ extension ClusterSecrets {
         return next
     }
 
-    /// The same with the new authorities in use already where the old ones have ended: nothing serves by those any more, and they issue
-    /// nothing.
+    /// Returns a copy that switches to the new authorities early if the old ones have expired, because those can no longer issue or verify
+    /// anything.
     public func leavingEndedCAs(now: Date) -> ClusterSecrets {
         guard let new = rotation?.authorities, caExpiry <= now, new.kubernetes.notAfter > now else { return self }
         var next = self
@@ -102,7 +103,7 @@ extension ClusterSecrets {
         return next
     }
 
-    /// The same without authorities that aren't valid yet, because a clock was ahead when they were made. Unchanged if there are none.
+    /// Returns a copy without authorities that aren't valid yet because a clock was ahead when they were created.
     ///
     /// Without a rotation the authorities in use are replaced at once, so call it only for a cluster that doesn't serve yet.
     public func replacingFutureCAs(clusterName: String, now: Date) throws -> ClusterSecrets {
@@ -122,28 +123,28 @@ extension ClusterSecrets {
         if caStart <= now, rotation.stage != .authoritiesUsed {
             next.rotation?.authorities = fresh
         } else if other.start <= now, rotation.stage == .authoritiesUsed, other.kubernetes.notAfter > now {
-            // Machines still trust the old ones, which issue again until all have learned the fresh ones.
+            // Machines still trust the old authorities, which issue again until every machine trusts the fresh ones.
             next.authorities = other
             next.rotation?.authorities = fresh
             next.rotation?.stage = .keysUsed
         } else {
-            // Nothing works with authorities that haven't begun, as with ones that have ended. Expired ones take their place, so that
-            // the rotation goes the same way, and the future ones are never trusted again.
+            // Authorities that aren't valid yet are as useless as expired ones. Replace them with expired ones, so that the rotation takes
+            // the same path and the future ones are never trusted again.
             if caStart > now { next.authorities = other.start <= now && other.kubernetes.notAfter > now ? other : fresh }
             next.rotation?.authorities = try CASet(clusterName: clusterName, now: now - CertificateAuthority.lifetime - .seconds(86_400))
         }
         return next
     }
 
-    /// Whether the authorities that are being left have ended.
+    /// Returns whether the rotation's inactive authorities have expired.
     public func hasLeftEndedCAs(now: Date) -> Bool { rotation?.authorities.map { $0.kubernetes.notAfter <= now } ?? false }
 
-    /// PEM of all certificates that are trusted as this authority, the one that issues first.
+    /// Returns the PEM of all certificates that are trusted as this authority, with the issuing one first.
     public func trusted(_ name: CAName) -> String {
         authority(name).certificatePEM + (rotation?.authorities?[name].certificatePEM ?? "")
     }
 
-    /// Lines of `authorized_keys` for those that may log in as Slipway: while its key is exchanged both, as a machine may be a stage behind.
+    /// Returns Slipway's `authorized_keys` lines. During a rotation both keys are included, because a machine may be a stage behind.
     public func authorizedKeys(comment: String) -> [String] {
         [sshKey, rotation?.sshKey].compactMap { $0?.authorizedKey(comment: comment) }
     }

@@ -2,23 +2,22 @@ public import ClusterModel
 import Foundation
 import Yams
 
-/// Edits kubeconfig files, as text: whoever calls reads and writes the file.
+/// Edits kubeconfig files as text. The caller reads and writes the file.
 ///
-/// **Whose entry is whose.** The cluster's and the user's entry are called `slipway-NAME-UID`. The UID is the cluster's
-/// own, so whatever bears that name is ours, and nothing else ever is: clusters of the same name from two state stores
-/// stand side by side. A context is ours when it refers to both of these entries, also after its user renamed it or gave
-/// it a namespace. A new context is called NAME as people type it; when somebody else's context has that name, it is
-/// called NAME-UID and the other one stays as it is.
+/// **Ownership.** The cluster and user entries are named `slipway-NAME-UID`. The UID is unique, so Slipway owns exactly the entries with
+/// that name, and same-named clusters from two state stores can coexist. Slipway owns a context that refers to both entries, even if the
+/// user renamed it or set a namespace. A new context is named NAME. If another context has that name, it is left alone and the new one is
+/// named NAME-UID.
 ///
-/// **What is kept.** All other entries and keys, known or not, with their order, values and quoting. What YAML readers do
-/// not see is not kept when something changes (comments, flow style, anchors), as with kubectl. A file that would not
-/// change is given back byte for byte. Before a text is returned it is read again and compared with what was meant.
+/// **Preservation.** All other entries and keys, known or not, keep their order, values and quoting. As with kubectl, an edit loses
+/// comments, flow style and anchors. A file that needs no change is returned byte for byte. Edited text is parsed again and verified before
+/// it is returned.
 ///
-/// Texts hold private keys; errors never quote them.
+/// The text contains private keys, so errors never quote it.
 public enum Kubeconfig {
-    /// The text with the cluster added, or brought up to date when it is there already, and its context made current.
+    /// Returns the text with the cluster added or updated, and its context set as the current one.
     ///
-    /// - Parameter text: The file as it is; nil (or blank) when there is none yet.
+    /// - Parameter text: The file's current content; nil or blank if there is no file yet.
     /// - Throws: `SlipwayError` when `text` is not a kubeconfig. Then nothing should be written.
     public static func adding(_ entry: KubeconfigEntry, to text: String?) throws -> String {
         try editing(text ?? "", doing: "adding the cluster to the kubeconfig file", for: entry.identity) { document in
@@ -41,7 +40,7 @@ public enum Kubeconfig {
         }
     }
 
-    /// The text without the cluster's entries. The current context is cleared if it was the cluster's.
+    /// Returns the text without the cluster's entries. The current context is cleared if it was the cluster's.
     ///
     /// - Throws: `SlipwayError` when `text` is not a kubeconfig. Then nothing should be written.
     public static func removing(cluster: ClusterIdentity, from text: String) throws -> String {
@@ -55,13 +54,13 @@ public enum Kubeconfig {
         }
     }
 
-    /// The name of the cluster's context in the text, nil when it has none.
+    /// Returns the name of the cluster's context, or nil if it has none.
     /// - Throws: `SlipwayError` when `text` is not a kubeconfig.
     public static func contextName(of cluster: ClusterIdentity, in text: String) throws -> String? {
         try reading(text, doing: "looking for the cluster in the kubeconfig file", for: cluster).ownContexts(OwnedNames(cluster)).first
     }
 
-    /// Whether the text names no cluster, no user and no context: a file that could as well not be there.
+    /// Returns whether the text has no clusters, users or contexts, so that the file is no longer needed.
     /// - Throws: `SlipwayError` when `text` is not a kubeconfig.
     public static func isEmpty(_ text: String) throws -> Bool {
         let document = try reading(text, doing: "reading the kubeconfig file", for: nil)
@@ -91,7 +90,7 @@ public enum Kubeconfig {
 }
 
 extension KubeconfigEntry.Login {
-    /// What kubectl is told of the user.
+    /// The kubeconfig `user` entry for this login.
     fileprivate var user: Node.Mapping {
         switch self {
         case .certificate(let certificate, let key):
@@ -127,9 +126,9 @@ extension KubeconfigEntry.Login {
 
 /// The names that belong to one cluster and to no other.
 struct OwnedNames {
-    /// Of the cluster's and the user's entry.
+    /// The name of the cluster and user entries.
     let entry: String
-    /// What the context may be called, best first.
+    /// The candidate names for the context, best first.
     let contexts: [String]
 
     init(_ cluster: ClusterIdentity) {
@@ -138,7 +137,7 @@ struct OwnedNames {
     }
 }
 
-/// Why a kubeconfig cannot be edited. Holds nothing of the file but names and positions.
+/// The reason a kubeconfig can't be edited. Contains only names and positions from the file.
 struct KubeconfigProblem: Error {
     var cause: String
     var line: Int?

@@ -8,8 +8,8 @@ extension KubeconfigDocument {
         set { if newValue != currentContext { root["current-context"] = .text(newValue ?? "") } }
     }
 
-    /// The names of the contexts that refer to the cluster's own entries: those that bear a name of ours first, then
-    /// those that somebody renamed.
+    /// Returns the names of the contexts that refer to the cluster's entries: those that Slipway named first, then those that the user
+    /// renamed.
     func ownContexts(_ owned: OwnedNames) -> [String] {
         let names = entries(.contexts).filter { entry in
             let body = entry.mapping?[Section.contexts.body]?.mapping
@@ -18,7 +18,7 @@ extension KubeconfigDocument {
         return owned.contexts.filter(names.contains) + names.filter { !owned.contexts.contains($0) }
     }
 
-    /// The best name for a new context that no other has.
+    /// Returns the best unused name for a new context.
     func freeContextName(_ owned: OwnedNames) throws -> String {
         let taken = Set(entries(.contexts).compactMap(\.entryName))
         guard let name = owned.contexts.first(where: { !taken.contains($0) }) else {
@@ -27,8 +27,8 @@ extension KubeconfigDocument {
         return name
     }
 
-    /// Changes the body of the entry of this name, which is made when there is none. Clients read the first entry of a
-    /// name only: the first is changed, further ones go.
+    /// Edits the body of the named entry, creating it if needed. Clients read only the first entry with a name, so that one is edited and
+    /// duplicates are removed.
     mutating func update(_ section: Section, named name: String, _ edit: (inout Node.Mapping) -> Void) {
         var entries = self.entries(section)
         let first = entries.firstIndex { $0.entryName == name }

@@ -6,13 +6,13 @@ struct KubeconfigDocument {
     enum Section: String, CaseIterable {
         case clusters, contexts, users
 
-        /// The key beside `name` that holds what the entry says.
+        /// The key next to `name` that holds the entry's content.
         var body: String { String(rawValue.dropLast()) }
     }
 
     var root: Node.Mapping
 
-    /// Reads a text. One without a document is an empty kubeconfig.
+    /// Parses a kubeconfig. Text without a YAML document counts as an empty one.
     /// - Throws: `KubeconfigProblem`.
     init(_ text: String) throws {
         let node: Node?
@@ -38,7 +38,7 @@ struct KubeconfigDocument {
         }
     }
 
-    /// With its keys in the order in which kubectl writes them.
+    /// An empty kubeconfig, with its keys in the order that kubectl writes them.
     private static var empty: Node.Mapping {
         Node.Mapping([
             (.text("apiVersion"), .text("v1")),
@@ -75,8 +75,8 @@ struct KubeconfigDocument {
         }
     }
 
-    /// The text in block style, read again and compared before it is given out.
-    /// - Throws: `KubeconfigProblem` when the file holds something that cannot be written so that it means the same.
+    /// Returns the text in block style, after parsing it again to verify it.
+    /// - Throws: `KubeconfigProblem` if the file has content that can't be written back with the same meaning.
     func rendered() throws -> String {
         let node = Node.mapping(root).writable
         guard let text = try? serialize(node: node, width: -1, allowUnicode: true), let again = try? compose(yaml: text),
@@ -87,7 +87,7 @@ struct KubeconfigDocument {
 }
 
 extension KubeconfigProblem {
-    /// What Yams says, without the text that it quotes.
+    /// Converts a Yams error, omitting the text that it quotes.
     init(_ error: any Error) {
         switch error as? YamlError {
         case .scanner(_, let problem, let mark, _), .parser(_, let problem, let mark, _), .composer(_, let problem, let mark, _):

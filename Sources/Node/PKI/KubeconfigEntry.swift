@@ -1,13 +1,13 @@
 public import ClusterModel
 
-/// A cluster as it is to stand in a kubeconfig file.
+/// A cluster's entry in a kubeconfig file.
 public struct KubeconfigEntry: Sendable {
-    /// How its user logs in.
+    /// The way the user authenticates.
     public enum Login: Sendable {
         case certificate(String, key: Secret)
-        /// In a browser, where they have an account.
+        /// A browser login at an OIDC issuer.
         case issuer(OIDCSpec)
-        /// By what a program prints, whenever kubectl needs it: an `ExecCredential`.
+        /// A program that kubectl runs on demand, and that prints an `ExecCredential`.
         case program(String, arguments: [String])
     }
 

@@ -2,7 +2,7 @@ import Foundation
 import Yams
 
 extension Node {
-    /// A string that every YAML reader takes for a string.
+    /// Returns a scalar that every YAML parser reads as a string.
     ///
     /// Plain only when it begins with a letter and is not a word that some version of YAML reads as something else:
     /// `yes`, `1e3`, `0123` and `null` are quoted.
@@ -17,11 +17,10 @@ extension Node {
 
     static func base64(_ bytes: some Swift.Sequence<UInt8>) -> Node { .text(Data(bytes).base64EncodedString()) }
 
-    /// Written as nothing, `~` or `null`.
+    /// Whether the node is empty, `~` or `null`.
     var isNull: Bool { scalar != nil && tag == Tag(.null) }
 
-    /// Refuses what no kubeconfig is, before anything walks it: a short text can stand for a tree of any size, for
-    /// aliases are expanded.
+    /// Rejects an implausibly large tree before anything walks it. Aliases are expanded, so a short text can describe a tree of any size.
     /// - Throws: `KubeconfigProblem`.
     func checkSize() throws {
         var pending: [(node: Node, depth: Int)] = [(self, 0)]
@@ -37,8 +36,8 @@ extension Node {
         }
     }
 
-    /// The same tree in a form that the emitter writes without a change of meaning: it writes no tags on scalars, so a
-    /// string that only a tag makes one (`!!str 0123`) is quoted.
+    /// A copy of the tree that the emitter can write without changing its meaning. The emitter omits tags on scalars, so a value that is a
+    /// string only by its tag (`!!str 0123`) is quoted.
     var writable: Node {
         switch self {
         case .mapping(let mapping): Node(mapping.map { ($0.key.writable, $0.value.writable) }, mapping.tag)

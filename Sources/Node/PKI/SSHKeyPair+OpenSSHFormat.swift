@@ -8,7 +8,7 @@ extension SSHKeyPair {
     private static let header = "-----BEGIN OPENSSH PRIVATE KEY-----"
     private static let footer = "-----END OPENSSH PRIVATE KEY-----"
 
-    /// The public key as it travels in the protocol: what is hashed for the fingerprint.
+    /// The public key in wire format, which is hashed for the fingerprint.
     var publicBlob: [UInt8] { Self.blob(of: publicKey) }
 
     private static func blob(of publicKey: [UInt8]) -> [UInt8] {
@@ -24,7 +24,7 @@ extension SSHKeyPair {
     static func keyFile(publicKey: [UInt8], seed: Secret) -> Secret {
         let publicBlob = blob(of: publicKey)
         var inner = SSHWireWriter()
-        // Twice the same number: with it a reader tells a wrong passphrase. Any number does where there is none.
+        // The check number is written twice so that a reader can detect a wrong passphrase. Without a passphrase, any number works.
         let check = SHA256.hash(data: publicBlob).prefix(4)
         inner.append(check)
         inner.append(check)
@@ -53,7 +53,7 @@ extension SSHKeyPair {
         return Secret(lines.joined(separator: "\n") + "\n")
     }
 
-    /// Reads a key file back.
+    /// Parses a key file.
     /// - Throws: `SlipwayError` when it is not one unencrypted ed25519 key in this format, or its halves do not match.
     public init(privateKeyFile: Secret) throws {
         func failure(_ cause: String) -> SlipwayError {
@@ -83,7 +83,7 @@ extension SSHKeyPair {
             let pair = SSHKeyPair(seed: Secret(Array(secret.prefix(32))))
         else { throw failure("the key is truncated or damaged") }
         guard pair.publicKey[...] == publicKey, secret.dropFirst(32) == publicKey else {
-            throw failure("its private and public half do not belong together")
+            throw failure("its private and public keys do not match")
         }
         self = pair
     }

@@ -4,18 +4,18 @@ import Foundation
 
 /// An ed25519 key pair for SSH: a user's, or a machine's host key.
 ///
-/// The private half appears in no description and no reflection.
+/// The private key never appears in descriptions or reflection.
 public struct SSHKeyPair: Sendable {
     static let keyType = "ssh-ed25519"
 
     /// The 32 bytes of the public key.
     let publicKey: [UInt8]
-    /// The 32 bytes that the private key is made from (RFC 8032).
+    /// The 32-byte seed of the private key (RFC 8032).
     let seed: Secret
-    /// `privateKeyFile`, written once: every command on a machine asks for it.
+    /// The cached `privateKeyFile`, which every command on a machine needs.
     let keyFile: Secret
 
-    /// Makes a new pair from the system's random generator.
+    /// Generates a new pair with the system's random generator.
     public init() {
         let key = Curve25519.Signing.PrivateKey()
         publicKey = [UInt8](key.publicKey.rawRepresentation)
@@ -23,7 +23,7 @@ public struct SSHKeyPair: Sendable {
         keyFile = Self.keyFile(publicKey: publicKey, seed: seed)
     }
 
-    /// The pair that belongs to a seed. Nil unless it has 32 bytes.
+    /// Derives the pair from a seed. Returns nil unless the seed has 32 bytes.
     init?(seed: Secret) {
         guard let key = try? Curve25519.Signing.PrivateKey(rawRepresentation: seed.reveal()) else { return nil }
         publicKey = [UInt8](key.publicKey.rawRepresentation)
@@ -31,9 +31,9 @@ public struct SSHKeyPair: Sendable {
         keyFile = Self.keyFile(publicKey: publicKey, seed: seed)
     }
 
-    /// The line for `authorized_keys` and `known_hosts`, without a newline.
+    /// Returns the line for `authorized_keys` and `known_hosts`, without a newline.
     ///
-    /// In `comment`, whatever could begin a line of its own is left out: such a line would be another key.
+    /// Removes characters from `comment` that could start a new line, because that line would be read as another key.
     public func authorizedKey(comment: String) -> String {
         let line = "\(Self.keyType) \(Data(publicBlob).base64EncodedString())"
         let safe = String(String.UnicodeScalarView(comment.unicodeScalars.filter { !$0.properties.generalCategory.isInvisible }))

@@ -8,7 +8,7 @@ struct SSHWireWriter {
         append([24, 16, 8, 0].map { UInt8(truncatingIfNeeded: number >> $0) })
     }
 
-    /// A string: its length, then its bytes.
+    /// Writes a string: its length, then its bytes.
     mutating func write(_ string: [UInt8]) {
         write(UInt32(string.count))
         append(string)
@@ -16,7 +16,7 @@ struct SSHWireWriter {
 
     mutating func write(_ text: String) { write(Array(text.utf8)) }
 
-    /// Fills up to a multiple of `size` with 1, 2, 3, ...
+    /// Pads to a multiple of `size` with 1, 2, 3, ...
     mutating func pad(to size: Int) {
         var next: UInt8 = 1
         while bytes.count % size != 0 {
@@ -26,7 +26,7 @@ struct SSHWireWriter {
     }
 }
 
-/// Reads the data types of the SSH protocol. Every read is nil past the end.
+/// Reads the data types of the SSH protocol. Reads past the end return nil.
 struct SSHWireReader {
     private(set) var rest: ArraySlice<UInt8>
 

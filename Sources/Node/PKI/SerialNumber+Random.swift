@@ -10,7 +10,7 @@ extension Certificate.SerialNumber {
     }
 }
 
-/// Bytes from the system's cryptographically secure generator.
+/// Returns bytes from the system's cryptographically secure generator.
 func randomBytes(_ count: Int) -> [UInt8] {
     var generator = SystemRandomNumberGenerator()
     return (0..<count).map { _ in UInt8.random(in: .min ... .max, using: &generator) }
