@@ -1,7 +1,7 @@
 import ArgumentParser
 import ClusterModel
 
-/// The root of the command line. Lists its verbs; does nothing itself.
+/// The root command, which only lists the subcommands.
 struct Slipway: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "slipway",

@@ -5,10 +5,10 @@ import Foundation
 import HostFiles
 import SpecFormat
 
-/// Parses, runs, and turns every failure into one of the documented exit codes.
+/// The entry point: parses and runs a command, and maps every failure to a documented exit code.
 public enum SlipwayMain {
-    /// Called before anything else in the process: what runs tasks opens files, too.
-    /// - Parameter commit: the Git commit that the program was built from.
+    /// Runs the program. Call this before anything else, because the concurrency runtime also opens files.
+    /// - Parameter commit: The Git commit that the program was built from.
     public static func start(commit: String? = nil, stage: Stage.Maker? = nil) -> Never {
         StandardOutputs.reserve()
         Task { await run(stage ?? Stage.real, commit: commit) }
@@ -17,24 +17,24 @@ public enum SlipwayMain {
 
     private static func run(_ stage: @escaping Stage.Maker, commit: String?) async -> Never {
         ProcessMemory.keepPrivate()
-        // Read, and then out of what children would inherit.
+        // Capture the environment first, then unset the passphrase so that child processes don't inherit it.
         var surroundings = Surroundings.process
         surroundings.stage = stage
         surroundings.commit = commit
         unsetenv(Surroundings.passphraseVariable)
         let code = await main(Array(CommandLine.arguments.dropFirst()), in: surroundings)
-        // Not `exit`: it takes OpenSSL down while a connection's thread may still be saying goodbye. Everything that is
-        // written goes out unbuffered or is flushed here.
+        // Avoid `exit`, which tears down OpenSSL while another thread may still be closing a connection. All output is either unbuffered or
+        // flushed here.
         fflush(nil)
         _exit(code)
     }
 
-    /// Runs one command line. Never exits the process: whoever calls does, with the code that comes back.
+    /// Runs one command line and returns its exit code, without exiting the process.
     static func main(
         _ arguments: [String], in surroundings: Surroundings,
         parse: ([String]) async throws -> any ParsableCommand = { try await Slipway.asyncParseAsRoot($0) }
     ) async -> Int32 {
-        // A reader that closed its end, as `slipway get ... | head` does, is no reason to die in mid-write.
+        // Don't die in the middle of a write when the reader closes the pipe, as in `slipway get ... | head`.
         signal(SIGPIPE, SIG_IGN)
         var surroundings = surroundings
         if JSONLines.areWanted(by: arguments) { surroundings.console.json = JSONLines() }
@@ -46,7 +46,7 @@ public enum SlipwayMain {
                 } else {
                     try command.run()
                 }
-                // Data that did not arrive whole is no answer. What a run did, it did all the same.
+                // Truncated output is a failure, unless the command applied a plan: its changes were still made.
                 let isTruncated = surroundings.console.outputs?.lostWantedData == true && !arguments.contains("--yes")
                 return isTruncated ? SlipwayExit.code(of: .failed) : SlipwayExit.done
             } catch {
@@ -55,7 +55,7 @@ public enum SlipwayMain {
         }
     }
 
-    /// Says what went wrong and gives the exit code.
+    /// Prints the error and returns its exit code.
     static func report(_ error: any Error, console: Console) -> Int32 {
         switch error {
         case let failure as RunFailure:
@@ -87,7 +87,7 @@ public enum SlipwayMain {
                 console.say(explained(Slipway.fullMessage(for: error, columns: console.messages.width)))
                 return SlipwayExit.code(of: .usage)
             default:
-                // What the system refuses is no bug.
+                // Operating system errors aren't bugs.
                 let isOurs = error is UserFile.Problem || error is SystemError
                 if let reason = isOurs ? "\(error)" : SystemReason.text(error) {
                     return report(SlipwayError(.failed, doing: "reading and writing files", cause: reason), console: console)
@@ -99,14 +99,15 @@ public enum SlipwayMain {
         }
     }
 
-    /// The parser only names an option whose value is wrong or missing. A `transform:` could say more, but hides the default from the help.
+    /// Adds the duration syntax to parser errors, which only name the option. A `transform:` could do this, but hides the default from the
+    /// help.
     private static func explained(_ message: String) -> String {
         let rule = "a duration is whole numbers with the units d, h, m and s, in this order, for example 90s, 1h30m or 2d"
         return message.replacingOccurrences(of: " <duration>'", with: " <duration>': \(rule)")
     }
 }
 
-/// An exit code that needs no more words: the command has said everything.
+/// Exits with a code and no message, because the command has already printed its result.
 struct Answer: Error {
     let code: Int32
 

@@ -19,12 +19,12 @@ struct BackupClusterCommand: AsyncParsableCommand {
             """)
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
-    @Option(help: ArgumentHelp("Remove all but the newest backups of the cluster from the store.", valueName: "n")) var keep: Int?
+    @Option(help: ArgumentHelp("Keep only the cluster's newest n backups in the state store.", valueName: "n")) var keep: Int?
     @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func validate() throws {
-        if let keep, keep < 1 { throw ValidationError("--keep takes 1 or more: the new backup is one of them.") }
+        if let keep, keep < 1 { throw ValidationError("--keep must be at least 1, because it counts the new backup.") }
     }
 
     func run() async throws {

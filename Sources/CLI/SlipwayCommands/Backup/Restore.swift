@@ -5,13 +5,13 @@ import PKI
 
 struct Restore: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Bring a cluster back from a backup.", subcommands: [RestoreClusterCommand.self])
+        abstract: "Restore a cluster from a backup.", subcommands: [RestoreClusterCommand.self])
 }
 
 struct RestoreClusterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
-        abstract: "Replace a cluster's objects with a backup, and bring the cluster in line with its spec.",
+        abstract: "Restore a cluster's objects from a backup, and update the cluster to match its spec.",
         usage: "slipway restore cluster <name> [--from <cluster>] [--yes] [options]",
         discussion: """
             Use it when the control plane has lost its quorum, its data or all of its machines, or to recover objects deleted by mistake. \
@@ -27,7 +27,7 @@ struct RestoreClusterCommand: AsyncParsableCommand {
     var from: String?
     @Option(
         help: ArgumentHelp(
-            "A backup that get backups lists, or a file created by etcdctl snapshot save. Default: the newest data on a "
+            "A backup ID from get backups, or a file created by etcdctl snapshot save. Default: the newest data on a "
                 + "machine or in a backup.",
             valueName: "id|file"))
     var backup: String?
@@ -35,7 +35,7 @@ struct RestoreClusterCommand: AsyncParsableCommand {
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     mutating func validate() throws {
-        if from == name { throw ValidationError("--from names another cluster") }
+        if from == name { throw ValidationError("--from must name a different cluster") }
     }
 
     func run() async throws {

@@ -5,8 +5,8 @@ import PKI
 import StateStore
 
 extension CommandContext {
-    /// Like `with`, for a command that may be the first to build a cluster, as `update` is after a preview of `create`. Such a run ends
-    /// as `create` does. Otherwise kubectl would silently stay on the previous cluster.
+    /// A variant of `with` for commands that may be the first to build a cluster, such as `update` after a previewed `create`. Such a run
+    /// exports the kubeconfig like `create`; otherwise kubectl would silently keep using the previous cluster.
     static func building(
         _ name: String, _ options: StoreOptions, run: RunOptions, interactive: Bool = false, _ work: (OperationContext) async throws -> Void
     ) async throws {
@@ -18,7 +18,7 @@ extension CommandContext {
         }
     }
 
-    /// Runs work that builds a cluster, and adds the cluster to the user's kubeconfig as soon as its API serves.
+    /// Runs work that builds a cluster, and adds the cluster to the user's kubeconfig as soon as the API is up.
     static func exportingKubeconfig(
         of name: String, ttl: Duration, context: OperationContext, _ work: (OperationContext) async throws -> Void
     ) async throws {

@@ -13,7 +13,7 @@ struct CreateClusterCommand: AsyncParsableCommand {
         usage: "slipway create cluster <name> [--cloud <cloud> ...] [options]\nslipway create cluster [<name>] -f <file> [options]",
         discussion: """
             Describe the cluster with a file (-f) or with flags. Slipway stores the spec and shows the plan. With --yes it applies the \
-            plan and adds the cluster to your kubeconfig. Running the command again resumes where it stopped, or says "no changes".
+            plan and adds the cluster to your kubeconfig. Running it again resumes where it stopped, or prints "no changes".
 
             Examples:
               slipway create cluster demo --yes
@@ -26,36 +26,36 @@ struct CreateClusterCommand: AsyncParsableCommand {
               slipway create cluster demo --cloud local --dry-run -o yaml > demo.yaml
             """)
 
-    @Argument(help: "The cluster's name. With -f: the file's.") var name: String?
-    @Option(name: .shortAndLong, help: ArgumentHelp("The spec, a YAML file; - for standard input.", valueName: "file"), completion: .file())
+    @Argument(help: "The cluster's name. Optional with -f.") var name: String?
+    @Option(name: .shortAndLong, help: ArgumentHelp("A YAML spec file, or - for standard input.", valueName: "file"), completion: .file())
     var file: String?
-    @Option(help: ArgumentHelp("Where machines come from: \(CloudProvider.offeredText). Default: local.")) var cloud: String?
-    @Option(help: ArgumentHelp("Zones of the control plane and of the nodes, separated by commas.", valueName: "a,b,c")) var zones: String?
-    @Option(help: ArgumentHelp("Control plane machines, an odd number.", valueName: "n")) var controlPlaneCount: Int?
+    @Option(help: ArgumentHelp("The cloud provider: \(CloudProvider.offeredText). Default: local.")) var cloud: String?
+    @Option(help: ArgumentHelp("Comma-separated zones for the control plane and the workers.", valueName: "a,b,c")) var zones: String?
+    @Option(help: ArgumentHelp("Control plane machines; must be odd.", valueName: "n")) var controlPlaneCount: Int?
     @Option(help: ArgumentHelp("Instance type of the control plane.", valueName: "type"), completion: LiveNames.instanceTypes)
     var controlPlaneSize: String?
-    @Option(help: ArgumentHelp("Worker machines.", valueName: "n")) var nodeCount: Int?
+    @Option(help: ArgumentHelp("Number of workers.", valueName: "n")) var nodeCount: Int?
     @Option(help: ArgumentHelp("Instance type of the workers.", valueName: "type"), completion: LiveNames.instanceTypes)
     var nodeSize: String?
     @Option(help: ArgumentHelp("For example 1.36.3. Default: the newest release available.", valueName: "version")) var kubernetesVersion:
         String?
-    @Option(help: ArgumentHelp("Ranges that may reach the API and SSH, separated by commas.", valueName: "cidr,...")) var access: String?
-    @Flag(help: "Let everyone reach the API and SSH; with -f, let the file do so.") var openToWorld = false
-    @Option(help: ArgumentHelp("official, or a mirror: a folder or a URL (or $SLIPWAY_ASSETS).", valueName: "source")) var assets: String?
-    @Option(help: ArgumentHelp("The machines' range on the local cloud. Default: a free one.", valueName: "cidr")) var localCIDR: String?
-    @Option(help: ArgumentHelp("Where machines on AWS are: public or private subnets. Default: public.", valueName: "topology"))
+    @Option(help: ArgumentHelp("Comma-separated CIDRs allowed to reach the API and SSH.", valueName: "cidr,...")) var access: String?
+    @Flag(help: "Open the API and SSH to everyone, or allow a -f spec that does.") var openToWorld = false
+    @Option(help: ArgumentHelp("official, or a mirror's folder or URL (or $SLIPWAY_ASSETS).", valueName: "source")) var assets: String?
+    @Option(help: ArgumentHelp("Machine CIDR on the local cloud. Default: an unused range.", valueName: "cidr")) var localCIDR: String?
+    @Option(help: ArgumentHelp("Subnets for machines on AWS: public or private. Default: public.", valueName: "topology"))
     var topology: String?
-    @Flag(help: "With private subnets: create a bastion, through which Slipway logs in.") var bastion = false
-    @Option(help: ArgumentHelp("The pods' range. Default: 10.244.0.0/16.", valueName: "cidr")) var podCIDR: String?
-    @Option(help: ArgumentHelp("The services' range. Default: 10.96.0.0/16.", valueName: "cidr")) var serviceCIDR: String?
-    @Flag(help: "Print the spec with every default and store nothing.") var dryRun = false
+    @Flag(help: "Create a bastion host for SSH access to private subnets.") var bastion = false
+    @Option(help: ArgumentHelp("Pod CIDR. Default: 10.244.0.0/16.", valueName: "cidr")) var podCIDR: String?
+    @Option(help: ArgumentHelp("Service CIDR. Default: 10.96.0.0/16.", valueName: "cidr")) var serviceCIDR: String?
+    @Flag(help: "Print the spec, with defaults, without storing it.") var dryRun = false
     @Option(help: ArgumentHelp("How long the client certificate in your kubeconfig is valid.", valueName: "duration"))
     var adminTTL: Seconds = Seconds(18 * 3600)
     @OptionGroup var run: RunOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func validate() throws {
-        if name == nil, file == nil { throw ValidationError("Give the cluster's name, or its spec with -f.") }
+        if name == nil, file == nil { throw ValidationError("Specify a cluster name, or a spec file with -f.") }
     }
 
     func run() async throws {
@@ -79,7 +79,7 @@ struct CreateClusterCommand: AsyncParsableCommand {
         }
     }
 
-    /// The spec of the flags.
+    /// Builds the spec from the flags.
     private func spec(_ console: Console) async throws -> Cluster {
         let flags = SpecFlags(
             name: name ?? "", cloud: cloud, zones: zones?.list, controlPlaneCount: controlPlaneCount, controlPlaneSize: controlPlaneSize,
@@ -90,7 +90,7 @@ struct CreateClusterCommand: AsyncParsableCommand {
         return try SpecFile.check(flags.read(), console: console)
     }
 
-    /// The spec of a file. Flags that describe the cluster, too, are an error.
+    /// Reads the spec from a file. Throws if flags also describe the cluster.
     private func spec(of file: String, _ console: Console) async throws -> Cluster {
         let given: [String?] = [
             cloud, zones, controlPlaneSize, nodeSize, kubernetesVersion, access, localCIDR, topology, podCIDR, serviceCIDR,
@@ -99,8 +99,8 @@ struct CreateClusterCommand: AsyncParsableCommand {
         ]
         guard given.allSatisfy({ $0 == nil }) else {
             throw SlipwayError(
-                .usage, doing: "reading the command line", cause: "the cluster is described by -f and by flags",
-                hint: "leave out one of them; slipway create cluster \(name ?? "NAME") FLAGS --dry-run -o yaml turns flags into a file")
+                .usage, doing: "reading the command line", cause: "-f can't be combined with flags that describe the cluster",
+                hint: "use one or the other; slipway create cluster \(name ?? "NAME") FLAGS --dry-run -o yaml turns flags into a file")
         }
         var cluster = try await SpecFile.read(file, name: name, console: console)
         if let assets { cluster.spec.assets.source = try AssetSources.canonical(assets) }
@@ -109,6 +109,6 @@ struct CreateClusterCommand: AsyncParsableCommand {
 }
 
 extension String {
-    /// The items of a list separated by commas.
+    /// The items of a comma-separated list.
     var list: [String] { split(separator: ",", omittingEmptySubsequences: false).map { $0.trimmingCharacters(in: .whitespaces) } }
 }

@@ -2,22 +2,23 @@ import ClusterModel
 import Operations
 import Synchronization
 
-/// Adds a cluster that is being made to the user's kubeconfig as soon as its API serves: an application may wait for what only kubectl brings.
+/// Adds a new cluster to the user's kubeconfig as soon as its API is up, because an application may be waiting for an object that the user
+/// has to create with kubectl.
 final class EarlyKubeconfig: Sendable {
     private let export = Mutex<Task<Void, Never>?>(nil)
 
-    /// The same context, whose events are listened to.
+    /// Returns a copy of the context that starts the export when the API comes up.
     func listening(to context: OperationContext, cluster: String, ttl: Duration) -> OperationContext {
         var listening = context
         var reading = context
-        // It was done by then, and needs the lock that the run has.
+        // Recovery has already run by then, and it needs the lock that this run holds.
         reading.recovery = nil
         listening.emit = { [self, reading, file = KubeconfigFile.current] event in
             context.emit(event)
             guard event.kind == .stepDone, event.action == .waitForAPI else { return }
             export.withLock { export in
                 guard export == nil else { return }
-                // Whatever goes wrong is told at the end, when it is written again.
+                // Errors are ignored here. The final export writes the file again and reports them.
                 export = Task {
                     guard let entry = try? await AdminAccess(reading).kubeconfig(cluster, ttl: ttl) else { return }
                     _ = try? await file.add(entry)
@@ -27,7 +28,7 @@ final class EarlyKubeconfig: Sendable {
         return listening
     }
 
-    /// Whether the API has served in this run. Waits until the file is written.
+    /// Returns whether the API came up during this run, after waiting for the export to finish.
     func hasServed() async -> Bool {
         guard let export = export.withLock({ $0 }) else { return false }
         await export.value

@@ -13,20 +13,20 @@ struct DeleteClusterCommand: AsyncParsableCommand {
         abstract: "Delete a cluster and everything that it owns.",
         usage: "slipway delete cluster [<name>] [--yes] [options]",
         discussion: """
-            Machines with their disks, network, state, secrets and the entry in your kubeconfig. What is owned is known by tags and by \
-            state; a cluster whose state was lost is found by its tags alone, and has to be named by its uid. A second delete finds nothing. \
-            Volumes with data of pods and backups stay unless you say otherwise.
+            Deletes the machines and their disks, the network, state, secrets and kubeconfig entry. Resources are found by tags and \
+            state. If the state was lost, tags alone are used and you must specify the cluster's uid. A second delete finds nothing. \
+            Persistent volumes and backups are kept by default.
             """)
 
-    @Argument(help: "The cluster's name. With -f: the file's.", completion: LiveNames.clusters) var name: String?
-    @Option(help: ArgumentHelp("Where to look for a cluster whose state was lost: \(CloudProvider.offeredText). Default: local."))
+    @Argument(help: "The cluster's name. Optional with -f.", completion: LiveNames.clusters) var name: String?
+    @Option(help: ArgumentHelp("The cloud to search if the state was lost: \(CloudProvider.offeredText). Default: local."))
     var cloud: String?
     @Option(
         name: .shortAndLong, help: ArgumentHelp("The cluster's spec. If the state was lost, it lists the hosts.", valueName: "file"),
         completion: .file())
     var file: String?
     @Option(help: ArgumentHelp("Delete only the cluster with this uid, as shown in an error message.", valueName: "uid")) var uid: String?
-    @Flag(help: "Forget machines that the cloud does not show or hosts that do not answer, though they may still run.")
+    @Flag(help: "Forget machines the cloud doesn't list and unreachable hosts, even if they may still be running.")
     var forgetMachines = false
     @Flag(help: "Also delete the volumes that were created for the cluster's claims, with their data.") var deleteVolumes = false
     @Flag(help: "Also delete the cluster's backups from the state store.") var deleteBackups = false

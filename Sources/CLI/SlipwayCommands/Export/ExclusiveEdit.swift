@@ -4,15 +4,15 @@ import Foundation
 import Glibc
 import HostFiles
 
-/// Changes a text file that others change, too. Our own editors take turns, in this process and in others, and the file is
-/// readable by its owner only. A symbolic link stays one: what it leads to is changed. All of it blocks.
+/// Edits a text file that other programs also edit. Slipway's edits are serialized within and across processes, and the result is readable
+/// only by its owner. Symbolic links are preserved and their target is edited. All methods block.
 struct ExclusiveEdit {
-    /// What the path leads to in the end.
+    /// The path after resolving symbolic links.
     private let path: String
     private let doing: String
 
-    /// - Parameter change: gets the text, nil when there is no file, and gives the new one, nil for none. Called again when
-    ///   someone who does not know our lock changed the file meanwhile.
+    /// - Parameter change: Maps the old text to the new text; nil means no file. Called again if a program that ignores the lock changes
+    ///   the file in the meantime.
     static func run(_ path: String, doing: String, _ change: (String?) throws -> String?) throws {
         do {
             try ExclusiveEdit(path: UserFile.target(of: path), doing: doing).run(change)
@@ -29,14 +29,14 @@ struct ExclusiveEdit {
         try createFolder()
         let lock = try lock()
         defer {
-            // While it is still ours: whoever waits for this very file sees that it is gone and makes another.
+            // Unlink before unlocking, so that a waiter sees that its lock file was removed and creates a new one.
             if lock.isOwnFile { unlink(lockPath) }
             lock.file.unlock()
         }
         while try !finish(change) {}
     }
 
-    /// False when somebody else changed the file meanwhile.
+    /// Attempts the edit. Returns false if another process changed the file in the meantime.
     private func finish(_ change: (String?) throws -> String?) throws -> Bool {
         let before = status()
         let old = try read()
@@ -44,12 +44,12 @@ struct ExclusiveEdit {
         guard new != old else { return true }
         guard let new else {
             guard status() == before else { return false }
-            // What cannot be taken away is emptied.
+            // If the file can't be removed, empty it.
             if unlink(path) != 0 { try UserFile.write([], to: path) }
             return true
         }
         let draft = try UserFile.Draft(Array(new.utf8), for: path, mode: 0o600, tag: "new")
-        // kubectl and others do not know our lock: what they wrote meanwhile is not written over.
+        // kubectl and other tools ignore the lock, so don't overwrite what they wrote in the meantime.
         guard status() == before else {
             draft.discard()
             return false
@@ -64,7 +64,7 @@ struct ExclusiveEdit {
 
     private struct Lock {
         let file: Descriptor
-        /// False for the edited file itself.
+        /// True for a separate lock file; false if the edited file itself is locked.
         let isOwnFile: Bool
     }
 
@@ -77,7 +77,8 @@ struct ExclusiveEdit {
         }
     }
 
-    /// In a folder where no lock file can be made the file itself is locked: nobody replaces it there. So is a device.
+    /// Opens the lock file. Falls back to the edited file if that is a device, or if the folder is read-only and so the file can't be
+    /// replaced.
     private func openLock() throws -> Lock {
         if isPlain {
             do throws(SystemError) {
@@ -102,10 +103,10 @@ struct ExclusiveEdit {
         }
     }
 
-    /// True when there is no file yet, too; false for a device, as /dev/null.
+    /// True for a regular or missing file; false for a device such as /dev/null.
     private var isPlain: Bool { status().map { $0.kind == .file } ?? true }
 
-    /// Nil when there is no file. Another one after each change.
+    /// Returns the file's status, which differs after every change, or nil if there is no file.
     private func status() -> FileStatus? { FileSystem().status(path, followsLinks: true) }
 
     private func read() throws -> String? {

@@ -4,7 +4,7 @@ import Operations
 
 struct Export: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Give out credentials, and what IAM needs for the roles of pods.",
+        abstract: "Export credentials, and the IAM documents for pod roles.",
         subcommands: [ExportKubeconfig.self, ExportCredential.self, ExportTrustPolicy.self, ExportIssuer.self])
 }
 
@@ -30,15 +30,15 @@ struct ExportKubeconfig: AsyncParsableCommand {
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @Option(help: ArgumentHelp("How long the client certificate is valid, for example 8h.", valueName: "duration"))
     var adminTTL: Seconds = Seconds(18 * 3600)
-    @Option(name: .customLong("as"), help: ArgumentHelp("For one of the users in spec.access.people.", valueName: "person"))
+    @Option(name: .customLong("as"), help: ArgumentHelp("Export for a user in spec.access.people.", valueName: "person"))
     var person: String?
     @Flag(help: "Let kubectl run slipway for a fresh certificate when it needs one.") var authPlugin = false
-    @Flag(help: "For users of the issuer in spec.access.oidc. kubectl needs its plugin oidc-login.") var oidc = false
+    @Flag(help: "Log in through spec.access.oidc. Requires the kubectl plugin oidc-login.") var oidc = false
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     mutating func validate() throws {
-        if oidc, person != nil { throw ValidationError("--as is for one person, --oidc for all: give one of them") }
-        if oidc, authPlugin { throw ValidationError("with --oidc users log in at the issuer: leave --auth-plugin out") }
+        if oidc, person != nil { throw ValidationError("--as and --oidc can't be used together") }
+        if oidc, authPlugin { throw ValidationError("--auth-plugin can't be used with --oidc, where users log in at the issuer") }
     }
 
     func run() async throws {

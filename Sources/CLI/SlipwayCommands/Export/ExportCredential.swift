@@ -4,17 +4,17 @@ import Foundation
 import Operations
 import PKI
 
-/// What the kubeconfigs of `export kubeconfig --auth-plugin` run.
+/// The credential plugin that kubeconfigs from `export kubeconfig --auth-plugin` run.
 struct ExportCredential: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "credential",
-        abstract: "Print a certificate for an hour and its key, as kubectl asks its credential plugins for them.",
+        abstract: "Print a one-hour certificate and its key in kubectl's credential plugin format.",
         usage: "slipway export credential <name> [--as <person>] [options]")
 
     private static let lifetime: Duration = .seconds(3600)
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
-    @Option(name: .customLong("as"), help: ArgumentHelp("For one of the users in spec.access.people.", valueName: "person"))
+    @Option(name: .customLong("as"), help: ArgumentHelp("Export for a user in spec.access.people.", valueName: "person"))
     var person: String?
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
@@ -30,7 +30,7 @@ struct ExportCredential: AsyncParsableCommand {
         console.print(String(decoding: try encoder.encode(ExecCredential(certificate: certificate, key: key)), as: UTF8.self) + "\n")
     }
 
-    /// The same command for a kubeconfig: it finds store and key from any folder.
+    /// Returns a kubeconfig login that runs this command. It finds the store and key from any working directory.
     static func login(_ name: String, person: String?, store: StoreOptions) throws -> KubeconfigEntry.Login {
         let program: String
         do {

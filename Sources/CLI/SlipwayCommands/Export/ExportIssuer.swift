@@ -6,7 +6,7 @@ import Operations
 
 struct ExportIssuer: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "issuer", abstract: "Write the documents by which AWS checks the tokens of pods.",
+        commandName: "issuer", abstract: "Write the OIDC documents that AWS uses to verify pod tokens.",
         usage: "slipway export issuer <name> --out <folder> [options]",
         discussion: """
             For a cluster with spec.cloud.aws.issuerURL and no issuerStore. Serve the folder at that URL. The documents hold no secret. \
@@ -18,7 +18,7 @@ struct ExportIssuer: AsyncParsableCommand {
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     mutating func validate() throws {
-        if out.isEmpty { throw ValidationError("--out is empty: name a folder") }
+        if out.isEmpty { throw ValidationError("--out needs the name of a folder") }
     }
 
     func run() async throws {
@@ -32,7 +32,7 @@ struct ExportIssuer: AsyncParsableCommand {
             } catch {
                 throw SlipwayError(
                     .failed, doing: "writing \(file)", cause: (error as? UserFile.Problem)?.whenWriting ?? SystemReason.of(error),
-                    hint: "give another folder with --out")
+                    hint: "choose another folder with --out")
             }
             console.say("wrote \(file): serve it at \(issuer.url)/\(document.path)")
         }

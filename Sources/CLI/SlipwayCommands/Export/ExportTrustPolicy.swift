@@ -7,7 +7,7 @@ struct ExportTrustPolicy: AsyncParsableCommand {
         commandName: "trust-policy", abstract: "Print the trust policy that gives an IAM role to the pods of a service account.",
         usage: "slipway export trust-policy <name> <namespace/account> [options]",
         discussion: """
-            The policy goes to standard output, as JSON. What the pods need goes to standard error.
+            Prints the JSON policy to standard output, and the pod settings to standard error.
 
               slipway export trust-policy demo shop/web > trust.json
               aws iam create-role --role-name web \\
@@ -44,7 +44,7 @@ struct ExportTrustPolicy: AsyncParsableCommand {
             """)
     }
 
-    /// - Throws: `.usage` for what names no service account.
+    /// - Throws: `.usage` if the text isn't a valid NAMESPACE/NAME.
     static func subject(_ text: String) throws -> (namespace: String, name: String) {
         let parts = text.split(separator: "/", omittingEmptySubsequences: false)
         func isName(_ part: Substring) -> Bool {
@@ -52,8 +52,8 @@ struct ExportTrustPolicy: AsyncParsableCommand {
         }
         guard parts.count == 2, parts.allSatisfy(isName) else {
             throw SlipwayError(
-                .usage, doing: "exporting the trust policy", cause: "\(TerminalText.quoted(text)) names no service account",
-                hint: "give NAMESPACE/NAME in lower case, for example shop/web")
+                .usage, doing: "exporting the trust policy", cause: "\(TerminalText.quoted(text)) is not a valid service account name",
+                hint: "use NAMESPACE/NAME in lower case, for example shop/web")
         }
         return (String(parts[0]), String(parts[1]))
     }

@@ -8,11 +8,11 @@ import PKI
 struct KubeconfigFile: Sendable {
     let path: String
 
-    /// The one that clusters are added to: the first that kubectl reads.
+    /// The file that clusters are added to: the first one that kubectl reads.
     static var current: KubeconfigFile { KubeconfigFile(path: Places.current.kubeconfigs[0]) }
 
-    /// Adds the cluster with a fresh login, or brings it up to date, and makes it the current context.
-    /// - Parameter plugin: what kubectl runs whenever it needs a login, instead of one that ends.
+    /// Adds or updates the cluster with fresh credentials, and makes it the current context.
+    /// - Parameter plugin: A credential plugin to use instead of a certificate that expires.
     func export(
         _ cluster: String, ttl: Duration, for user: AdminAccess.User = .administrator, plugin: KubeconfigEntry.Login? = nil,
         context: OperationContext, console: Console
@@ -21,14 +21,13 @@ struct KubeconfigFile: Sendable {
         if let plugin { entry.login = plugin }
         let name = try await add(entry)
         let end =
-            if user == .issuer { "for whom its issuer knows" } else if plugin != nil { "for whoever has the state store and its key" } else
-            {
+            if user == .issuer { "for its OIDC users" } else if plugin != nil { "for anyone with the state store and its key" } else {
                 "valid for \(Seconds(Int(ttl / .seconds(1))))"
             }
         console.say("kubectl context \(name) in \(path), \(end)")
     }
 
-    /// The same for a cluster that was just made. What goes wrong here is not the cluster's.
+    /// Exports a newly created cluster. Errors make clear that the cluster itself is fine.
     func exportCreated(_ cluster: String, ttl: Duration, context: OperationContext, console: Console) async throws {
         do {
             try await export(cluster, ttl: ttl, context: context, console: console)
@@ -40,11 +39,11 @@ struct KubeconfigFile: Sendable {
         }
     }
 
-    /// Removes a cluster that is gone from every kubeconfig that has it, and says from which.
+    /// Removes a deleted cluster from every kubeconfig that has it, and prints their paths.
     static func forget(_ cluster: ClusterIdentity, console: Console) async throws {
         let places = Places.current
         var paths = places.kubeconfigs
-        // It may have been added there before the variable was set.
+        // The cluster may have been added to the default file before $KUBECONFIG was set.
         if !paths.contains(places.standardKubeconfig) { paths.append(places.standardKubeconfig) }
         var failure: SlipwayError?
         for path in paths {
@@ -55,14 +54,14 @@ struct KubeconfigFile: Sendable {
                 failure = SlipwayError(
                     error.code, at: Address(.kubeconfig, cluster.name), doing: "removing the cluster from your kubeconfig",
                     cause: "cluster \(cluster.name) is deleted, but \(path) still names it: \(error.cause)",
-                    hint: "take its context out yourself: kubectl --kubeconfig \(path.shellWord) config delete-context "
+                    hint: "remove its context manually: kubectl --kubeconfig \(path.shellWord) config delete-context "
                         + ((try? KubeconfigFile(path: path).context(of: cluster)) ?? cluster.name).shellWord)
             }
         }
         if let failure { throw failure }
     }
 
-    /// The name of the cluster's context.
+    /// Adds the entry and returns the name of its context.
     func add(_ entry: KubeconfigEntry) async throws -> String {
         try await BlockingWork.run {
             var name: String?
@@ -75,10 +74,10 @@ struct KubeconfigFile: Sendable {
         }
     }
 
-    /// Removes the cluster, and a file that then holds nothing. True when the cluster was there.
+    /// Removes the cluster, and deletes the file if that leaves it empty. Returns true if the cluster was present.
     func remove(_ cluster: ClusterIdentity) async throws -> Bool {
         try await BlockingWork.run {
-            // A file without the cluster is none of our business, and one that is not there needs no lock either.
+            // Don't lock or touch a file that is missing or doesn't contain the cluster.
             guard try context(of: cluster) != nil else { return false }
             try edit { text in
                 guard let text else { return nil }
@@ -89,11 +88,11 @@ struct KubeconfigFile: Sendable {
         }
     }
 
-    /// Where the user's own link leads to, a file stays.
+    /// Whether the path is a symbolic link. A link's target is kept even when it is empty.
     private var isLink: Bool { (try? FileManager.default.destinationOfSymbolicLink(atPath: path)) != nil }
 
-    /// A file that does not even hold the uid is not looked into: whatever is wrong with it is somebody else's.
-    /// - Returns: the name of the cluster's context; nil for a file without the cluster.
+    /// Returns the name of the cluster's context, or nil if the file doesn't contain the cluster. A file without the cluster's uid isn't
+    /// parsed, so an unrelated broken file causes no error.
     private func context(of cluster: ClusterIdentity) throws -> String? {
         guard let bytes = try? UserFile.read(path), let text = String(validating: bytes, as: UTF8.self), text.contains(cluster.uid)
         else { return nil }

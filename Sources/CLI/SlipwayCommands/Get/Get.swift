@@ -14,7 +14,7 @@ struct Get: AsyncParsableCommand {
         ])
 }
 
-/// What every `get` takes.
+/// Options shared by the `get` commands.
 struct GetOptions: ParsableArguments {
     @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table
 
@@ -36,7 +36,7 @@ struct GetOptions: ParsableArguments {
 
 struct GetClusters: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "clusters", abstract: "List the clusters of the state store.",
+        commandName: "clusters", abstract: "List the clusters in the state store.",
         usage: "slipway get clusters [-o <output>] [options]")
     @OptionGroup var options: GetOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
@@ -47,7 +47,7 @@ struct GetClusters: AsyncParsableCommand {
             var table = Table("NAME", "CLOUD", "VERSION", "CONTROL PLANE", "WORKERS", "PHASE", "API")
             for cluster in list.items { table.rows.append(GetCluster.row(cluster)) }
             let problems = list.items.compactMap { cluster in
-                cluster.problem.map { "\(cluster.name): \($0)\n  slipway get cluster \(cluster.name) says what to try" }
+                cluster.problem.map { "\(cluster.name): \($0)\n  slipway get cluster \(cluster.name) suggests a fix" }
             }
             return table.withKeepers(of: list.items).text + problems.map { "\n\($0)\n" }.joined()
         }
@@ -113,9 +113,9 @@ struct GetPools: AsyncParsableCommand {
 
 struct GetSpec: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "spec", abstract: "Print a cluster's stored spec, every default visible.",
+        commandName: "spec", abstract: "Print a cluster's stored spec, including defaults.",
         usage: "slipway get spec <name> [-o <output>] [options]",
-        discussion: "With -o json it is the same document as JSON; both can be given back with -f.")
+        discussion: "The output, in YAML or JSON, can be passed to other commands with -f.")
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @Option(name: .shortAndLong, help: "yaml or json.") var output: OutputFormat = .yaml
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
@@ -132,7 +132,7 @@ struct GetRuns: AsyncParsableCommand {
         commandName: "runs", abstract: "List a cluster's runs, or the events of one.",
         usage: "slipway get runs <name> [<run>] [-o <output>] [options]")
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
-    @Argument(help: "A run: its events are printed.") var run: String?
+    @Argument(help: "Print the events of this run.") var run: String?
     @OptionGroup var options: GetOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 

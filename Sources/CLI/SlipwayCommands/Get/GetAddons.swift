@@ -3,9 +3,9 @@ import Operations
 
 struct GetAddons: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "addons", abstract: "List what can be installed in a cluster, and what is.",
+        commandName: "addons", abstract: "List a cluster's available and installed add-ons.",
         usage: "slipway get addons <name> [-o <output>] [options]",
-        discussion: "To install one, name it in the spec's addons and update the cluster.")
+        discussion: "To install one, add it to spec.addons and update the cluster.")
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @OptionGroup var options: GetOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions

@@ -26,25 +26,25 @@ struct GetAssets: AsyncParsableCommand {
     @Option(help: ArgumentHelp("For example 1.36.3. Default: the newest release available.", valueName: "version")) var kubernetesVersion:
         String?
     @Option(help: ArgumentHelp("amd64 or arm64. Default: this machine's.", valueName: "arch")) var arch: Architecture?
-    @Option(help: ArgumentHelp("official, or a mirror: a folder or a URL (or $SLIPWAY_ASSETS).", valueName: "source")) var assets: String?
-    @Flag(help: "Also what the machine images of a cloud may lack.") var all = false
-    @Flag(help: "Also the program with which nodes on AWS pull from ECR.") var ecr = false
-    @Option(help: ArgumentHelp("Another version of etcd, containerd, runc or cniPlugins. Can be repeated.", valueName: "name=version"))
+    @Option(help: ArgumentHelp("official, or a mirror's folder or URL (or $SLIPWAY_ASSETS).", valueName: "source")) var assets: String?
+    @Flag(help: "Include components that machine images may lack.") var all = false
+    @Flag(help: "Include the ECR credential provider for nodes on AWS.") var ecr = false
+    @Option(help: ArgumentHelp("Override the version of etcd, containerd, runc or cniPlugins. Repeatable.", valueName: "name=version"))
     var component: [String] = []
-    @Flag(help: "Bring it into the cache.") var fetch = false
+    @Flag(help: "Download to the cache.") var fetch = false
     @Option(
-        help: ArgumentHelp("Bring all of it into this folder, a mirror that --assets takes.", valueName: "folder"), completion: .directory)
+        help: ArgumentHelp("Download everything to this folder, as a mirror for --assets.", valueName: "folder"), completion: .directory)
     var mirror: String?
     @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table
 
-    /// One line of the list.
+    /// One row of the list.
     struct Item: Encodable, Sendable {
         var component: String
         var version: String?
         var architecture: Architecture
         /// A URL or a path.
         var source: String
-        /// What was fetched.
+        /// The cached file; nil without --fetch.
         var path: String?
         var sha256: String?
         var size: Int?
@@ -80,11 +80,11 @@ struct GetAssets: AsyncParsableCommand {
         let held = try await mirrorVersions(of: source, for: version)
         let companions = try ReleaseTable.row(for: version).companions.applying(version.usesSystemPackages ? nil : held).applying(
             try pins())
-        // Two add-ons can have one.
+        // Two add-ons can share an image.
         var seen: Set<ContainerImage> = []
         var images = Addon.all(with: version).flatMap { $0.images(version, tags: held?.images) }.filter { seen.insert($0).inserted }
         if fetch || mirror != nil {
-            // Mirrors that were made before there were add-ons lack theirs.
+            // Older mirrors don't contain the add-on images.
             var there: [ContainerImage] = []
             for image in images where try await source.has(image) { there.append(image) }
             images = there
@@ -108,7 +108,7 @@ struct GetAssets: AsyncParsableCommand {
         }
     }
 
-    /// Nil if the source is unreachable or lacks the release. The list then shows what a mirror has to hold.
+    /// Returns nil if the source is unreachable or lacks the release. The list then shows what a mirror must contain.
     private func mirrorVersions(of source: any ClosableAssetSource, for version: KubernetesVersion) async throws -> MirrorVersions? {
         do {
             return try await source.versions(for: version)
@@ -144,7 +144,7 @@ struct GetAssets: AsyncParsableCommand {
         guard let version = KubernetesVersion(kubernetesVersion) else {
             throw SlipwayError(
                 .usage, doing: "reading --kubernetes-version", cause: "'\(kubernetesVersion)' is not a release",
-                hint: "give three numbers, for example \(SupportedVersions.example)")
+                hint: "use MAJOR.MINOR.PATCH, for example \(SupportedVersions.example)")
         }
         return version
     }

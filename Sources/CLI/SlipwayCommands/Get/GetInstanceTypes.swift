@@ -4,16 +4,16 @@ import Operations
 
 struct GetInstanceTypes: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "instance-types", abstract: "List the sizes of machines, and what each leaves to pods.",
+        commandName: "instance-types", abstract: "List instance types and their allocatable resources.",
         usage: "slipway get instance-types [--cloud <cloud>] [-o <output>]",
         discussion: """
             A node reserves part of its machine for the system and for Kubernetes itself. The rest is allocatable: the amount that its \
             pods can request.
             """)
-    @Option(help: ArgumentHelp("Where machines come from: \(CloudProvider.offeredText).")) var cloud = CloudProvider.byDefault.rawValue
+    @Option(help: ArgumentHelp("The cloud provider: \(CloudProvider.offeredText).")) var cloud = CloudProvider.byDefault.rawValue
     @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table
 
-    /// As Kubernetes writes quantities.
+    /// CPU and memory in Kubernetes quantity notation.
     struct Quantities: Encodable, Sendable {
         var cpu: String
         var memory: String
@@ -24,7 +24,7 @@ struct GetInstanceTypes: AsyncParsableCommand {
         }
     }
 
-    /// A node of a role on a machine of a type.
+    /// The reserved and allocatable resources for one role on one instance type.
     struct Share: Encodable, Sendable {
         var reserved: Quantities
         var allocatable: Quantities
@@ -41,7 +41,7 @@ struct GetInstanceTypes: AsyncParsableCommand {
         var controlPlane: Share
         var worker: Share
         var fits: Bool
-        /// Why it does not fit.
+        /// The reason why the type doesn't fit.
         var obstacle: String?
 
         init(_ offer: InstanceOffer, sharesHost: Bool) {
@@ -79,7 +79,7 @@ struct GetInstanceTypes: AsyncParsableCommand {
         let workers = Array(Set(items.map { text($0.worker.reserved) }))
         let worker = workers.count == 1 ? workers[0] : "\(text(Quantities(NodeReservation.total(.worker)))) and 3.4Mi for each pod"
         let controlPlaneNode = Quantities(NodeReservation.total(.controlPlane))
-        let reserved = "A worker keeps \(worker) for its system, a control plane node \(text(controlPlaneNode)).\n"
+        let reserved = "A worker reserves \(worker) for its system, a control plane node \(text(controlPlaneNode)).\n"
         let obstacles = items.compactMap { item in item.obstacle.map { "\(item.name) does not fit: \($0)\n" } }
         return table.text + "\n" + reserved + obstacles.joined()
     }

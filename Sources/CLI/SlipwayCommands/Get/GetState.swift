@@ -5,14 +5,14 @@ import Operations
 
 struct GetState: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "state", abstract: "Show what is kept of a cluster's state.", subcommands: [GetStateHistory.self])
+        commandName: "state", abstract: "Show a cluster's state history.", subcommands: [GetStateHistory.self])
 }
 
 struct GetStateHistory: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "history", abstract: "List the states that the store still has of a cluster.",
+        commandName: "history", abstract: "List the stored versions of a cluster's state.",
         usage: "slipway get state history <name> [-o <output>] [options]",
-        discussion: "Oldest first, each with what changed since the one before. slipway state pull NAME --serial N prints one.")
+        discussion: "Versions are listed oldest first, with their changes. slipway state pull NAME --serial N prints one.")
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @OptionGroup var options: GetOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions

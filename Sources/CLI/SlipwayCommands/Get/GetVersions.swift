@@ -5,10 +5,10 @@ import Foundation
 
 struct GetVersions: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "versions", abstract: "List the releases of Kubernetes that can be installed.",
+        commandName: "versions", abstract: "List the Kubernetes releases that can be installed.",
         usage: "slipway get versions [-o <output>]",
         discussion: """
-            Every patch release of them can be chosen with --kubernetes-version; TESTED is the one that was booted. A release that was \
+            Choose any of their patch releases with --kubernetes-version. TESTED is the one that was booted. A release that was \
             only checked against its sources is accepted with a warning. Newer ones need spec.allowUntestedVersion. A release gets no \
             fixes after the day in FIXES UNTIL.
             """)
@@ -19,7 +19,7 @@ struct GetVersions: AsyncParsableCommand {
         var status: SupportedVersions.Status?
         /// The patch release that was booted.
         var tested: String?
-        /// What comes with it, by upstream. Empty: the machine's own packages serve.
+        /// Component versions by upstream project. Empty if the machine's own packages are used.
         var companions: [String: String]
         var fixesUntil: String
         var getsFixes: Bool
@@ -36,7 +36,7 @@ struct GetVersions: AsyncParsableCommand {
         }
     }
 
-    /// Newest first. Scripts take the first of `items` as the newest tested release, so the checked ones have a list of their own.
+    /// Releases, newest first. Scripts treat the first of `items` as the newest tested release, so `checked` is a separate list.
     struct List: Encodable, Sendable {
         var items: [Item]
         var checked: [Item]

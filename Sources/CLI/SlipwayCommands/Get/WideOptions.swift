@@ -6,7 +6,7 @@ struct WideOptions: ParsableArguments {
         case table, wide, json, yaml
     }
 
-    @Option(name: .shortAndLong, help: "wide is a table with more columns.") var output: Format = .table
+    @Option(name: .shortAndLong, help: "wide adds columns to the table.") var output: Format = .table
 
     var isWide: Bool { output == .wide }
     var format: OutputFormat { OutputFormat(rawValue: output.rawValue) ?? .table }

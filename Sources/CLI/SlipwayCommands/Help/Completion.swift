@@ -3,7 +3,7 @@ import ClusterModel
 
 struct Completion: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Print a script that completes commands, clusters and machines in your shell.",
+        abstract: "Print a shell completion script for commands, clusters and machines.",
         usage: "slipway completion <bash|zsh|fish>",
         discussion: """
             Install it once; names of clusters, machines and pools are read from the state store each time.

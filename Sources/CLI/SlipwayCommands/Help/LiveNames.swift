@@ -2,7 +2,7 @@ import ArgumentParser
 import ClusterModel
 import StateStore
 
-/// Names that exist right now, for completion. Reads the state store and nothing else, and never says why it has none.
+/// Shell completion for the names of existing resources. Reads only the state store and ignores all errors.
 enum LiveNames {
     static let clusters = CompletionKind.custom { words, _, prefix async in
         let names = (try? await store(words)?.clusters()) ?? []
@@ -18,13 +18,13 @@ enum LiveNames {
         return spec.poolNames.filter { $0.hasPrefix(prefix) }
     }
 
-    /// Of the cloud that the command line names, or the local one.
+    /// The instance types of the cloud on the command line, or of the local cloud.
     static let instanceTypes = CompletionKind.custom { words, _, prefix async in
         let provider = option("--cloud", in: words).flatMap { CloudProvider(rawValue: $0) } ?? .byDefault
         return provider.traits.instanceTypes.map(\.name).filter { $0.hasPrefix(prefix) }
     }
 
-    /// The cluster that the command line names.
+    /// Returns the state of the cluster named on the command line.
     private static func state(_ words: [String]) async -> ClusterState? {
         guard let store = store(words), let names = try? await store.clusters() else { return nil }
         guard let name = words.first(where: { names.contains($0) }) else { return nil }
@@ -38,7 +38,7 @@ enum LiveNames {
         return try? store.store()
     }
 
-    /// The value of an option, the last one when it is given twice.
+    /// Returns an option's value. The last occurrence wins.
     private static func option(_ name: String, in words: [String]) -> String? {
         words.indices.reversed().lazy.compactMap { index in
             if words[index] == name, index + 1 < words.count { return words[index + 1] }

@@ -5,9 +5,9 @@ import HostFiles
 
 struct ManPages: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "man", abstract: "Write the manual pages, one a command.",
+        commandName: "man", abstract: "Write a manual page for each command.",
         usage: "slipway man <folder>",
-        discussion: "For man 1: slipway man /usr/local/share/man/man1. make install does so.")
+        discussion: "Example: slipway man /usr/local/share/man/man1. make install runs this.")
 
     @Argument(help: "The output folder; created if it does not exist.", completion: .directory) var folder: String
 
@@ -27,14 +27,14 @@ struct ManPages: AsyncParsableCommand {
     }
 }
 
-/// A command's manual page, made of what its help is made of.
+/// A command's manual page, generated from the same metadata as its help.
 struct ManPage {
-    /// `slipway`, `create`, `cluster`
+    /// The command path, for example `slipway`, `create`, `cluster`.
     let path: [String]
     let command: any ParsableCommand.Type
     let options: [Option]
 
-    /// As ArgumentParser describes an argument.
+    /// An argument in ArgumentParser's help dump.
     struct Option: Decodable {
         struct Name: Decodable {
             var kind: String
@@ -106,7 +106,7 @@ struct ManPage {
         }
     }
 
-    /// Indented lines are examples and keep their form.
+    /// Converts text to roff paragraphs. Indented lines are examples and keep their layout.
     private static func paragraphs(_ text: String) -> [String] {
         var lines: [String] = []
         var isExample = false
@@ -120,7 +120,7 @@ struct ManPage {
         return isExample ? lines + [".RE", ".fi"] : lines
     }
 
-    /// Nothing of it is a request to the typesetter.
+    /// Escapes text so that roff doesn't interpret any of it as a request.
     static func escaped(_ text: String) -> String {
         let safe = text.replacing("\\", with: "\\e").replacing("-", with: "\\-").replacing("\n", with: " ")
         return safe.hasPrefix(".") || safe.hasPrefix("'") ? "\\&" + safe : safe

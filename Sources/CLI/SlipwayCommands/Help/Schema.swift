@@ -11,14 +11,14 @@ struct Schema: AsyncParsableCommand {
 
               # yaml-language-server: $schema=./slipway.schema.json
 
-            state and journal are what a state store holds: state.json, and a line of journal.jsonl.
+            state and journal describe a state store's state.json and a line of its journal.jsonl.
             """)
 
     enum Document: String, ExpressibleByArgument, CaseIterable {
         case spec, state, journal
     }
 
-    @Argument(help: "Which document.") var document: Document = .spec
+    @Argument(help: "The schema name.") var document: Document = .spec
 
     func run() async throws {
         let schema =

@@ -5,16 +5,16 @@ import KopsImport
 
 struct Import: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Write a spec from another tool's files.", subcommands: [ImportKopsCommand.self])
+        abstract: "Convert another tool's files to a spec.", subcommands: [ImportKopsCommand.self])
 }
 
 struct ImportKopsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "kops", abstract: "Write a spec from a kops cluster's files.",
+        commandName: "kops", abstract: "Convert a kops cluster's files to a spec.",
         usage: "slipway import kops <path> [options] > <file>",
         discussion: """
             Prints the spec, and on standard error a report of every field: carried, changed, lost or ignored. It only reads files, and \
-            touches no cloud. Exits with 65 for what is no kops spec, and with 77 for a cluster that cannot move.
+            makes no cloud calls. Exits with 65 if the input isn't a kops spec, or 77 if it can't be converted.
 
             Examples:
               kops get all old.example.com -o yaml > old.yaml
@@ -22,7 +22,7 @@ struct ImportKopsCommand: AsyncParsableCommand {
               slipway import kops old.yaml -o json
             """)
 
-    @Argument(help: "A file, a cluster's folder of a state store, or -.", completion: .file()) var path: String
+    @Argument(help: "A file, a cluster's folder in a state store, or -.", completion: .file()) var path: String
     @Option(help: "The new cluster's name.") var name: String?
     @Option(help: ArgumentHelp("The old cluster's VPC, if kops created it.", valueName: "id")) var vpc: String?
     @Flag(help: "Exit with 2 if anything is lost.") var strict = false

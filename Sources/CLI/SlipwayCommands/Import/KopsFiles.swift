@@ -2,21 +2,21 @@ import ClusterModel
 import Foundation
 import KopsImport
 
-/// The files that a path of `import kops` stands for. Blocks.
+/// Reads the files at the path passed to `import kops`. All methods block.
 enum KopsFiles {
     /// - Parameters:
-    ///   - source: what messages call the path.
-    ///   - input: reads standard input, for `-`.
-    /// - Throws: `.notFound` for what cannot be read.
+    ///   - source: The path's name in messages.
+    ///   - input: Reads standard input, if the path is `-`.
+    /// - Throws: `.notFound` if a file can't be read.
     static func read(_ path: String, called source: String, input: () throws -> [UInt8]) throws -> [KopsFile] {
         if path == "-" { return [KopsFile(name: source, bytes: try bytes(of: source, input))] }
         guard isFolder(path) else { return [try file(path)] }
         guard FileManager.default.fileExists(atPath: "\(path)/config") else {
             throw SlipwayError(
                 .notFound, doing: "reading \(path)", cause: "the folder has no file called config",
-                hint: "give the folder of one cluster in a copy of the state store: it has the cluster's name")
+                hint: "specify the folder named after the cluster in a copy of the kops state store")
         }
-        // By name, and nothing else: the store also has the cluster's private keys, secrets and backups.
+        // Read only known files, because the store also holds the cluster's private keys, secrets and backups.
         var files = [try file("\(path)/config")]
         for folder in ["instancegroup", "clusteraddons"] {
             for entry in try entries(of: "\(path)/\(folder)") { files.append(try file(entry)) }
@@ -38,7 +38,7 @@ enum KopsFiles {
         } catch let problem as UserFile.Problem {
             throw SlipwayError(
                 .notFound, doing: "reading \(name)", cause: problem.whenReading,
-                hint: "give a file or a folder on this host, or - for standard input")
+                hint: "specify a file or a folder on this host, or - for standard input")
         }
     }
 
@@ -47,7 +47,7 @@ enum KopsFiles {
         return FileManager.default.fileExists(atPath: path, isDirectory: &isFolder) && isFolder.boolValue
     }
 
-    /// Paths, without what editors and file managers leave behind. None of a folder that is not there.
+    /// Returns the paths in a folder, except hidden files and editor backups. A missing folder has no entries.
     private static func entries(of folder: String) throws -> [String] {
         guard FileManager.default.fileExists(atPath: folder) else { return [] }
         do {
@@ -55,7 +55,7 @@ enum KopsFiles {
             return names.filter { !$0.hasPrefix(".") && !$0.hasSuffix("~") }.sorted().map { "\(folder)/\($0)" }
         } catch {
             throw SlipwayError(
-                .notFound, doing: "reading \(folder)", cause: error.localizedDescription, hint: "make it a folder that you can read")
+                .notFound, doing: "reading \(folder)", cause: error.localizedDescription, hint: "check that it is a readable folder")
         }
     }
 }

@@ -5,13 +5,13 @@ import Operations
 
 struct Load: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Give a cluster images without a registry.", subcommands: [LoadImageCommand.self])
+        abstract: "Load images without using a registry.", subcommands: [LoadImageCommand.self])
 }
 
 struct LoadImageCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "image",
-        abstract: "Bring container images to all machines that run pods, present and future ones.",
+        abstract: "Load container images onto all current and future machines that run pods.",
         usage: "slipway load image <name> <archive|image> ... [--yes] [options]",
         discussion: """
             The state store keeps the archives, so that new machines get the images, too. Nodes do not remove them. Run it again after \
@@ -32,7 +32,7 @@ struct LoadImageCommand: AsyncParsableCommand {
         help: ArgumentHelp("A file created by docker save, or an image in this host's docker or podman.", valueName: "archive|image"),
         completion: .file())
     var images: [String]
-    @Flag(help: "Let go of other tags of the same images.") var replace = false
+    @Flag(help: "Stop keeping these images' other tags.") var replace = false
     @OptionGroup var run: RunOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 

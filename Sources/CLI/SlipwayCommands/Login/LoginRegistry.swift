@@ -11,7 +11,7 @@ struct Login: AsyncParsableCommand {
 struct LoginRegistry: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "registry",
-        abstract: "Let all machines pull images from a registry that asks for a password.",
+        abstract: "Let all machines pull images from a registry that requires a password.",
         usage: "slipway login registry <name> <registry> --username <user> [options]",
         discussion: """
             Slipway prompts for the password without echoing it, or reads it from a file. It is stored with the cluster's secrets, and on \
@@ -27,16 +27,16 @@ struct LoginRegistry: AsyncParsableCommand {
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @Argument(help: "The registry as it appears in image names, for example docker.io or registry.example.com:5000.") var registry: String
-    @Option(name: .shortAndLong, help: ArgumentHelp("Who to log in as.", valueName: "user")) var username: String?
+    @Option(name: .shortAndLong, help: ArgumentHelp("The user name.", valueName: "user")) var username: String?
     @Option(help: ArgumentHelp("A file with the password on one line.", valueName: "file"), completion: .file()) var passwordFile: String?
-    @Flag(help: "Forget the login.") var remove = false
+    @Flag(help: "Remove the login.") var remove = false
     @OptionGroup var run: RunOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func validate() throws {
-        guard remove == (username == nil) else { throw ValidationError("Give --username, or --remove to forget the login.") }
+        guard remove == (username == nil) else { throw ValidationError("Specify either --username, or --remove to remove the login.") }
         if remove, passwordFile != nil { throw ValidationError("--remove needs no password.") }
-        if username?.contains(":") == true { throw ValidationError("A user's name has no colon.") }
+        if username?.contains(":") == true { throw ValidationError("The user name must not contain a colon.") }
     }
 
     func run() async throws {
@@ -53,8 +53,8 @@ struct LoginRegistry: AsyncParsableCommand {
         if let passwordFile { return try PrivateFile.password(at: passwordFile) }
         guard let typed = try Surroundings.current.hiddenAnswer("Password: "), !typed.isEmpty else {
             throw SlipwayError(
-                .usage, doing: "asking for the password", cause: "there is none, and nobody to ask",
-                hint: "give it with --password-file FILE, or run this on a terminal")
+                .usage, doing: "asking for the password", cause: "no password was entered, or there is no terminal to prompt on",
+                hint: "pass it with --password-file FILE, or run this on a terminal")
         }
         return Secret(typed)
     }

@@ -2,12 +2,12 @@ import Assets
 import Foundation
 import Synchronization
 
-/// Downloads on a terminal: one line a file, drawn over again as it gets on. The last picture stays.
+/// Shows download progress on a terminal, one line per file, redrawn in place. The last frame stays on screen.
 final class AssetBoard: Sendable {
     struct File: Equatable {
         var progress: AssetProgress
         var began: Date
-        /// What was here when it began.
+        /// The number of bytes already present when the download began.
         var from: Int
         var ended: Date?
     }
@@ -22,7 +22,7 @@ final class AssetBoard: Sendable {
     private let page: @Sendable () -> Page
     private let state = Mutex(State())
 
-    /// Nil where standard error is no terminal that can be drawn on.
+    /// Returns nil if standard error isn't a terminal that supports redrawing.
     init?(_ console: Console, page: @escaping @Sendable () -> Page) {
         guard page().height != nil else { return nil }
         self.console = console
@@ -47,7 +47,7 @@ final class AssetBoard: Sendable {
         }
     }
 
-    /// As many as fit; what is under way comes before what has ended.
+    /// Returns as many lines as fit, preferring active downloads to finished ones.
     static func lines(_ files: [File], now: Date, _ page: Page) -> [String] {
         let room = max(1, (page.height ?? 24) - 1)
         let shown = files.count <= room ? files : Array((files.filter { $0.ended == nil } + files.filter { $0.ended != nil }).prefix(room))
@@ -64,7 +64,7 @@ final class AssetBoard: Sendable {
         let rate = String(format: "%.1f MB/s", Double(max(0, progress.received - file.from)) / 1_000_000 / seconds)
         switch progress.kind {
         case .finished: return "done   \(Megabytes.text(progress.received)), \(rate)"
-        case .retrying(let cause): return "again  \(Megabytes.text(progress.received, of: progress.total)), \(cause)"
+        case .retrying(let cause): return "retry  \(Megabytes.text(progress.received, of: progress.total)), \(cause)"
         case .received:
             let share = progress.total.map { $0 > 0 ? min(100, progress.received * 100 / $0) : 100 }
             let percent = share.map { String(repeating: " ", count: 3 - "\($0)".count) + "\($0)%" } ?? "    "

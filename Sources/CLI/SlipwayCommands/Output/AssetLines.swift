@@ -2,8 +2,7 @@ import Assets
 import Foundation
 import Synchronization
 
-/// Downloads as lines: one when a file begins, one every ten seconds, one when it breaks off, and one at its end. A file that
-/// is in the cache already is no download.
+/// Logs download progress: a line when a file starts, every ten seconds, on a retry, and when it finishes. Cached files aren't logged.
 final class AssetLines: Sendable {
     private struct File {
         var began: Date
@@ -33,7 +32,7 @@ final class AssetLines: Sendable {
                 return "downloaded \(progress.file), \(Megabytes.text(progress.received)) in \(took) s"
             case .retrying(let cause):
                 file.said = time
-                return "downloading \(progress.file): \(cause); \(Megabytes.text(progress.received, of: progress.total)) are here"
+                return "downloading \(progress.file): \(cause); \(Megabytes.text(progress.received, of: progress.total)) received so far"
             case .received:
                 guard known == nil || time.timeIntervalSince(file.said) >= Self.interval else { return nil }
                 file.said = time

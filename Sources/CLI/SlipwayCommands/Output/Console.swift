@@ -3,20 +3,19 @@ import Engine
 import Foundation
 import SpecFormat
 
-/// Where text goes: data to standard output, everything else to standard error. Each has a page of its own, as often only
-/// one of them is a terminal. All that is printed passes here, and is made harmless: machines, clouds and files hold what
-/// others wrote.
+/// Writes data to standard output and messages to standard error. Each stream has its own `Page`, because often only one is a terminal. All
+/// output passes through here and is sanitized, because text from machines, clouds and files is untrusted.
 struct Console: Sendable {
-    /// As it is.
+    /// Writes text without sanitizing it.
     private let write: @Sendable (String) -> Void
     private let writeError: @Sendable (String) -> Void
-    /// Of standard output.
+    /// The layout of standard output.
     let output: Page
-    /// Of standard error.
+    /// The layout of standard error.
     let messages: Page
-    /// What both write to; nil where that cannot fail.
+    /// The underlying streams; nil if writes can't fail.
     let outputs: StandardOutputs?
-    /// For a program that reads all of it: then each line is JSON.
+    /// If set, every message is written as a line of JSON.
     var json: JSONLines?
 
     init(
@@ -38,13 +37,13 @@ struct Console: Sendable {
             outputs: outputs)
     }
 
-    /// Prints data.
+    /// Prints data to standard output.
     func print(_ text: String) {
         write(line(text, output))
         outputs?.tellLoss(message)
     }
 
-    /// Says something to the person.
+    /// Prints a message to standard error.
     func say(_ text: String) {
         writeError(message(text))
         outputs?.tellLoss(message)
@@ -69,14 +68,14 @@ struct Console: Sendable {
         if let json { emit(json.line(diagnostic)) } else { say(diagnostic.render(width: messages.width, color: messages.color)) }
     }
 
-    /// A line of JSON among the messages.
+    /// Writes an already encoded line of JSON to standard error.
     func emit(_ line: String) {
         writeError(self.line(line, messages))
         outputs?.tellLoss(message)
     }
 
-    /// Draws lines over the last ones that were drawn, all in one write, so that nothing flickers.
-    /// - Parameter above: stays, and goes before them.
+    /// Replaces the previously drawn lines, in a single write to avoid flicker.
+    /// - Parameter above: Permanent text to print before the lines.
     func draw(_ lines: [String], over drawn: Int, above: String = "") {
         let text = (above.isEmpty ? "" : line(above, messages)) + lines.map { line($0, messages) }.joined()
         writeError((drawn > 0 ? "\r\u{1B}[\(drawn)A" : "\r") + "\u{1B}[J" + text)

@@ -1,7 +1,7 @@
 import ClusterModel
 import Engine
 
-/// An error as a person reads it: where, what was being done, why, what to try next.
+/// Formats an error for the user: the location, the operation, the cause and a hint.
 enum ErrorText {
     static func text(_ error: SlipwayError, page: Page) -> String {
         let place = error.address.map { "\($0): " } ?? ""
@@ -19,14 +19,14 @@ enum ErrorText {
         return (failure.report.errors.map { text($0, page: page) } + [left].compactMap { $0 }).joined(separator: "\n")
     }
 
-    /// What was not done; nil when everything was tried.
+    /// Returns a message about skipped steps, or nil if there are none.
     static func left(_ failure: RunFailure) -> String? {
         let left = failure.report.skipped.count
         return left == 0
             ? nil : "\(counted(left, "step")) \(left == 1 ? "was" : "were") skipped. Fix the error and run the same command again to resume"
     }
 
-    /// The label is as wide as the indent of the lines that follow.
+    /// Wraps the text after a label, indenting continuation lines by the label's width.
     private static func labelled(_ label: String, _ style: Page.Style, _ text: String, page: Page) -> String {
         page.styled(label, style) + wrap(text, width: page.textWidth, indent: label.count, start: label.count)
     }

@@ -2,12 +2,12 @@ import ArgumentParser
 import ClusterModel
 import Foundation
 
-/// The events of a run as lines: one line an event for people, however long, or one JSON object a line.
+/// Prints each event of a run as one unwrapped line of text or JSON.
 struct EventLines: Sendable {
     let console: Console
     let json: Bool
     var level = LogLevel.info
-    /// False for a keeper: commands and pauses interrupt its runs, too, and nobody has pressed a key then.
+    /// Whether interrupt messages mention Ctrl-C. False for a keeper, whose runs are also interrupted by commands and pauses.
     var namesCtrlC = true
 
     func show(_ event: RunEvent) {
@@ -19,8 +19,8 @@ struct EventLines: Sendable {
         }
     }
 
-    /// Nil for events that a person need not see.
-    /// - Parameter reasons: whether the start of a step says why it is in the plan.
+    /// Returns the event's line, or nil if the event isn't shown.
+    /// - Parameter reasons: Whether a step's start line includes the reason for the step.
     static func text(_ event: RunEvent, page: Page, reasons: Bool = false, namesCtrlC: Bool = true) -> String? {
         let what = [event.action?.rawValue, event.address?.description].compactMap { $0 }.joined(separator: " ")
         let message = event.message.replacing("\n", with: " ")
@@ -37,9 +37,9 @@ struct EventLines: Sendable {
         case .stepProgress: return line("...", .dim, "\(what): \(message)")
         case .stepRetry: return line("retry", .yellow, "\(what): \(message)")
         case .stepDone:
-            let note = event.outcome == .unchanged ? "already so" : duration(event.duration ?? 0)
+            let note = event.outcome == .unchanged ? "unchanged" : duration(event.duration ?? 0)
             let count = event.total.map { page.styled("  \(event.done ?? 0)/\($0)", .dim) } ?? ""
-            // After each machine of a roll.
+            // Show the time estimate after each machine of a rolling update.
             let ends = event.action == .deleteMachine || event.action == .uncordonNode
             let remaining = event.remaining ?? 0
             let left = ends && remaining >= 1 ? page.styled(", about \(duration(remaining.rounded())) left", .dim) : ""
@@ -47,13 +47,13 @@ struct EventLines: Sendable {
         case .stepFailed: return line("failed", .red, "\(what): \(message)")
         case .stepSkipped: return line("skip", .yellow, "\(what): \(message)")
         case .interrupted:
-            let advice = namesCtrlC ? "; press Ctrl-C again to leave at once" : ""
+            let advice = namesCtrlC ? "; press Ctrl-C again to exit immediately" : ""
             return line("stop", .yellow, "interrupted: \(message)\(advice)")
         case .message: return line("", .dim, message)
         }
     }
 
-    /// Minutes and seconds since the run began.
+    /// Formats the time since the run began as minutes and seconds.
     static func elapsed(_ seconds: Double) -> String {
         let tenths = Int((max(0, seconds) * 10).rounded(.down))
         return String(format: "%02d:%02d.%d", tenths / 600, tenths / 10 % 60, tenths % 10)
@@ -64,11 +64,11 @@ struct EventLines: Sendable {
     }
 }
 
-/// How much of a run is told.
+/// The verbosity of a run's output.
 enum LogLevel: String, ExpressibleByArgument, CaseIterable, Comparable, Sendable {
     case error, warning, info, debug
 
-    /// The lowest level that tells of this event.
+    /// Creates the least verbose level that shows the event.
     init(of event: RunEvent) {
         switch event.kind {
         case .stepFailed: self = .error

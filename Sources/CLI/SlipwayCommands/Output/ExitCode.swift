@@ -1,7 +1,7 @@
 import ClusterModel
 import Engine
 
-/// The one table from kinds of failure to exit codes. Documented in docs/reference.md; tests hold every row.
+/// Maps error codes to exit codes. Every row is documented in docs/reference.md and covered by tests.
 enum SlipwayExit {
     static let done: Int32 = 0
 
@@ -20,8 +20,7 @@ enum SlipwayExit {
         }
     }
 
-    /// A run with several failures exits with the gravest: a bug first, then a refusal, then plain failure; what a
-    /// second run may fix comes last.
+    /// Returns the exit code of the most severe error: bugs first, then refusals, then plain failures, and retryable errors last.
     static func code(of failure: RunFailure) -> Int32 {
         let gravity: [SlipwayError.Code] = [
             .bug, .refused, .failed, .invalidSpec, .notFound, .exists, .unreachable, .no, .usage, .tryAgain,

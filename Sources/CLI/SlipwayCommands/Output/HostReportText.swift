@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// What was found of hosts, as one table. A remedy has a line of its own and is never broken, so that it can be pasted.
+/// Formats host check results as a table. Each remedy gets its own unwrapped line, so that it can be pasted.
 enum HostReportText {
     static func text(_ report: HostReport) -> String {
         var table = Table("HOST", "POOL", "STATUS", "CHECK", "FOUND")

@@ -1,13 +1,13 @@
 import KopsImport
 
-/// The report of an import, for people. What needs their attention comes last, where a terminal still shows it.
+/// Formats an import report. Entries that need attention come last, so that they stay visible in a terminal.
 enum ImportReportText {
     private static let indent = 9
 
     static func text(_ report: ImportReport, page: Page) -> String {
         var lines: [String] = []
         for outcome in ImportReport.Outcome.allCases {
-            // Fields with the same note share it.
+            // Group the fields that have the same note.
             var notes: [String] = []
             var fields: [String: [String]] = [:]
             for entry in report[outcome] {
@@ -25,7 +25,7 @@ enum ImportReportText {
         return lines.joined(separator: "\n")
     }
 
-    /// As `spec.channel` for the cluster, and as `nodes:spec.minSize` for a group.
+    /// Returns a name such as `spec.channel` for the cluster, or `nodes:spec.minSize` for an instance group.
     private static func name(of entry: ImportReport.Entry) -> String {
         if entry.field.isEmpty { return entry.object }
         if entry.object.hasPrefix("Cluster/") { return entry.field }

@@ -2,11 +2,11 @@ import ClusterModel
 import Foundation
 import SpecFormat
 
-/// What is said as one JSON object a line, for programs: in the shape of a run's events, errors with what they are made of.
+/// Formats messages as one JSON object per line, shaped like run events. Errors include their structured fields.
 struct JSONLines: Sendable {
     private let began = Date()
 
-    /// True for a run whose caller asked for JSON. Known before the command line is understood, as errors in it are JSON, too.
+    /// Returns true if the arguments request a run with JSON output. Works on unparsed arguments, because usage errors must be JSON too.
     static func areWanted(by arguments: [String]) -> Bool {
         let words = Array(arguments.prefix { $0 != "--" })
         guard words.contains("--yes") else { return false }
@@ -43,7 +43,7 @@ struct JSONLines: Sendable {
         return Self.encoded(line)
     }
 
-    /// One line without its end.
+    /// Encodes a value as one line, without the trailing newline.
     static func encoded(_ value: some Encodable) -> String {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
@@ -51,7 +51,7 @@ struct JSONLines: Sendable {
         do {
             return TerminalText.harmless(json: String(decoding: try encoder.encode(value), as: UTF8.self))
         } catch {
-            // Only a number that JSON does not have, as infinity, does this; no event has one.
+            // Encoding fails only for numbers that JSON can't represent, such as infinity, and no event contains one.
             return "{\"kind\":\"message\",\"message\":\"an event that JSON cannot hold\"}"
         }
     }
@@ -69,7 +69,7 @@ struct JSONLines: Sendable {
         var hint: String?
         var log: [String]?
         var events: [String]?
-        /// Of a spec.
+        /// The location of a diagnostic in a spec file.
         var file: String?
         var line: Int?
         var column: Int?

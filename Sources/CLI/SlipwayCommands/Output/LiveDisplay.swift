@@ -2,7 +2,7 @@ import ClusterModel
 import Foundation
 import Synchronization
 
-/// Draws a run's tree at the bottom of a terminal and keeps it up to date. What is said meanwhile goes above it and stays.
+/// Draws a run's progress tree at the bottom of a terminal and keeps it up to date. Messages are printed above it and stay.
 final class LiveDisplay: Sendable {
     private struct State {
         var view: LiveView?
@@ -16,14 +16,14 @@ final class LiveDisplay: Sendable {
     private let page: @Sendable () -> Page
     private let state = Mutex(State())
 
-    /// Nil where standard error is no terminal that can be drawn on.
+    /// Returns nil if standard error isn't a terminal that supports redrawing.
     init?(_ console: Console, page: @escaping @Sendable () -> Page) {
         guard page().height != nil else { return nil }
         self.console = console
         self.page = page
     }
 
-    /// From here on the run of this plan is drawn.
+    /// Starts drawing the run of this plan.
     func begin(_ plan: Plan) {
         state.withLock { state in
             state.view = LiveView(plan: plan)
@@ -41,7 +41,7 @@ final class LiveDisplay: Sendable {
         }
     }
 
-    /// Takes an event in. False when nothing is being drawn: then somebody else has to show it.
+    /// Applies an event to the display. Returns false if no run is being drawn, in which case the caller must show the event.
     func show(_ event: RunEvent) -> Bool {
         state.withLock { state in
             guard state.view != nil else { return false }
@@ -55,7 +55,7 @@ final class LiveDisplay: Sendable {
         }
     }
 
-    /// Says something above the tree.
+    /// Prints a message above the tree.
     func say(_ text: String) {
         state.withLock { state in
             guard state.view != nil else { return console.say(text) }
@@ -63,7 +63,7 @@ final class LiveDisplay: Sendable {
         }
     }
 
-    /// The last frame stays, and the cursor is given back. Also after an error, and without a run.
+    /// Leaves the last frame on screen and restores the cursor. Safe to call after an error or without a run.
     func stop() { state.withLock { end(&$0) } }
 
     private func tick() {
@@ -82,7 +82,7 @@ final class LiveDisplay: Sendable {
         TerminalCursor.show(console)
     }
 
-    /// Over the last frame.
+    /// Draws over the previous frame.
     private func draw(_ state: inout State, above: String) {
         guard let view = state.view else { return }
         let page = page()
@@ -92,7 +92,7 @@ final class LiveDisplay: Sendable {
     }
 }
 
-/// The cursor of this process's terminal, so that whoever ends the process can give it back.
+/// Tracks whether the terminal's cursor is hidden, so that code that exits the process can restore it.
 enum TerminalCursor {
     private static let hidden = Mutex<Console?>(nil)
 
@@ -106,6 +106,6 @@ enum TerminalCursor {
         console.showCursor(true)
     }
 
-    /// Before a process ends in mid-run.
+    /// Shows the cursor if it is hidden. Call this before exiting in the middle of a run.
     static func restore() { hidden.withLock { $0?.showCursor(true) } }
 }

@@ -1,9 +1,9 @@
 import ClusterModel
 
 extension LiveView {
-    /// The lines to show now. No line is wider than the page and there are never more than `height`; what is done is the
-    /// first to be left out, then what waits, then what is at work.
-    /// - Parameter elapsed: seconds since the run began.
+    /// Returns the lines to show, which fit within the page width and `height`. Finished branches are dropped first, then waiting ones,
+    /// then running ones.
+    /// - Parameter elapsed: Seconds since the run began.
     func frame(_ page: Page, height: Int, elapsed: Double) -> [String] {
         let width = max(page.width, 20)
         let shown = choose(lines: max(1, height) - 1 - groups.count)
@@ -29,13 +29,13 @@ extension LiveView {
         }
     }
 
-    /// The branches that have room, the gravest first.
+    /// Returns the branches that fit in `lines`, preferring the most urgent.
     private func choose(lines: Int) -> Set<Place> {
         var all: [(stage: Stage, place: Place)] = []
         for (index, group) in groups.enumerated() {
             for (branchIndex, branch) in group.branches.enumerated() { all.append((branch.stage, Place(index, branchIndex))) }
         }
-        // The order of the plan among equals, so that lines stay where they are.
+        // Break ties by original order, so that lines don't jump around.
         let ranked = all.enumerated().sorted { ($0.element.stage, $0.offset) < ($1.element.stage, $1.offset) }
         return Set(ranked.prefix(max(0, lines)).map(\.element.place))
     }
@@ -52,10 +52,10 @@ extension LiveView {
     private func title(_ group: Group, hidden: [Int], _ page: Page) -> String {
         let machines = group.branches.count { $0.machine != nil }
         var text = "  " + group.name + (machines > 0 ? "   \(census(group))" : "")
-        // What has no line of its own is counted.
+        // Summarize the hidden branches as counts.
         let stages = hidden.map { group.branches[$0].stage }
         let words: [(Stage, String)] = [
-            (.failed, "failed"), (.retrying, "retrying"), (.running, "at work"), (.waiting, "waiting"), (.leftOut, "left out"),
+            (.failed, "failed"), (.retrying, "retrying"), (.running, "running"), (.waiting, "waiting"), (.leftOut, "skipped"),
             (.done, "done"),
         ]
         let counts = words.compactMap { stage, word in
@@ -68,7 +68,7 @@ extension LiveView {
         return cut(text, page.width)
     }
 
-    /// Counts new and old machines apart where both are present, because their sum is not the size of the pool.
+    /// Counts new and old machines separately if both are present, because their sum isn't the size of the pool.
     private func census(_ group: Group) -> String {
         let machines = group.branches.count { $0.machine != nil }
         let removed = group.branches.count(where: \.isRemoved)
@@ -103,17 +103,17 @@ extension LiveView {
         let message = current.message.replacing("\n", with: " ")
         switch branch.stage {
         case .failed: return "\(what) failed: \(message)"
-        case .retrying: return "\(what), again after \(message)"
+        case .retrying: return "\(what), retrying after \(message)"
         case .running:
             let retries = current.retries > 0 ? " (\(counted(current.retries, "retry", "retries")))" : ""
             return what + retries + (message.isEmpty ? "" : ": \(message)")
         case .waiting: return branch.finished == 0 ? "waiting" : "\(branch.finished)/\(branch.steps.count), waiting for: \(what)"
-        case .leftOut: return "\(what) left out"
+        case .leftOut: return "\(what) skipped"
         case .done: return branch.isRemoved ? "removed" : branch.isCreated ? "created" : "done"
         }
     }
 
-    /// How long what is at work takes already, or how long all of it took.
+    /// Returns the elapsed time of the running step, or the total time of a finished branch.
     private func time(_ branch: Branch, elapsed: Double) -> String {
         switch branch.stage {
         case .running, .retrying: branch.current.map { EventLines.duration(max(0, elapsed - $0.began)) } ?? ""
@@ -129,5 +129,5 @@ extension LiveView {
     }
 }
 
-/// `1 retry`, `2 retries`.
+/// Formats a count with an irregular plural: `1 retry`, `2 retries`.
 private func counted(_ count: Int, _ one: String, _ many: String) -> String { "\(count) \(count == 1 ? one : many)" }

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// A run as a tree of pools and machines: events go in, a frame of lines comes out. Pure; draws nothing.
+/// Models a run as a tree of pools and machines. It consumes events and renders frames, without doing any I/O.
 struct LiveView: Sendable {
     enum Stage: Int, Comparable, Sendable {
         case failed, retrying, running, waiting, leftOut, done
@@ -11,11 +11,11 @@ struct LiveView: Sendable {
     struct StepView: Sendable {
         let step: Step
         var stage = Stage.waiting
-        /// Since the run began.
+        /// Seconds since the run began.
         var began = 0.0
         var ended = 0.0
         var retries = 0
-        /// What it said last.
+        /// The step's latest message.
         var message = ""
     }
 
@@ -25,7 +25,7 @@ struct LiveView: Sendable {
         let machine: String?
         var steps: [StepView] = []
 
-        /// The gravest stage of a step that is not waiting; a machine between two of its steps waits.
+        /// The most urgent stage among the branch's steps. A machine between two steps is waiting.
         var stage: Stage {
             let stages = steps.map(\.stage)
             if let active = stages.filter({ $0 < .waiting }).min() { return active }
@@ -33,7 +33,7 @@ struct LiveView: Sendable {
             return stages.allSatisfy { $0 == .done } ? .done : .waiting
         }
 
-        /// The step to speak of: the one at work, else the one that comes next.
+        /// The step to display: the active one, or else the next one.
         var current: StepView? {
             let stage = stage
             return steps.first { $0.stage == stage && stage != .done } ?? steps.last
@@ -53,7 +53,7 @@ struct LiveView: Sendable {
     let plan: Plan
     private(set) var groups: [Group] = []
     private(set) var done = 0
-    /// Seconds that a roll will still take, as it was judged last, and when.
+    /// The latest estimate of a rolling update's remaining seconds, and when it was made.
     private var remaining: (seconds: Double, at: Double)?
     private var places: [String: (group: Int, branch: Int, step: Int)] = [:]
 
@@ -72,7 +72,7 @@ struct LiveView: Sendable {
         order()
     }
 
-    /// The cluster's own steps, the control plane, then the pools; machines as people count them, `a-2` before `a-10`.
+    /// Sorts the cluster's own steps first, then the control plane, then the pools. Machines sort naturally: `a-2` before `a-10`.
     private mutating func order() {
         let first = ["cluster", MachineRole.controlPlanePool]
         groups.sort { left, right in
@@ -102,7 +102,7 @@ struct LiveView: Sendable {
             step.began = event.elapsed
             step.message = ""
         case .stepProgress:
-            // A step that speaks again is at work again.
+            // Progress from a retrying step means that it is running again.
             step.stage = .running
             step.message = event.message
         case .stepRetry:
@@ -123,10 +123,10 @@ struct LiveView: Sendable {
         groups[place.group].branches[place.branch].steps[place.step] = step
     }
 
-    /// Seconds that are still to come, `elapsed` after the run began. Nil once the estimate has run out.
+    /// Returns the estimated seconds left at time `elapsed`, or nil once the estimate has run out.
     func remaining(_ elapsed: Double) -> Double? { remaining.map { $0.seconds - (elapsed - $0.at) }.flatMap { $0 >= 1 ? $0 : nil } }
 
-    /// After an interruption nothing new is started.
+    /// Marks waiting steps as skipped, because no step starts after an interrupt.
     private mutating func leaveOutWhatWaits() {
         for group in groups.indices {
             for branch in groups[group].branches.indices {
@@ -140,7 +140,7 @@ struct LiveView: Sendable {
 
     // MARK: Names
 
-    /// The machine of addresses that always are of one.
+    /// Returns the machine's name if this kind of address always refers to a machine.
     private static func namedMachine(_ address: Address) -> String? {
         switch address.kind {
         case .machine, .host, .node: address.name
@@ -150,7 +150,7 @@ struct LiveView: Sendable {
 
     private static func machine(_ address: Address) -> String? { address.name.split(separator: "/").first.map(String.init) }
 
-    /// `demo-nodes-a-3` is of pool `nodes`: cluster, pool, zone, ordinal.
+    /// Extracts the pool from a CLUSTER-POOL-ZONE-ORDINAL name: `demo-nodes-a-3` is in pool `nodes`.
     static func pool(of machine: String, cluster: String) -> String {
         let rest = machine.hasPrefix("\(cluster)-") ? machine.dropFirst(cluster.count + 1) : machine[...]
         let parts = rest.split(separator: "-")

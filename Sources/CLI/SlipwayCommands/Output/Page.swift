@@ -1,14 +1,14 @@
 import Foundation
 
-/// What text is laid out for: how wide it may be, and whether it may have colours.
+/// The size and color support of an output stream.
 struct Page: Sendable, Equatable {
-    /// In columns.
+    /// The width in columns.
     var width: Int
     var color: Bool
-    /// In lines; nil where nothing can be drawn over, as in a file or a pipe.
+    /// The height in lines; nil if the stream can't be redrawn, such as a file or a pipe.
     var height: Int?
 
-    /// Prose and lists are no wider, however wide the terminal: long lines are hard to read.
+    /// The width for prose and lists. It is capped even on wide terminals, because long lines are hard to read.
     var textWidth: Int { min(max(width, 40), 120) }
 
     enum Style: String {
@@ -23,8 +23,8 @@ struct Page: Sendable, Equatable {
 }
 
 extension Page {
-    /// The page behind a descriptor: `$COLUMNS`, else the terminal's width, else 80 columns; colours on terminals only, and
-    /// not with `$NO_COLOR` (https://no-color.org) or on a dumb one.
+    /// Detects the layout of a descriptor. The width is `$COLUMNS`, the terminal's width, or 80. Color is used only on terminals, unless
+    /// `$NO_COLOR` is set (https://no-color.org) or the terminal is dumb.
     init(of descriptor: Int32, environment: [String: String]) {
         let isTerminal = isatty(descriptor) == 1
         let asked = environment["COLUMNS"].flatMap { Int($0) }.flatMap { $0 > 0 ? $0 : nil }

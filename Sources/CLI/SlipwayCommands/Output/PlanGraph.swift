@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// A plan as a graph in Graphviz' language: one box a step, an arrow to each step that waits for it.
+/// Renders a plan as a Graphviz graph, with a box for each step and an arrow to each step that depends on it.
 enum PlanGraph {
     static func dot(_ plan: Plan) -> String {
         var lines = [
@@ -19,9 +19,9 @@ enum PlanGraph {
         return (lines + ["}"]).joined(separator: "\n") + "\n"
     }
 
-    /// Without those that follow from others: the picture shows the same order with fewer arrows.
+    /// Returns the dependency edges without transitive ones, which shows the same order with fewer arrows.
     static func edges(_ plan: Plan) -> [(String, String)] {
-        /// Everything that a step comes after, directly or not. A plan's order respects `after`.
+        /// Each step's direct and indirect dependencies. One pass is enough, because steps are in dependency order.
         var before: [String: Set<String>] = [:]
         var edges: [(String, String)] = []
         for step in plan.steps {

@@ -1,13 +1,13 @@
 import ClusterModel
 import Foundation
 
-/// A plan in a few lines, however many machines it is about. What is done to machines is said once for all of a pool that it is
-/// done to, so that what differs stands out; how it is done is left to the whole plan.
+/// Summarizes a plan in a few lines, regardless of the number of machines. Machines of a pool with the same change share a line, so that
+/// differences stand out. `PlanText` shows the individual steps.
 struct PlanOutline {
     let plan: Plan
     let page: Page
 
-    /// In the order of a plan: what all machines need, the machines, then the cluster that they make.
+    /// The outline in plan order: shared prerequisites, then machines, then cluster-level steps.
     var text: String {
         let whole = PlanText(plan: plan, page: page)
         guard !plan.isEmpty else { return whole.text }
@@ -36,7 +36,7 @@ struct PlanOutline {
         }
         var lines = [page.styled(whole.title, .bold), ""]
         lines += before.filter(isNews).map(line)
-        // In a cluster that goes on serving, users have to see exactly which machines are taken out.
+        // If the cluster stays up, users need to see exactly which machines are disrupted.
         let disrupted = plan.takesClusterDown ? [] : Set(plan.disruptions.map(\.machine))
         lines += groups.map { group in
             var text = group.change.text(for: names.label(group.machines), count: group.machines.count)
@@ -61,7 +61,7 @@ struct PlanOutline {
         return PlanText(plan: plan, page: page).entry(PlanVerb(of: step.action), isIrreversible: step.action.isIrreversible, text)
     }
 
-    /// False for what goes without saying.
+    /// Returns false for routine steps, which the outline omits.
     private func isNews(_ step: Step) -> Bool {
         switch step.action.name {
         case .markEtcd, .waitForAPI: false
@@ -69,7 +69,7 @@ struct PlanOutline {
         }
     }
 
-    /// Those about single machines are as many as these; one speaks for all.
+    /// The plan's notes. More than three notes about individual machines are collapsed into one.
     private var notes: [String] {
         let all = plan.notes ?? []
         let single = all.filter { names.isMachine(String($0.prefix { $0 != ":" })) }
@@ -78,7 +78,7 @@ struct PlanOutline {
         return (shown.map { cut(names.shortened($0)) } + more).map { wrap($0, width: page.textWidth) }
     }
 
-    /// Shortens a long list after its last item that fits. A summary, whose parts are separated by semicolons, stays whole.
+    /// Truncates a long list after the last item that fits. Summaries, whose parts are separated by semicolons, aren't truncated.
     private func cut(_ note: String) -> String {
         let room = page.textWidth * 2 - 20
         guard note.count > room, !note.contains("; ") else { return note }
@@ -94,9 +94,9 @@ struct PlanOutline {
     }
 }
 
-/// What a plan does to one machine, without its name: equal for all that fare alike.
+/// A plan's change to one machine. It omits the machine's name, so machines with the same change compare equal.
 private struct MachineChange: Equatable {
-    /// Stands for the machine's name.
+    /// The placeholder for the machine's name.
     static let place = "{machine}"
 
     var verb: PlanVerb
@@ -108,7 +108,7 @@ private struct MachineChange: Equatable {
         ("route of its pods", "routes of their pods"), ("its pods", "their pods"),
     ]
 
-    /// The text about `count` machines, which `label` names.
+    /// Returns the text for `count` machines, with `label` in place of the name.
     func text(for label: String, count: Int) -> String {
         let agreed = count == 1 ? text : Self.plurals.reduce(text) { $0.replacing($1.0, with: $1.1) }
         return agreed.replacing(Self.place, with: label)
@@ -148,7 +148,7 @@ private struct MachineChange: Equatable {
             text = "restart the services of \(Self.place)\(drains)\(version.map { ", then\($0.dropFirst())" } ?? "")"
             return
         }
-        // What goes along with other steps is told only where there are none.
+        // Mention supporting steps only if there are no others.
         let companions: [Action.Name] = [.connect, .validateNode, .taintNode, .cordonNode, .uncordonNode, .handOverEtcd]
         let own = steps.filter { !companions.contains($0.action.name) }
         text = "\(Self.place): " + (own.isEmpty ? steps : own).map { Self.phrase($0, machine, in: plan) }.joined(separator: "; ")
@@ -159,7 +159,7 @@ private struct MachineChange: Equatable {
         switch step.action.name {
         case .setRoute, .deleteRoute: return "route of its pods"
         case .installContent:
-            // Digests differ from machine to machine, and say nothing to a person.
+            // Omit digests: they differ between machines and mean nothing to the user.
             let isDigest = step.reason.old?.contains(/^[0-9a-f]+$/) == true
             return StepText.text(step, in: plan) + (isDigest ? "" : note ?? "")
         default:
@@ -169,7 +169,7 @@ private struct MachineChange: Equatable {
     }
 }
 
-/// Machines are called CLUSTER-POOL-ZONE-ORDINAL.
+/// Parses and abbreviates machine names, which have the form CLUSTER-POOL-ZONE-ORDINAL.
 struct MachineNames {
     let cluster: String
 
@@ -189,7 +189,7 @@ struct MachineNames {
         return (words.dropLast(2).joined(separator: "-"), String(words[words.count - 2]))
     }
 
-    /// Up to three by name, more by pool and zone: `200 machines in pool nodes (67 in zone a, 67 in b, 66 in c)`.
+    /// Names up to three machines, or summarizes by pool and zone: `200 machines in pool nodes (67 in zone a, 67 in b, 66 in c)`.
     func label(_ machines: [String]) -> String {
         guard machines.count > 3 else { return machines.joined(separator: ", ") }
         return Dictionary(grouping: machines) { pool(of: $0) ?? "" }.sorted { $0.key < $1.key }.map { pool, members in
@@ -201,7 +201,7 @@ struct MachineNames {
         }.joined(separator: ", ")
     }
 
-    /// Identifies every one of these machines of a pool: a dozen by name, more by the numbers that end their names.
+    /// Lists every given machine of a pool: up to a dozen by name, more as ranges of ordinals.
     func list(_ machines: [String]) -> String {
         guard machines.count > 12 else { return machines.joined(separator: ", ") }
         var ranges: [ClosedRange<Int>] = []
@@ -215,7 +215,7 @@ struct MachineNames {
         return "numbers " + ranges.map { $0.count == 1 ? "\($0.lowerBound)" : "\($0.lowerBound)-\($0.upperBound)" }.joined(separator: ", ")
     }
 
-    /// The text with long lists of machines as `label` says them.
+    /// Replaces long lists of machines in the text with their `label`.
     func shortened(_ text: String) -> String {
         // A cluster's name holds letters, digits and '-' only.
         let name = "\(cluster)-[a-z0-9-]+-[0-9]+"

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// A whole plan in a person's terms: what will exist, what will run where, why, and what cannot be taken back.
+/// Formats a full plan for the user: what is created, what runs where, why, and what can't be undone.
 struct PlanText {
     let plan: Plan
     let page: Page
@@ -24,7 +24,7 @@ struct PlanText {
         return lines.joined(separator: "\n") + "\n"
     }
 
-    /// What the command does after this plan.
+    /// The lines that describe what the command does after this plan.
     var forecast: [String] {
         guard let forecast = plan.forecast else { return [] }
         let verbs: [Action.Name: String] = [.drainNode: "drain", .stopMachine: "stop", .deleteMachine: "delete"]
@@ -49,7 +49,7 @@ struct PlanText {
         case .create: "Plan to create cluster \(plan.cluster.name)"
         case .update: "Plan to update cluster \(plan.cluster.name)"
         case .repair: "Plan to repair cluster \(plan.cluster.name)"
-        case .roll: "Plan of a rolling update of cluster \(plan.cluster.name)"
+        case .roll: "Plan for a rolling update of cluster \(plan.cluster.name)"
         case .restore: "Plan to restore cluster \(plan.cluster.name)"
         case .delete: "Plan to delete cluster \(plan.cluster.name)"
         case .stop: "Plan to stop cluster \(plan.cluster.name)"
@@ -59,17 +59,17 @@ struct PlanText {
 
     private var nothing: String {
         guard plan.warnings.isEmpty else {
-            let head = "no changes to cluster \(plan.cluster.name)" + (plan.needsRoll == true ? " apart from what has to be rolled" : "")
+            let head = "no changes to cluster \(plan.cluster.name)" + (plan.needsRoll == true ? " apart from a pending rolling update" : "")
             return ([head] + warnings(plan.warnings)).joined(separator: "\n") + "\n"
         }
         return switch plan.intent {
-        case .stop: "no changes: no machine of cluster \(plan.cluster.name) runs\n"
-        case .start: "no changes: cluster \(plan.cluster.name) runs\n"
+        case .stop: "no changes: no machine of cluster \(plan.cluster.name) is running\n"
+        case .start: "no changes: cluster \(plan.cluster.name) is running\n"
         default: "no changes: cluster \(plan.cluster.name) matches its spec\n"
         }
     }
 
-    /// - Parameter more: what to say after it.
+    /// - Parameter more: Text to append to the summary.
     func summary(_ more: String = "") -> String {
         let verbs = plan.steps.map { PlanVerb(of: $0.action) }
         let counts = PlanVerb.allCases.map { verb in (verb, verbs.count { $0 == verb }) }.filter { $0.1 > 0 }
@@ -87,7 +87,7 @@ struct PlanText {
         return entry(PlanVerb(of: step.action), isIrreversible: step.action.isIrreversible, text)
     }
 
-    /// The cluster's objects that go with a step, those with people's data apart.
+    /// Lists the Kubernetes objects that a step deletes, with a separate entry for those that hold user data.
     func deletions(_ step: Step) -> [String] {
         let objects = step.deletes ?? []
         return [true, false].compactMap { holdsData in
@@ -103,7 +103,7 @@ struct PlanText {
         return "  " + page.styled("\(verb.symbol)\(mark)", style) + " " + wrap(text, width: page.textWidth, indent: 7, start: 5)
     }
 
-    /// One entry a machine: the login that comes before is no news.
+    /// Returns one entry per machine. Routine login steps are omitted.
     private func software(_ steps: [Step]) -> [String] {
         var order: [String] = []
         var byMachine: [String: [Step]] = [:]
@@ -116,7 +116,7 @@ struct PlanText {
             let brought = steps.filter { $0.action.name != .connect || StepText.note($0) != nil || steps.count == 1 }
             let texts = brought.map { StepText.text($0, in: plan) }
             let notes = brought.map(StepText.note)
-            // What holds of all is said once.
+            // If all steps have the same note, print it once.
             if let note = notes[0], notes.count > 1, notes.allSatisfy({ $0 == note }) {
                 return entry(.change, "\(machine): " + texts.joined(separator: "; ") + note)
             }
@@ -125,7 +125,7 @@ struct PlanText {
     }
 }
 
-/// What a step comes to, for whoever counts.
+/// The category that a step counts toward in the plan's summary.
 enum PlanVerb: String, CaseIterable {
     case make = "create"
     case change, remove
@@ -155,7 +155,7 @@ enum PlanVerb: String, CaseIterable {
     }
 }
 
-/// The parts of a preview, in the order that they are shown.
+/// The sections of a preview, in display order.
 enum PlanSection: CaseIterable {
     case access, network, machines, software, controlPlane, nodes, addons, state
 

@@ -2,7 +2,7 @@ import ClusterModel
 import Foundation
 import Operations
 
-/// A rehearsal for people: every step with its times, then what to make of them.
+/// Formats a rehearsal as a table of steps and their times, followed by a summary.
 struct RehearsalText {
     let rehearsal: Rehearsal
     let page: Page
@@ -20,7 +20,7 @@ struct RehearsalText {
         let summary = [
             "expected duration: \(RehearsalText.clock(rehearsal.duration)) "
                 + "(\(counted(rehearsal.steps.count, "step")), \(RehearsalText.clock(rehearsal.steps.map(\.duration).reduce(0, +))) one by one)",
-            "at once, at most: \(counted(rehearsal.mostAtOnce, "step")) (of a kind: \(kinds.joined(separator: ", ")))",
+            "peak concurrency: \(counted(rehearsal.mostAtOnce, "step")) (by kind: \(kinds.joined(separator: ", ")))",
             "critical (*): \(counted(rehearsal.criticalPath.count, "step")); the longest: "
                 + slowest.map { "\($0.action.rawValue) \($0.address) (\(RehearsalText.seconds($0.duration)))".firm }.joined(separator: ", "),
         ]
@@ -28,7 +28,7 @@ struct RehearsalText {
             + summary.map { wrap($0, width: page.textWidth, indent: 2).withSpaces + "\n" }.joined()
     }
 
-    /// As `01:07.4`.
+    /// Formats seconds as `01:07.4`.
     static func clock(_ seconds: Double) -> String {
         let tenths = Int((seconds * 10).rounded())
         return String(format: "%02d:%02d.%d", tenths / 600, tenths / 10 % 60, tenths % 10)

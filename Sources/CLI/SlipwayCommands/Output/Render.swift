@@ -7,9 +7,9 @@ enum OutputFormat: String, ExpressibleByArgument, CaseIterable, Sendable {
     case table, json, yaml
 }
 
-/// The one way that data is printed: a table for people, or the whole value as JSON or YAML.
+/// Renders all command output: as a table, or as the complete value in JSON or YAML.
 enum Render {
-    /// The shape that every JSON or YAML document starts with.
+    /// Adds `apiVersion` and `kind` to a JSON or YAML document.
     struct Document<Content: Encodable>: Encodable {
         var apiVersion = "slipway.dev/v1alpha1"
         var kind: String
@@ -40,7 +40,7 @@ enum Render {
     static func json(_ value: some Encodable) throws -> String {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        // Where each line is an object, this one is, too.
+        // In JSON Lines mode, the document must also fit on one line.
         if Console.current.json == nil { encoder.outputFormatting.insert(.prettyPrinted) }
         encoder.dateEncodingStrategy = .iso8601
         return TerminalText.harmless(json: String(decoding: try encoder.encode(value), as: UTF8.self)) + "\n"

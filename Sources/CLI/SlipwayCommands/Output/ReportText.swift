@@ -1,6 +1,6 @@
 import Planning
 
-/// A validation report: a table of the conditions, then what is wrong, each with what to do about it.
+/// Formats a validation report as a table of conditions, followed by each problem and its remedy.
 enum ReportText {
     static func text(_ report: ValidationReport, page: Page) -> String {
         var table = Table("CONDITION", "STATUS", "SUMMARY")
@@ -24,7 +24,7 @@ enum ReportText {
         return text + "\ncluster \(report.cluster) is \(verdict)\n"
     }
 
-    /// In one line, for whoever waits.
+    /// Returns a one-line summary to show while waiting for the cluster.
     static func firstProblem(_ report: ValidationReport) -> String {
         let problems = report.conditions.flatMap(\.problems)
         guard let first = problems.first else { return "no problem is known" }

@@ -1,17 +1,17 @@
 import Foundation
 
-/// Lengths of time for table cells, in kubectl's notation.
+/// Formats durations for table cells, in kubectl's notation.
 enum ShortTime {
     private static let units: [(seconds: Int, symbol: String)] = [(86400, "d"), (3600, "h"), (60, "m"), (1, "s")]
 
-    /// In the largest unit that it has twice: `90s`, `5m`, `47h`, `12d`. A dash for an unknown time.
+    /// Formats an age in the largest unit that fits at least twice: `90s`, `5m`, `47h`, `12d`. Returns a dash if the time is unknown.
     static func age(of time: Date?, at now: Date) -> String {
         guard let time else { return "-" }
         let seconds = max(0, Int(now.timeIntervalSince(time)))
         return units.first { seconds >= 2 * $0.seconds }.map { "\(seconds / $0.seconds)\($0.symbol)" } ?? "\(seconds)s"
     }
 
-    /// In at most two units: `0.4s`, `42s`, `3m5s`, `2h10m`.
+    /// Formats a duration in at most two units: `0.4s`, `42s`, `3m5s`, `2h10m`.
     static func duration(_ length: Double) -> String {
         guard length >= 9.95 else { return String(format: "%.1fs", length) }
         var rest = Int(length.rounded())

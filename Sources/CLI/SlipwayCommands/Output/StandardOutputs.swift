@@ -1,13 +1,13 @@
 import Glibc
 import Synchronization
 
-/// Standard output and standard error of this process. What they do not take is lost, and nothing else: a reader that went
-/// away, a full disk or a closed terminal ends no run.
+/// The process's standard output and standard error. A failed write only loses output: a closed pipe, a full disk or a closed terminal
+/// never stops a run.
 final class StandardOutputs: Sendable {
     private struct State {
-        /// Why data was lost.
+        /// The errno of the first failed write to standard output.
         var data: Int32?
-        /// Why a message was lost.
+        /// The errno of the first failed write to standard error.
         var messages: Int32?
         var isTold = false
     }
@@ -23,7 +23,7 @@ final class StandardOutputs: Sendable {
 
     func write(_ text: String) {
         state.withLock { state in
-            // Data that ends early is noticed; data with a hole in it may not be.
+            // Stop after the first failure, because truncated data is easier to notice than data with a gap.
             if state.data == nil { state.data = Self.send(text, to: data) }
         }
     }
@@ -35,14 +35,14 @@ final class StandardOutputs: Sendable {
         }
     }
 
-    /// True when data was lost that somebody still wanted: not when its reader closed the pipe, as `head` does.
+    /// True if data was lost for a reason other than the reader closing the pipe, as `head` does.
     var lostWantedData: Bool { state.withLock { $0.data != nil && $0.data != EPIPE } }
 
     /// True when no more data can be written, for whatever reason.
     var isDataLost: Bool { state.withLock { $0.data != nil } }
 
-    /// Says once that something was lost, as soon as messages are taken again.
-    /// - Parameter line: makes the message a line.
+    /// Reports lost output once, as soon as standard error is writable.
+    /// - Parameter line: Formats the message as a line.
     func tellLoss(_ line: (String) -> String) {
         state.withLock { state in
             guard !state.isTold, state.data != nil || state.messages != nil else { return }
@@ -53,8 +53,8 @@ final class StandardOutputs: Sendable {
         }
     }
 
-    /// All of the text, however slow its reader is.
-    /// - Returns: the number of the error that kept some of it back.
+    /// Writes all of the text, however slow the reader is.
+    /// - Returns: The errno if a write failed, otherwise nil.
     private static func send(_ text: String, to descriptor: Int32) -> Int32? {
         var rest = Array(text.utf8)[...]
         while !rest.isEmpty {
@@ -66,7 +66,7 @@ final class StandardOutputs: Sendable {
             switch errno {
             case EINTR: continue
             case EAGAIN:
-                // Whoever started us shares a descriptor that does not wait.
+                // The descriptor inherited from the parent process is non-blocking.
                 var wanted = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
                 poll(&wanted, 1, -1)
             default: return errno
@@ -75,11 +75,12 @@ final class StandardOutputs: Sendable {
         return nil
     }
 
-    /// Gives standard streams that the process was started without to nobody. Otherwise the next file that is opened, as a
-    /// cluster's journal, would get their numbers, and what is printed.
+    /// Opens /dev/null for any standard stream that was closed at startup. Otherwise the next file to be opened, such as a cluster's
+    /// journal, would take its descriptor and receive the output.
     static func reserve() {
         for descriptor in STDIN_FILENO...STDERR_FILENO where fcntl(descriptor, F_GETFD) < 0 {
-            // Opened the wrong way round, so that who reads or writes is told. The lowest free number is this one.
+            // Use the opposite access mode, so that reads and writes still fail. `open` returns the lowest free descriptor, which is this
+            // one.
             _ = open("/dev/null", descriptor == STDIN_FILENO ? O_WRONLY : O_RDONLY)
         }
     }

@@ -1,8 +1,8 @@
 import ClusterModel
 
-/// A step in a person's words.
+/// Describes plan steps for the user.
 enum StepText {
-    /// What a machine is, and what is particular about its price.
+    /// Returns the instance type, followed by its purchase option if it has one.
     static func size(_ instanceType: String, _ market: MachineMarket?) -> String {
         ([instanceType] + [market?.rawValue].compactMap { $0 }).joined(separator: " ")
     }
@@ -11,7 +11,7 @@ enum StepText {
         design.host.map { "on \($0.address)" } ?? size(design.instanceType, design.market)
     }
 
-    /// What follows the name of a machine that is deleted.
+    /// Returns the text that follows the name of a deleted machine.
     static func loss(in plan: Plan) -> String {
         plan.givesHostsBack == true ? " with its data; its host is given back" : " with its disk"
     }
@@ -37,23 +37,23 @@ enum StepText {
         case .cloud(.deleteVolume): return "volume \(name) with its data"
         case .cloud(.publishIssuer(let url)): return "publish the issuer \(url), with an identity provider in IAM"
         case .cloud(.withdrawIssuers(let providers, let stores)): return "issuers: \((providers + stores).joined(separator: ", "))"
-        case .record(.useIssuer(let url)): return "note that API servers may sign tokens as \(url)"
+        case .record(.useIssuer(let url)): return "record that API servers may sign tokens as \(url)"
         case .machine(.connect): return "log in, host key verified"
         case .machine(.stageBinaries(let version)): return "copy Kubernetes \(version) to \(name), and check that it runs"
         case .machine(.installBinaries(let version)): return "Kubernetes \(version)"
         case .machine(.installContent): return "units, configuration and certificates"
-        case .machine(.keepRecoveryKit): return "recovery kit (root-only copy of the spec and secrets)"
+        case .machine(.keepRecoveryKit): return "recovery bundle (root-only copy of the spec and secrets)"
         case .machine(.startEtcd): return "start etcd on \(step.machineName), if its data is there"
         case .machine(.startServices(let services)): return "start \(list(services)) on \(step.machineName)"
         case .machine(.stopServices(let services)): return "stop \(list(services)) on \(step.machineName)"
-        case .etcd(.joinEtcd): return "\(name) joins etcd, at first without a vote"
+        case .etcd(.joinEtcd): return "\(name) joins etcd, initially as a learner"
         case .etcd(.leaveEtcd): return "\(name) as a member of etcd"
         case .etcd(.handOverEtcd): return "move etcd leadership off \(name)"
-        case .etcd(.restoreEtcd(let backup, let machine, _)): return "etcd's data becomes backup \(backup), on \(machine)"
+        case .etcd(.restoreEtcd(let backup, let machine, _)): return "restore etcd from backup \(backup) on \(machine)"
         case .etcd(.formEtcd(_, let members)): return "form etcd on \(members.joined(separator: ", "))"
-        case .cluster(.waitForAPI): return "wait until the API answers"
+        case .cluster(.waitForAPI): return "wait until the API responds"
         case .cluster(.applyManifests): return "apply the cluster's own roles and bindings"
-        case .cluster(.applyAddon): return name == "images" ? "bring the loaded images to the machines" : "install the add-on \(name)"
+        case .cluster(.applyAddon): return name == "images" ? "copy the loaded images to the machines" : "install the add-on \(name)"
         case .cluster(.removeAddon): return "the add-on \(name)"
         case .cluster(.admitNode): return "admit node \(name)"
         case .cluster(.deleteNode): return "remove node \(name)"
@@ -63,15 +63,15 @@ enum StepText {
         case .cluster(.uncordonNode): return "\(name) takes pods again"
         case .cluster(.validateNode): return "wait until \(name) is healthy, before others follow"
         case .record(.ensureSecrets): return "certificate authorities and keys, stored encrypted"
-        case .record(.markEtcd(.initialised)): return "note that etcd exists: it is never formed again"
+        case .record(.markEtcd(.initialised)): return "record that etcd exists: it is never formed again"
         case .record(.markEtcd): return "allow etcd to bootstrap, once"
-        case .record(.markDeleting): return "note that the delete has begun: only delete works from here on"
+        case .record(.markDeleting): return "record that the delete has begun: only delete works from here on"
         case .record(.forgetCluster): return "state and secrets of \(name)"
         }
     }
 
-    /// Why, in parentheses, where that says more than the step itself: something that exists and differs. What is re-created
-    /// speaks for itself. The whole reason is in the plan as JSON.
+    /// Returns the step's reason in parentheses if it adds information, which is when an existing resource differs. Re-created resources
+    /// need no explanation. The JSON plan has the full reason.
     static func note(_ step: Step) -> String? {
         guard let old = step.reason.old else { return nil }
         switch step.action.name {
@@ -82,9 +82,9 @@ enum StepText {
             .publishIssuer, .withdrawIssuers:
             return " (\(old))"
         case .installBinaries, .installContent:
-            if old == StepText.unseen { return " (compared once the machine answers)" }
+            if old == StepText.unseen { return " (compared once the machine is reachable)" }
             return old.hasPrefix("changed on the machine") ? " (\(old))" : " (\(step.reason))"
-        case .keepRecoveryKit: return old == StepText.unseen ? " (compared once the machine answers)" : nil
+        case .keepRecoveryKit: return old == StepText.unseen ? " (compared once the machine is reachable)" : nil
         case .ensureNetwork, .createMachine, .resizeMachine, .setRoute, .connect, .startServices, .stopServices, .applyManifests,
             .applyAddon,
             .admitNode, .cordonNode,
@@ -93,7 +93,7 @@ enum StepText {
         }
     }
 
-    /// What a plan says of a machine that does not run or does not answer.
+    /// The old value that a plan records for a stopped or unreachable machine.
     private static let unseen = "not known"
 
     private static func list(_ services: [NodeService]) -> String { services.map(\.rawValue).joined(separator: ", ") }

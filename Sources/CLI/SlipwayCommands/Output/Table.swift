@@ -1,4 +1,4 @@
-/// Columns of text, as kubectl prints them: upper-case headings, three spaces between.
+/// A text table in kubectl's style, with upper-case headings and three spaces between columns.
 struct Table {
     let headings: [String]
     var rows: [[String]] = []

@@ -1,5 +1,5 @@
-/// Breaks text into lines of at most `width` columns at spaces; a longer word stays whole. Every line but the first starts
-/// with `indent` spaces; `start` columns of the first are taken already.
+/// Wraps text at spaces to at most `width` columns, without splitting longer words. Continuation lines are indented by `indent` spaces. The
+/// first line begins at column `start`.
 func wrap(_ text: String, width: Int, indent: Int = 0, start: Int = 0) -> String {
     var lines: [String] = []
     for paragraph in text.split(separator: "\n", omittingEmptySubsequences: false) {
@@ -22,28 +22,28 @@ func wrap(_ text: String, width: Int, indent: Int = 0, start: Int = 0) -> String
     return lines.joined(separator: "\n")
 }
 
-/// The line without the spaces at its end.
+/// Removes trailing spaces.
 func trimmingEnd(_ line: String) -> String {
     guard let last = line.lastIndex(where: { $0 != " " }) else { return "" }
     return String(line[...last])
 }
 
-/// `1 step`, `2 steps`.
+/// Formats a count with its noun: `1 step`, `2 steps`.
 func counted(_ count: Int, _ noun: String) -> String { "\(count) \(noun)\(count == 1 ? "" : "s")" }
 
 extension String {
     private static let firmSpace: Character = "\u{A0}"
 
-    /// With spaces inside of command lines that no line breaks at: a command in two lines cannot be copied.
+    /// The text with non-breaking spaces inside command lines, because a wrapped command can't be copied.
     var keepingCommandsWhole: String {
         replacing(/\b(slipway|kubectl|sudo|systemctl|journalctl) [^;,()\n]*[^;,()\n ]/) { match in
             String(match.0.map { $0 == " " ? String.firmSpace : $0 })
         }
     }
 
-    /// With spaces that no line breaks at.
+    /// The text with all spaces made non-breaking.
     var firm: String { replacing(" ", with: String(String.firmSpace)) }
 
-    /// The opposite.
+    /// The text with non-breaking spaces turned back into ordinary ones.
     var withSpaces: String { String(map { $0 == String.firmSpace ? " " : $0 }) }
 }

@@ -9,7 +9,7 @@ struct Start: AsyncParsableCommand {
 struct StartClusterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
-        abstract: "Start the machines that a cluster has, and all that runs on them.",
+        abstract: "Start a cluster's existing machines and their services.",
         usage: "slipway start cluster <name> [--yes] [options]",
         discussion: """
             Like update, but no machine is created or removed: a changed number of machines waits for the next update. Use it to bring a \

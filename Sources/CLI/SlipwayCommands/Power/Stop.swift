@@ -9,10 +9,10 @@ struct Stop: AsyncParsableCommand {
 struct StopClusterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
-        abstract: "Stop all machines of a cluster; disks, network and addresses stay.",
+        abstract: "Stop a cluster's machines but keep disks, network and addresses.",
         usage: "slipway stop cluster <name> [--yes] [options]",
         discussion: """
-            Workers first, then the control plane, etcd last. Nothing answers until the cluster is started again: \
+            Stops the workers, then the control plane, and etcd last. The cluster is unavailable until you run: \
             slipway start cluster NAME --yes
             """)
 

@@ -4,14 +4,14 @@ import Operations
 
 struct Rehearse: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Try a plan out on a simulated cloud: order, concurrency, expected duration.",
+        abstract: "Simulate a plan to see its order, concurrency and expected duration.",
         subcommands: [RehearseClusterCommand.self])
 }
 
 struct RehearseClusterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
-        abstract: "Try a plan out on a simulated cloud: order, concurrency, expected duration.",
+        abstract: "Simulate a plan to see its order, concurrency and expected duration.",
         usage: "slipway rehearse cluster [<name>] [-f <file>] [--delete] [options]",
         discussion: """
             Computes the plan that create, update or delete would apply now, and applies it to a simulated copy of the cloud, on a \
@@ -28,21 +28,21 @@ struct RehearseClusterCommand: AsyncParsableCommand {
               slipway rehearse cluster demo --delete
             """)
 
-    @Argument(help: "The cluster's name. With -f: the file's.") var name: String?
-    @Option(name: .shortAndLong, help: ArgumentHelp("The spec that is wanted. Default: the stored one.", valueName: "file"))
+    @Argument(help: "The cluster's name. Optional with -f.") var name: String?
+    @Option(name: .shortAndLong, help: ArgumentHelp("The desired spec. Default: the stored one.", valueName: "file"))
     var file: String?
     @Flag(name: .long, help: "Rehearse the delete.") var delete = false
-    @Option(help: ArgumentHelp("Chooses how long things take.", valueName: "n")) var seed: UInt64 = 1
+    @Option(help: ArgumentHelp("Random seed for durations.", valueName: "n")) var seed: UInt64 = 1
     @Option(
         name: .long,
-        help: ArgumentHelp("How many machines are worked on at once. Default: 16, or more where pools may surge by more.", valueName: "n"))
+        help: ArgumentHelp("How many machines to work on at once. Default: 16, or more if pools allow a larger surge.", valueName: "n"))
     var parallelism: Int?
     @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     mutating func validate() throws {
-        guard (1...256).contains(parallelism ?? 1) else { throw ValidationError("--parallelism is a number from 1 to 256") }
-        if delete, file != nil { throw ValidationError("--delete needs no spec: leave -f out") }
+        guard (1...256).contains(parallelism ?? 1) else { throw ValidationError("--parallelism must be between 1 and 256") }
+        if delete, file != nil { throw ValidationError("-f can't be used with --delete") }
     }
 
     func run() async throws {

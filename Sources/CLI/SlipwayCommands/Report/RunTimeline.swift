@@ -24,7 +24,7 @@ struct RunTimeline {
     /// Steps that end this close together, in seconds, may appear in the log in either order.
     private static let tolerance = 0.002
 
-    /// In the order in which they started.
+    /// The steps, in the order in which they started.
     private(set) var steps: [Step] = []
     private(set) var duration = 0.0
     /// False if the log ends early: the run was killed, or is still running.

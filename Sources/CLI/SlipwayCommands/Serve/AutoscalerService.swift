@@ -3,7 +3,7 @@ import Operations
 import Planning
 import UnaryRPC
 
-/// Cluster-autoscaler's provider `externalgrpc`. The numbers are those of its `externalgrpc.proto` and of Kubernetes' `v1.Node`.
+/// Implements cluster-autoscaler's `externalgrpc` provider. Field numbers come from `externalgrpc.proto` and Kubernetes' `v1.Node`.
 struct AutoscalerService: Sendable {
     private static let service = "/clusterautoscaler.cloudprovider.v1.externalgrpc.CloudProvider/"
 
@@ -35,7 +35,7 @@ struct AutoscalerService: Sendable {
         case "NodeGroupDeleteNodes":
             let ids: [String] = try request.messages(1).map { $0.text(1) }
             try scaler.wish(request.text(2)) { try $0.remove(ids) }
-        // Prices, and options of a pool: only for a call that is not implemented does the autoscaler keep its own.
+        // Pricing and per-pool options must be unimplemented, or the autoscaler won't use its own defaults.
         default: return nil
         }
         return []
@@ -52,7 +52,7 @@ struct AutoscalerService: Sendable {
         case .creating: status = [.int(1, 2)]
         case .deleting: status = [.int(1, 3)]
         case .failed(let failure):
-            // The classes "out of resources" and "other".
+            // Error class 1 is "out of resources", and 99 is "other".
             let (code, errorClass): (String, Int) = failure.lacksCapacity ? ("no-capacity", 1) : ("failed", 99)
             status = [.int(1, 2), .message(2, [.text(1, code), .text(2, failure.cause), .int(3, errorClass)])]
         }

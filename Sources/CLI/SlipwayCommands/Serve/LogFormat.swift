@@ -1,6 +1,6 @@
 import ArgumentParser
 
-/// How a keeper writes its log.
+/// The format of a keeper's log.
 enum LogFormat: String, ExpressibleByArgument, CaseIterable, Sendable {
     case table, json
 }

@@ -7,14 +7,14 @@ import UnaryRPC
 
 struct Serve: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Watch clusters, repair their workers and scale their pools, until it is stopped.",
+        abstract: "Continuously watch clusters, repair their workers and scale their pools.",
         discussion: """
-            The keeper starts a worker that has stopped, replaces one that is gone at once, and one that hangs after ten minutes. It \
-            applies no spec, finishes no command of yours, and gives way to every command that wants the lock. Without --yes it only says \
+            The keeper starts stopped workers, replaces missing ones immediately, and replaces hung ones after ten minutes. It \
+            never applies a spec or resumes your commands, and yields to any command that needs the lock. Without --yes it only logs \
             what it would do.
 
             Examples:
-              slipway serve                    # watches all clusters of the store
+              slipway serve                    # watches all clusters in the store
               slipway serve demo --yes --port 9478
               slipway serve pause demo --for 2h
               slipway serve resume demo
@@ -24,14 +24,14 @@ struct Serve: AsyncParsableCommand {
 
 struct ServeRun: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "run", abstract: "Run the keeper. The word run can be left out.",
+        commandName: "run", abstract: "Run the keeper. This is the default command.",
         usage: "slipway serve [<names> ...] [--yes] [--sockets <folder>] [options]",
-        discussion: "Ctrl-C or SIGTERM lets running steps finish, and ends it with 0. It never asks for a passphrase or a password.")
+        discussion: "On Ctrl-C or SIGTERM it finishes running steps and exits with 0. It never prompts for a passphrase or password.")
 
-    @Argument(help: "The clusters. Default: all that the store has or gets.", completion: LiveNames.clusters) var names: [String] = []
-    @Flag(name: .long, help: "Repair. Without --yes, only say what would be done.") var yes = false
-    @Option(name: .long, help: "Answer /healthz and /metrics at this port of 127.0.0.1; 0 for any free one.") var port: Int?
-    @Option(name: .long, help: ArgumentHelp("Answer cluster-autoscaler at NAME.sock in this folder.", valueName: "folder"))
+    @Argument(help: "The clusters. Default: all, including future ones.", completion: LiveNames.clusters) var names: [String] = []
+    @Flag(name: .long, help: "Make repairs instead of only logging them.") var yes = false
+    @Option(name: .long, help: "Serve /healthz and /metrics on this port of 127.0.0.1; 0 picks a free one.") var port: Int?
+    @Option(name: .long, help: ArgumentHelp("Serve cluster-autoscaler at NAME.sock in this folder.", valueName: "folder"))
     var sockets: String?
     @Flag(name: .long, help: "Reach machines at their addresses in the cluster's network.") var inside = false
     @Option(name: .shortAndLong, help: "Format of the log on standard error: table or json.") var output: LogFormat = .table
@@ -39,8 +39,10 @@ struct ServeRun: AsyncParsableCommand {
     @OptionGroup(title: StoreOptions.title) var store: StoreAccess
 
     mutating func validate() throws {
-        guard (0...65535).contains(port ?? 0) else { throw ValidationError("--port is a number from 0 to 65535") }
-        guard sockets == nil || yes else { throw ValidationError("--sockets needs --yes: cluster-autoscaler drains nodes by the answers") }
+        guard (0...65535).contains(port ?? 0) else { throw ValidationError("--port must be between 0 and 65535") }
+        guard sockets == nil || yes else {
+            throw ValidationError("--sockets needs --yes: otherwise cluster-autoscaler would drain nodes in a dry run")
+        }
     }
 
     func run() async throws {
@@ -55,7 +57,7 @@ struct ServeRun: AsyncParsableCommand {
         let console = surroundings.console
         let lines = EventLines(console: console, json: output == .json, level: logLevel, namesCtrlC: false)
         let show: @Sendable (RunEvent) -> Void = { event in
-            // What the keeper says belongs to no run, and so has no time since its start.
+            // The keeper's own messages aren't part of a run, so they have no elapsed time.
             guard !lines.json, event.kind == .message else { return lines.show(event) }
             if lines.level >= .info { console.say((event.address.map { "\($0): " } ?? "") + event.message) }
         }
@@ -87,7 +89,7 @@ struct ServeRun: AsyncParsableCommand {
         var server: StatusServer?
         if let port {
             let started = try await StatusServer(port: port, board: keeper.board)
-            console.say("answering /healthz and /metrics at http://127.0.0.1:\(started.port)")
+            console.say("serving /healthz and /metrics at http://127.0.0.1:\(started.port)")
             server = started
         }
         defer { server?.close() }
@@ -97,22 +99,22 @@ struct ServeRun: AsyncParsableCommand {
 
 struct ServePause: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "pause", abstract: "Have keepers leave a cluster alone for a while.",
+        commandName: "pause", abstract: "Temporarily pause the keepers of a cluster.",
         usage: "slipway serve pause <name> --for <duration> [options]",
-        discussion: "A repair that runs is interrupted, and continues after the pause.")
+        discussion: "A repair in progress is interrupted, and resumes after the pause.")
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @Option(name: .customLong("for"), help: ArgumentHelp("How long, for example 2h or 3d.", valueName: "duration")) var time: Seconds
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     mutating func validate() throws {
-        guard time.value > 0 else { throw ValidationError("--for is longer than 0s") }
+        guard time.value > 0 else { throw ValidationError("--for must be longer than 0s") }
     }
 
     func run() async throws {
         let console = Console.current
         let end = try await CommandContext.with(store) { try await PauseKeeper($0)(name, for: time) }
-        console.say("keepers leave cluster \(name) alone until \(end.formatted(.iso8601)); slipway serve resume \(name) ends that sooner")
+        console.say("keepers are paused for cluster \(name) until \(end.formatted(.iso8601)); slipway serve resume \(name) ends the pause")
     }
 }
 
@@ -131,7 +133,7 @@ struct ServeResume: AsyncParsableCommand {
 }
 
 extension Table {
-    /// With a last column for the keepers, if any cluster has one. The rows are those of `clusters`.
+    /// Appends a KEEPER column if any cluster has a keeper. The rows must correspond to `clusters`.
     func withKeepers(of clusters: [Inspect.ClusterSummary]) -> Table {
         guard clusters.contains(where: { $0.keeper != nil }) else { return self }
         var table = Table(headings + ["KEEPER"])

@@ -4,11 +4,11 @@ import NIOHTTP1
 import NIOPosix
 import Operations
 
-/// `/healthz` and `/metrics` of a keeper. It asks nobody who they are, so it listens on loopback only.
+/// Serves a keeper's `/healthz` and `/metrics`. There is no authentication, so it listens only on loopback.
 struct StatusServer: Sendable {
     private let channel: any Channel
 
-    /// - Throws: `.failed` when the port cannot be had.
+    /// - Throws: `.failed` if the port can't be bound.
     init(port: Int, board: KeeperBoard) async throws {
         let bootstrap = ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
             .serverChannelOption(ChannelOptions.socketOption(.so_reuseaddr), value: 1)

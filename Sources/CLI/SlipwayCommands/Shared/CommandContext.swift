@@ -4,9 +4,9 @@ import Operations
 import StateStore
 import Synchronization
 
-/// Makes what operations work on out of a command's surroundings.
+/// Builds the `OperationContext` for a command from its options and environment.
 enum CommandContext {
-    /// Gives `work` a context, and closes every connection afterwards, also after a failure.
+    /// Runs `work` with a context, and closes all connections afterwards, even if it throws.
     static func with<Result: Sendable>(
         _ options: StoreOptions, run: RunOptions? = nil, lockTimeout: Seconds = Seconds(0), interactive: Bool = false,
         successor: SecretsKey.Successor? = nil,
@@ -16,7 +16,7 @@ enum CommandContext {
         let surroundings = Surroundings.current
         let console = surroundings.console
         let lines = EventLines(console: console, json: run?.output == .json, level: options.logLevel)
-        // A tree where it can be drawn, and lines everywhere else, also where somebody types between them.
+        // Use the live tree if the terminal supports it, but plain lines if the user has to answer prompts.
         let live =
             run?.output == .table && options.logLevel == .info && !interactive ? LiveDisplay(console, page: surroundings.terminal) : nil
         defer { live?.stop() }
@@ -51,21 +51,21 @@ enum CommandContext {
         }
     }
 
-    /// Waits on a thread of its own, as steps go on meanwhile.
+    /// Prompts for confirmation. Reads on a dedicated thread, because other steps keep running meanwhile.
     private static func ask(_ question: String, _ surroundings: Surroundings) async -> Bool {
         surroundings.console.say("\(question) [y/N]")
         let answer = await withCheckedContinuation { continuation in
             Thread.detachNewThread { continuation.resume(returning: surroundings.answer()) }
         }
         guard let answer else {
-            surroundings.console.say("there is nobody to ask: --interactive needs a terminal")
+            surroundings.console.say("can't prompt for confirmation: --interactive needs a terminal")
             return false
         }
         return ["y", "yes"].contains(answer.trimmingCharacters(in: .whitespaces).lowercased())
     }
 }
 
-/// The ways to each cloud, made once.
+/// Creates the clients for each cloud on first use, and caches them.
 final class Ways: Sendable {
     private let make: @Sendable (CloudPlace) throws -> Infrastructure
     private let created = Mutex<[CloudPlace: Infrastructure]>([:])

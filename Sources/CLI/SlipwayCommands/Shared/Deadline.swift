@@ -1,9 +1,9 @@
 import ClusterModel
 import Foundation
 
-/// The end of `--timeout`: as Ctrl-C, first in an orderly way, and after a while at once. The journal makes both safe.
+/// Enforces `--timeout`. Like Ctrl-C, it first requests an orderly stop, and later exits immediately. The journal makes both safe.
 struct Deadline: Sendable {
-    /// How long what runs may take to come to its end.
+    /// How long running steps get to finish before the process exits.
     static let patience = Duration.seconds(30)
 
     private let task: Task<Void, Never>
@@ -12,13 +12,13 @@ struct Deadline: Sendable {
         task = Task {
             do {
                 try await Task.sleep(for: timeout.duration)
-                say("the time of --timeout \(timeout) is over: finishing what runs")
+                say("--timeout \(timeout) expired: waiting for running steps to finish")
                 interrupt.request()
                 try await Task.sleep(for: Deadline.patience)
             } catch {
                 return
             }
-            say("leaving at once; run the same command again")
+            say("exiting immediately; run the same command again")
             TerminalCursor.restore()
             _exit(SlipwayExit.code(of: .tryAgain))
         }

@@ -2,25 +2,25 @@ import ArgumentParser
 import ClusterModel
 import Planning
 
-/// What a person may decide about the drains of a plan.
+/// Options that override how a plan drains nodes.
 struct DrainLimits: ParsableArguments {
     @Option(
         name: .long,
         help: ArgumentHelp("How long a drain may take, for example 5m. Default: the pool's update.drainTimeout", valueName: "duration"))
     var drainTimeout: Seconds?
 
-    @Flag(name: .customLong("delete-emptydir-data"), help: "Evict pods with emptyDir volumes, whose content is lost.")
+    @Flag(name: .customLong("delete-emptydir-data"), help: "Evict pods with emptyDir volumes, losing their data.")
     var deleteEmptyDirData = false
 
     @Flag(name: .long, help: "Evict pods that no controller will re-create.")
     var deleteUnmanagedPods = false
 
-    @Flag(name: .long, help: "Remove machines although persistent volumes are on their disks, whose content is lost.")
+    @Flag(name: .long, help: "Remove machines even if their disks hold persistent volumes, losing their data.")
     var deleteVolumes = false
 
     @Flag(
         name: .long,
-        help: "Delete objects that left spec.manifests also if their kind is not Kubernetes' own; data may go with them.")
+        help: "Also delete custom resources that were removed from spec.manifests. This may delete data.")
     var deleteCustomObjects = false
 
     @Flag(name: .long, help: "Delete pods that still can't be evicted when the drain times out, even against a PodDisruptionBudget.")

@@ -1,16 +1,16 @@
 import ClusterModel
 import Foundation
 
-/// Runs a program that has the terminal for itself, as an editor: in our own process group, or the kernel would stop it as
-/// soon as it reads a key.
+/// Runs an interactive program such as an editor. It stays in Slipway's process group, because the kernel would otherwise stop it as soon
+/// as it read from the terminal.
 enum Foreground {
-    /// - Parameter input: what it finds open as descriptor 3.
-    /// - Returns: the exit status; 128 and the signal's number for one that was killed.
+    /// - Parameter input: A descriptor that the program inherits as descriptor 3.
+    /// - Returns: The exit status, or 128 plus the signal number if the program was killed.
     static func run(_ program: String, _ arguments: [String], environment: [String: String], input: Int32? = nil) throws -> Int32 {
         var attributes = posix_spawnattr_t()
         posix_spawnattr_init(&attributes)
         defer { posix_spawnattr_destroy(&attributes) }
-        // Signals that we ignore or block are the program's to handle.
+        // Reset the signals that Slipway ignores or blocks, so that the program can handle them.
         var none = sigset_t()
         var plain = sigset_t()
         sigemptyset(&none)
@@ -27,7 +27,7 @@ enum Foreground {
         var variables: [UnsafeMutablePointer<CChar>?] =
             Surroundings.forPrograms(environment).map { strdup("\($0.key)=\($0.value)") } + [nil]
         defer { for text in words + variables { free(text) } }
-        // Ctrl-C is for the program, and so is Ctrl-\.
+        // Leave Ctrl-C and Ctrl-\ to the program.
         let handlers = [SIGINT, SIGQUIT].map { ($0, signal($0, SIG_IGN)) }
         defer { for (number, handler) in handlers { signal(number, handler) } }
         var child = pid_t()

@@ -1,12 +1,12 @@
 import Glibc
 
-/// Asks on the process' terminal for something that nobody must see: it is not echoed.
+/// Prompts for a secret on the controlling terminal, with echo turned off.
 enum HiddenAnswer {
     private static let newline = UInt8(ascii: "\n"), escape: UInt8 = 0x03, end: UInt8 = 0x04
     private static let backspaces: [UInt8] = [0x08, 0x7F]
 
-    /// The line without its end; nil when there is no terminal. Blocks.
-    /// - Throws: `CancellationError` for Ctrl-C, which is no signal meanwhile: the terminal would stay silent.
+    /// Blocks until a line is entered and returns it without the newline. Returns nil if there is no terminal.
+    /// - Throws: `CancellationError` on Ctrl-C. Signals are disabled during the prompt, because one would leave echo turned off.
     static func ask(_ question: String) throws -> String? {
         let terminal = open("/dev/tty", O_RDWR | O_CLOEXEC)
         guard terminal >= 0 else { return nil }
@@ -40,7 +40,7 @@ enum HiddenAnswer {
             case escape: throw CancellationError()
             case end: if typed.isEmpty { return nil }
             case _ where backspaces.contains(byte):
-                // One character, which may be several bytes.
+                // Remove one character, which may be several bytes.
                 while let last = typed.popLast(), last & 0xC0 == 0x80 {}
             default: typed.append(byte)
             }

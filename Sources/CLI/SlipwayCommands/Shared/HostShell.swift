@@ -1,12 +1,12 @@
 import ClusterModel
 
-/// A login with the OpenSSH client to a person's own host: with their keys, and with the host keys that Slipway accepts.
+/// Logs in to a user-provided host with the OpenSSH client, using the user's keys and the host keys that Slipway accepts.
 struct HostShell {
-    /// The jump hosts, and the host itself last.
+    /// The jump hosts, followed by the target host.
     let way: [HostEndpoint]
 
-    /// A command runs as root, as on every other machine. A shell is the user's own.
-    /// - Returns: its exit status.
+    /// Runs a command as root, as on other machines, or opens a shell as the login user if `command` is empty.
+    /// - Returns: The exit status.
     func run(_ command: [String], hasTerminal: Bool) throws -> Int32 {
         try Foreground.run(
             "/usr/bin/ssh", arguments(command, hasTerminal: hasTerminal), environment: Surroundings.current.environment)
@@ -16,13 +16,13 @@ struct HostShell {
         let login = Self.arguments(way[...])
         guard !command.isEmpty else { return login }
         guard way.last?.user != HostLogin.defaultUser else { return login + ["--"] + command }
-        // sudo may want to ask for a password.
+        // sudo may need a terminal to prompt for a password.
         return (hasTerminal ? ["-t"] : []) + login + ["--", "sudo /bin/sh -c \(command.joined(separator: " ").shellQuoted)"]
     }
 
     private static func arguments(_ way: ArraySlice<HostEndpoint>, forwardingTo next: HostEndpoint? = nil) -> [String] {
         guard let host = way.last else { return [] }
-        // OpenSSH wants the key itself. It gets the one that the host shows, if that has an accepted fingerprint.
+        // OpenSSH needs the key, not its fingerprint, so echo back the key that the host presents if its fingerprint is accepted.
         let accept = "case %f in \(host.acceptedFingerprints.joined(separator: "|"))) echo '%H' %t %K ;; esac"
         var words = [
             "-F", "/dev/null", "-o", "StrictHostKeyChecking=yes", "-o", "UserKnownHostsFile=/dev/null", "-o",

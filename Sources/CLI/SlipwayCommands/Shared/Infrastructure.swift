@@ -11,7 +11,7 @@ import SSH
 import Synchronization
 
 extension Infrastructure {
-    /// The one place where clouds, SSH and HTTP are chosen.
+    /// Creates the production cloud, SSH and HTTP clients. No other code chooses their implementations.
     static func real(_ place: CloudPlace, say: @escaping @Sendable (String) -> Void) throws -> Infrastructure {
         let cloud: any Cloud
         let ssh = SSHHosts()
@@ -37,12 +37,12 @@ extension Infrastructure {
         return infrastructure
     }
 
-    /// Whether this user may have clusters there: then it is searched for a cluster whose state is lost.
+    /// Returns whether the user may have clusters at this provider. If so, it is searched when a cluster's state is lost.
     static func isConfigured(_ provider: CloudProvider) -> Bool {
         switch provider {
         case .aws: (try? AWSSettings(Surroundings.current.environment))?.region != nil
         case .local: true
-        // Only a spec says which hosts there are.
+        // Hosts can't be discovered; only a spec lists them.
         case .hosts, .simulated, .simulatedHosts: false
         }
     }
@@ -53,7 +53,7 @@ extension Infrastructure {
     }
 }
 
-/// Each source made once, as it remembers what it has checked. Connections end with it.
+/// Caches asset sources, because each one remembers what it has verified. Their connections close when the cache is released.
 private final class Sources: Sendable {
     private struct Name: Hashable {
         var text: String

@@ -4,20 +4,19 @@ import Foundation
 import SpecFormat
 import Subprocess
 
-/// The files with Kubernetes objects that a spec names.
+/// Reads the Kubernetes manifests that a spec refers to.
 struct ManifestFiles: Sendable {
-    /// Where relative paths begin.
+    /// The base folder for relative paths.
     let folder: String
     let environment: [String: String]
-    /// Is told what is left out.
+    /// Called for each subfolder that is skipped.
     var warn: @Sendable (Diagnostic) -> Void = { _ in }
 
-    /// The most that a file or a program may say. All of a spec's objects may have less.
+    /// The maximum size of a download or a program's output. A spec's total limit may be lower.
     private static let limit = 16 << 20
 
-    /// The text of a file, those of all YAML and JSON files of a folder, as `kubectl apply -f` takes them, or of what a kustomization or a
-    /// chart makes.
-    /// - Parameter release: charts choose versions of the API by it.
+    /// Reads a file, a folder's YAML and JSON files (like `kubectl apply -f`), or the output of a kustomization or a chart.
+    /// - Parameter release: The Kubernetes version, which charts use to choose API versions.
     func read(_ path: String, for release: KubernetesVersion? = nil) async throws -> [NamedText] {
         if path.contains("://") {
             return [try text(await PinnedFile.bytes(path, limit: Self.limit, environment: environment), of: path)]
@@ -49,8 +48,8 @@ struct ManifestFiles: Sendable {
         for name in folders where hasObjects("\(whole)/\(name)") {
             warn(
                 Diagnostic(
-                    .warning, path: "", message: "the folder \(TerminalText.quoted(name)) in it is left out, as kubectl does",
-                    suggestion: "name \(TerminalText.clean("\(title)/\(name)")) in files, too", file: title))
+                    .warning, path: "", message: "the folder \(TerminalText.quoted(name)) in it is skipped, as with kubectl",
+                    suggestion: "add \(TerminalText.clean("\(title)/\(name)")) to files", file: title))
         }
         let files = names.filter { Self.isObjects($0) && !folders.contains($0) }
         guard !files.isEmpty else { throw refusal(path, "there is no YAML or JSON file in this folder") }
@@ -58,7 +57,7 @@ struct ManifestFiles: Sendable {
             do {
                 return try file("\(whole)/\(name)", of: "\(title)/\(name)")
             } catch let error as SlipwayError {
-                // The cause is shown beside what the spec names, and that is the folder.
+                // The error is shown next to the spec's path, which is the folder, so include the file's name.
                 throw refusal(path, "\(TerminalText.clean(name)): \(error.cause)", error.hint)
             }
         }
@@ -86,7 +85,7 @@ struct ManifestFiles: Sendable {
             let line = TextFile.validPart(bytes).utf8.count { $0 == UInt8(ascii: "\n") } + 1
             throw refusal(path, "its line \(line) is not UTF-8 text", "save it as UTF-8")
         }
-        // YAML means the same by both ends of a line, and people read a spec with one of them more easily.
+        // Normalize line endings: YAML treats both alike, and the spec is easier to read with one kind.
         let plain = text.utf8.contains(UInt8(ascii: "\r")) ? text.replacing("\r\n", with: "\n") : text
         return NamedText(name: path, text: plain.utf8.last == UInt8(ascii: "\n") ? plain : plain + "\n")
     }
@@ -100,18 +99,18 @@ struct ManifestFiles: Sendable {
                 error: .string(limit: 1 << 16))
             guard result.terminationStatus.isSuccess else {
                 let words = Self.complaint(in: result.standardError)
-                throw refusal(path, "\(program) says: \(words ?? "nothing, and ended with \(result.terminationStatus)")")
+                throw refusal(path, "\(program) failed: \(words ?? "no error message, \(result.terminationStatus)")")
             }
             return try text(result.standardOutput, of: path)
         } catch let error as SubprocessError where error.code == .executableNotFound {
             throw refusal(
-                path, "this is \(kind), and there is no \(program) here to read it", "install \(program), or name a file with its objects")
+                path, "this is \(kind), but \(program) is not installed", "install \(program), or specify a file with the rendered objects")
         } catch is SubprocessError {
             throw refusal(path, "this is \(kind), and \(program) could not render it, or produced more than \(Self.limit >> 20) MiB")
         }
     }
 
-    /// The error among what a program said. Warnings come before it, it may have several lines, and helm adds advice about its flags.
+    /// Extracts the error from a program's stderr. It may follow warnings and span several lines, and helm appends advice about flags.
     private static func complaint(in text: String) -> String? {
         let lines = text.split(separator: "\n").map { $0.trimmingCharacters(in: .whitespaces) }
             .filter { !$0.isEmpty && !$0.hasPrefix("Use --debug flag") }

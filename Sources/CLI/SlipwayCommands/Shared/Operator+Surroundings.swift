@@ -4,7 +4,7 @@ import HostsCloud
 import StateStore
 
 extension Operator {
-    /// The person who runs this command, with OpenSSH's usual files.
+    /// Creates the operator for the current user, with OpenSSH's default files.
     init(_ surroundings: Surroundings) {
         let home = surroundings.variable("HOME")
         self.init(
@@ -15,7 +15,7 @@ extension Operator {
 
     private static func sudoPassword(_ surroundings: Surroundings) async throws -> Secret? {
         guard let path = surroundings.variable(sudoPasswordVariable) else {
-            // On a thread of its own, as other hosts are asked meanwhile.
+            // Prompt on a dedicated thread, because work on other hosts continues meanwhile.
             return try await withCheckedThrowingContinuation { continuation in
                 Thread.detachNewThread {
                     continuation.resume(
@@ -27,7 +27,7 @@ extension Operator {
         guard let bytes = try PrivateFile.contents(at: path, refuse: { throw SlipwayError(.refused, doing: doing, cause: $0, hint: $1) })
         else {
             throw SlipwayError(
-                .notFound, doing: doing, cause: "there is no file \(path)", hint: "name a file whose first line is the password")
+                .notFound, doing: doing, cause: "there is no file \(path)", hint: "specify a file whose first line is the password")
         }
         return Secret(Array(TextFile.body(bytes).prefix { $0 != UInt8(ascii: "\n") && $0 != UInt8(ascii: "\r") }))
     }

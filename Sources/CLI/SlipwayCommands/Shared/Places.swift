@@ -2,29 +2,29 @@ import ClusterModel
 import Foundation
 import StateStore
 
-/// Where a person's files are: home, the state store, the key, kubeconfigs. Every command asks here, so that a path means the
-/// same wherever it was written.
+/// Resolves the user's paths: home, state store, key file and kubeconfigs. All commands use it, so that a path means the same wherever it
+/// is specified.
 struct Places: Sendable {
     let environment: [String: String]
 
-    /// Of the command that runs in this task.
+    /// The paths for the command running in this task.
     static var current: Places { Places(environment: Surroundings.current.environment) }
 
     var home: String { variable("HOME") ?? NSHomeDirectory() }
 
-    /// The state store: what the command line names, else `$SLIPWAY_STATE`, else `./state`.
+    /// Returns the state store from the command line, `$SLIPWAY_STATE`, or `./state`, in that order.
     func store(_ named: String?) throws -> StateLocation {
         try StateLocation(expanded(named ?? variable("SLIPWAY_STATE") ?? StateLocation.standard))
     }
 
-    /// The key file: what the command line names, else `$SLIPWAY_KEY_FILE`, else the one at home.
+    /// Returns the key file from the command line, `$SLIPWAY_KEY_FILE`, or the home folder, in that order.
     func key(_ named: String?) throws -> KeyFile {
         guard let path = named ?? variable("SLIPWAY_KEY_FILE") else { return .standard(environment: ["HOME": home]) }
         return KeyFile(path: try expanded(path))
     }
 
-    /// The kubeconfigs that kubectl reads, with their whole paths: those of `$KUBECONFIG`, else the one at home. Never empty.
-    /// A `~` in the variable is a name to kubectl, and so it is here.
+    /// The absolute paths of the kubeconfigs that kubectl reads: those in `$KUBECONFIG`, or else the default. Never empty. As in kubectl, a
+    /// `~` in the variable isn't expanded.
     var kubeconfigs: [String] {
         let named = (variable("KUBECONFIG") ?? "").split(separator: ":").map { UserFile.absolute(String($0)) }
         return named.isEmpty ? [standardKubeconfig] : named
@@ -32,8 +32,8 @@ struct Places: Sendable {
 
     var standardKubeconfig: String { "\(home)/.kube/config" }
 
-    /// With `~` for home, which a shell leaves alone in `--state=~/x` and in a service's environment.
-    /// - Throws: `.usage` when there is a folder of that very name, too: earlier releases meant that one.
+    /// Expands a leading `~`, which isn't expanded in `--state=~/x` or in a service's environment.
+    /// - Throws: `.usage` if both the expanded and the literal path exist, because earlier releases used the literal one.
     private func expanded(_ path: String) throws -> String {
         guard path == "~" || path.hasPrefix("~/") else { return path }
         let meant = home + path.dropFirst()
@@ -41,7 +41,7 @@ struct Places: Sendable {
         guard FileManager.default.fileExists(atPath: meant) else { return "./\(path)" }
         throw SlipwayError(
             .usage, doing: "reading the path \(path)", cause: "there are both \(meant) and \(UserFile.absolute(path))",
-            hint: "name the one that you mean by its whole path")
+            hint: "use an absolute path to choose one")
     }
 
     private func variable(_ name: String) -> String? { environment[name].flatMap { $0.isEmpty ? nil : $0 } }

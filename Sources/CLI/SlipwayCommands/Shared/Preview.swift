@@ -2,11 +2,11 @@ import ClusterModel
 import Engine
 import Operations
 
-/// Shows a plan before it is applied, and says at the end what came of it.
+/// Shows a plan before it is applied, and reports the result afterwards.
 struct Preview: Sendable {
     let console: Console
     var output: OutputFormat
-    /// Whether it is applied right after it was shown.
+    /// Whether the plan is applied right after it is shown.
     var isApplied = false
     var detailedExitCode: Bool
     /// Whether every step is shown.
@@ -26,7 +26,7 @@ struct Preview: Sendable {
 
     func show(_ plan: Plan) {
         do {
-            // A plan is data when it was asked for; while it is applied it is talk.
+            // Previews go to stdout; with --yes the table goes to stderr.
             let isTalk = isApplied && output == .table
             let page = isTalk ? console.messages : console.output
             let text = try Render.text("Plan", plan, as: output) {
@@ -38,8 +38,8 @@ struct Preview: Sendable {
         }
     }
 
-    /// - Parameter next: what applies the plan.
-    /// - Throws: `Answer.no` for a preview with something to do, when that was asked for.
+    /// - Parameter next: The command that applies the plan.
+    /// - Throws: `Answer.no` if a preview has changes and `detailedExitCode` is set.
     func finish(_ result: OperationResult, next: String = "the same command with --yes") throws {
         if let report = result.report {
             console.say("finished: \(report.summary)")

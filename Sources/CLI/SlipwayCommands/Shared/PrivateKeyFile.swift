@@ -1,14 +1,14 @@
 import ClusterModel
 import StateStore
 
-/// A person's private key, as ssh itself would take it.
+/// Reads a user's private key, with the same permission checks as ssh.
 enum PrivateKeyFile {
-    /// - Throws: `.notFound`; `.refused` when others may read it.
+    /// - Throws: `.notFound` if the file is missing; `.refused` if other users can read it.
     static func read(_ path: String) throws -> Secret {
         let doing = "reading the SSH key \(path)"
         let bytes = try PrivateFile.contents(at: path) { throw SlipwayError(.refused, doing: doing, cause: $0, hint: $1) }
         guard let bytes else {
-            throw SlipwayError(.notFound, doing: doing, cause: "there is no such file", hint: "name the private key, not the .pub file")
+            throw SlipwayError(.notFound, doing: doing, cause: "there is no such file", hint: "specify the private key, not the .pub file")
         }
         return Secret(TextFile.body(bytes))
     }

@@ -2,9 +2,9 @@ import ArgumentParser
 import ClusterModel
 import Foundation
 
-/// Options that stand on a command line more than once, of which the parser would take the last without a word.
+/// Handles repeated options, for which ArgumentParser would silently use the last value.
 enum RepeatedOptions {
-    /// As ArgumentParser describes a command.
+    /// ArgumentParser's help dump.
     private struct Tool: Decodable { var command: Command }
     private struct Command: Decodable {
         var commandName: String
@@ -21,22 +21,22 @@ enum RepeatedOptions {
         var names: [Name]?
         var isRepeating: Bool
         var valueName: String?
-        /// One whose value is a list.
+        /// Whether the option's value is a comma-separated list.
         var takesList: Bool { valueName?.contains(",") == true }
     }
 
     private struct Use {
         var index: Int
-        /// Where the value stands; the same for `--name=value`.
+        /// The position of the value; equal to `index` for `--name=value`.
         var valueIndex: Int
         var value: String
     }
 
-    /// The same command line with all items of a list in its first option: `--zones a --zones b` is `--zones a,b`.
-    /// - Throws: `.usage` for another option with two different values.
+    /// Merges repeated list options: `--zones a --zones b` becomes `--zones=a,b`.
+    /// - Throws: `.usage` if any other option is repeated with different values.
     static func joined(_ arguments: [String]) throws -> [String] {
         let words = arguments.prefix { $0 != "--" }
-        // Nearly no command line has any: those need no description of all commands.
+        // Repeats are rare, so avoid loading the description of all commands unless there may be one.
         let names = words.filter { $0.hasPrefix("-") }.map { $0.prefix { $0 != "=" } }
         let letters = Set(names.filter { !$0.hasPrefix("--") }.map { $0.dropFirst().prefix(1) })
         let mayRepeat =
@@ -73,7 +73,7 @@ enum RepeatedOptions {
 
     private static let tool: Tool? = try? JSONDecoder().decode(Tool.self, from: Data(Slipway._dumpHelp().utf8))
 
-    /// Those with one value of the command that the words name.
+    /// Returns the single-value options of the command that the words select.
     private static func options(of words: ArraySlice<String>) -> [Argument]? {
         guard var command = tool?.command else { return nil }
         for word in words {

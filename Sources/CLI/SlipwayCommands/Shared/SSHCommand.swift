@@ -9,8 +9,8 @@ struct SSHCommand: AsyncParsableCommand {
         abstract: "Log in to a machine, or run a command on it.",
         usage: "slipway ssh <name> <machine> [options] [-- <command> ...]",
         discussion: """
-            Uses the OpenSSH client with the cluster's key (kept in memory by an agent of its own) and the machine's pinned host key. Your \
-            own configuration of ssh has no say in it. On the cloud hosts it uses the spec's login instead, and runs a command with sudo.
+            Uses the OpenSSH client with the cluster's key (held in memory by a dedicated agent) and the machine's pinned host key. Your \
+            own SSH configuration is ignored. With the hosts provider it uses the spec's login instead, and runs commands with sudo.
 
             Examples:
               slipway ssh demo demo-nodes-a-1

@@ -2,22 +2,22 @@ import ClusterModel
 import Glibc
 import Operations
 
-/// A login with the OpenSSH client, on the person's terminal.
+/// An OpenSSH session on the user's terminal.
 ///
-/// The cluster's key is in the memory of an ssh-agent that lives for this session alone, in no file, argument or variable.
+/// The cluster's key is held in memory by an ssh-agent that exists only for this session. It is never in a file, an argument or an
+/// environment variable.
 struct SSHSession {
     private let host: AdminAccess.KnownHost
     private let jumpHost: AdminAccess.KnownHost?
 
-    /// Starts the agent, which closes all descriptors but the first three. So another process keeps the key's, which is 3, until it is read.
+    /// Starts the agent. The agent closes all but the standard descriptors, so `sleep` keeps descriptor 3 open until the key is read.
     private static let start = """
         sleep 20 </dev/null >/dev/null 2>&1 &
         exec 3<&-
         exec /usr/bin/ssh-agent /bin/sh -c "$0" "$!" "$@"
         """
 
-    /// Adds the key, then logs in. The agent that started this shell ends with it; were the shell killed, the agent would find out within
-    /// seconds.
+    /// Adds the key and logs in. The shell stops its agent on exit; if the shell is killed, the agent notices within seconds.
     private static let script = """
         trap 'kill "$SSH_AGENT_PID"' EXIT
         trap 'exit 129' HUP; trap 'exit 130' INT; trap 'exit 143' TERM
@@ -28,14 +28,14 @@ struct SSHSession {
         ssh "$@"
         """
 
-    /// - Parameter way: the hosts that it leads through, the machine last. Nil without any.
+    /// - Parameter way: The jump hosts, followed by the machine. The initializer returns nil if it is empty.
     init?(_ way: [AdminAccess.KnownHost]) {
         guard let host = way.last else { return nil }
         self.host = host
         jumpHost = way.dropLast().last
     }
 
-    /// Its exit status.
+    /// Runs the command, or a shell if it is empty, and returns the exit status.
     func run(_ command: [String]) throws -> Int32 {
         let key = host.endpoint.identity.reveal()
         var ends: [Int32] = [0, 0]
@@ -44,7 +44,7 @@ struct SSHSession {
         }
         for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
         defer { close(ends[0]) }
-        // It is shorter than what a pipe holds, so this waits for nobody.
+        // The key is smaller than the pipe's buffer, so this doesn't block.
         let sent = key.withUnsafeBytes { write(ends[1], $0.baseAddress, $0.count) }
         close(ends[1])
         guard sent == key.count else { throw SlipwayError(.bug, doing: "giving the key to the ssh-agent", cause: "the key is too long") }
@@ -61,7 +61,7 @@ struct SSHSession {
     private var arguments: [String] {
         let through = jumpHost.map { jumpHost -> [String] in
             let words = ["/usr/bin/ssh"] + Self.options(jumpHost) + ["-W", "%h:%p", "\(jumpHost.endpoint.address)"]
-            // Nothing in these words is special to a shell but the blanks.
+            // Single quotes are enough, because spaces are the only shell metacharacters in these words.
             return ["-o", "ProxyCommand=" + words.map { "'\($0)'" }.joined(separator: " ")]
         }
         return (through ?? []) + Self.options(host) + ["\(host.endpoint.address)"]
@@ -69,8 +69,8 @@ struct SSHSession {
 
     private static func options(_ host: AdminAccess.KnownHost) -> [String] {
         [
-            // No configuration is read, neither the person's nor the system's: what holds for `Host *` there, as another key, a
-            // proxy, a forwarded agent or a shared connection, is not meant for these machines.
+            // Ignore the user's and the system's configuration. `Host *` settings such as other keys, proxies, agent forwarding and shared
+            // connections aren't meant for these machines.
             "-F", "/dev/null", "-o", "IdentityFile=none", "-o", "StrictHostKeyChecking=yes", "-o", "UserKnownHostsFile=/dev/null",
             "-o", "GlobalKnownHostsFile=/dev/null", "-o", "KnownHostsCommand=/bin/echo \(host.line ?? "")", "-o", "LogLevel=ERROR",
             "-o", "PreferredAuthentications=publickey", "-p", "\(host.endpoint.port)", "-l", host.endpoint.user,

@@ -1,26 +1,27 @@
 import ClusterModel
 import Foundation
 
-/// Ctrl-C: the first time start nothing new, finish, save; the second time leave at once. The journal makes both safe.
+/// Handles SIGINT and SIGTERM. The first lets running steps finish and saves the state; the second exits immediately. The journal makes
+/// both safe.
 struct Signals: Sendable {
     private static let handled = [SIGINT, SIGTERM]
 
     private let cancel: [@Sendable () -> Void]
 
-    /// - Parameter outlivesTerminal: whether the work goes on when its terminal is closed.
+    /// - Parameter outlivesTerminal: Whether the work continues after the terminal is closed.
     init(_ interrupt: Interrupt, outlivesTerminal: Bool = false, say: @escaping @Sendable (String) -> Void) {
         if outlivesTerminal { signal(SIGHUP, SIG_IGN) }
         cancel = Self.handled.map { number in
             signal(number, SIG_IGN)
-            // Safe: the source is set up before anyone else sees it, and `cancel` may be called from any thread (libdispatch).
+            // Safe: the source is configured before it is shared, and libdispatch allows `cancel` from any thread.
             nonisolated(unsafe) let source = DispatchSource.makeSignalSource(signal: number, queue: .global())
             source.setEventHandler {
                 if interrupt.isRequested {
-                    say("leaving at once; run the same command again")
+                    say("exiting immediately; run the same command again")
                     TerminalCursor.restore()
                     _exit(SlipwayExit.code(of: .tryAgain))
                 }
-                say("interrupted: finishing what runs; once more to leave at once")
+                say("interrupted: waiting for running steps; interrupt again to exit immediately")
                 interrupt.request()
             }
             source.resume()
@@ -28,7 +29,7 @@ struct Signals: Sendable {
         }
     }
 
-    /// What comes afterwards can be ended as any program.
+    /// Restores the default signal handling.
     func stop() {
         for cancel in cancel { cancel() }
         for number in Self.handled { signal(number, SIG_DFL) }

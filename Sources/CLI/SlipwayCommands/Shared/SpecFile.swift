@@ -5,13 +5,12 @@ import HostFiles
 import KopsImport
 import SpecFormat
 
-/// A spec from a file, or from standard input for `-`.
+/// Reads a spec from a file, or from standard input for `-`.
 enum SpecFile {
     /// - Parameters:
-    ///   - name: the cluster that it must be of, nil for any.
-    ///   - folder: where relative paths in it begin, nil for its own.
-    /// - Throws: `SpecDiagnostics` with everything that is wrong; `.notFound` for a file that cannot be read; `.invalidSpec`
-    ///   for one of kops.
+    ///   - name: The required cluster name, or nil to accept any.
+    ///   - folder: The base for relative paths, or nil for the file's folder.
+    /// - Throws: `SpecDiagnostics` with all problems; `.notFound` if the file can't be read; `.invalidSpec` for a kops file.
     static func read(_ path: String, name: String? = nil, folder: String? = nil, console: Console) async throws -> Cluster {
         let bytes: [UInt8]
         do {
@@ -19,23 +18,23 @@ enum SpecFile {
         } catch let problem as UserFile.Problem {
             throw SlipwayError(
                 .notFound, doing: "reading the spec \(path)", cause: problem.whenReading,
-                hint: "give a file with -f, or - for standard input")
+                hint: "specify a file with -f, or - for standard input")
         }
         let beside =
             path == "-" ? FileManager.default.currentDirectoryPath : (UserFile.absolute(path) as NSString).deletingLastPathComponent
         let file = path == "-" ? "standard input" : path
         guard !KopsFile(name: file, bytes: bytes).looksLikeKops else {
             throw SlipwayError(
-                .invalidSpec, doing: "reading the spec \(file)", cause: "this is a file of kops, not a spec of Slipway",
-                hint: "print a spec from it: slipway import kops \(path)")
+                .invalidSpec, doing: "reading the spec \(file)", cause: "this is a kops file, not a Slipway spec",
+                hint: "convert it to a spec: slipway import kops \(path)")
         }
         return try check(await decode(bytes, file: file, name: name, folder: folder ?? beside), console: console)
     }
 
-    /// Reads a spec's text and the files that it names.
+    /// Decodes a spec and reads the files that it refers to.
     /// - Parameters:
-    ///   - file: what messages call it.
-    ///   - folder: where relative paths begin.
+    ///   - file: The spec's name in messages.
+    ///   - folder: The base for relative paths.
     static func decode(
         _ bytes: [UInt8], file: String, name: String?, folder: String = FileManager.default.currentDirectoryPath
     ) async throws -> Result<ReadSpec, SpecDiagnostics> {
@@ -49,8 +48,8 @@ enum SpecFile {
         }
     }
 
-    /// The cluster that a command with an optional name and an optional spec is about.
-    /// - Throws: `.usage` if it has neither, and what `read` throws.
+    /// Resolves the target cluster of a command that takes a name, a spec file, or both.
+    /// - Throws: `.usage` if both are missing, and any error from `read`.
     static func target(name: String?, file: String?, console: Console) async throws -> (name: String, spec: Cluster?) {
         if let file {
             let spec = try await read(file, name: name, console: console)
@@ -58,13 +57,13 @@ enum SpecFile {
         }
         guard let name else {
             throw SlipwayError(
-                .usage, doing: "reading the command line", cause: "no cluster is named",
-                hint: "give the cluster's name, or its spec with -f; to list the names: slipway get clusters")
+                .usage, doing: "reading the command line", cause: "no cluster was specified",
+                hint: "specify a cluster name, or a spec file with -f; to list the names: slipway get clusters")
         }
         return (name, nil)
     }
 
-    /// Prints the warnings of a spec that was read.
+    /// Prints the spec's warnings and returns the cluster, or throws the spec's errors.
     static func check(_ result: Result<ReadSpec, SpecDiagnostics>, console: Console) throws -> Cluster {
         let spec = try result.get()
         for warning in spec.warnings { console.say(warning) }

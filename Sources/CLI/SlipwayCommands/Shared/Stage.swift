@@ -2,10 +2,10 @@ public import ClusterModel
 public import Operations
 public import StateStore
 
-/// What stands between a command and the outside. The shipped program puts nothing there; the one that tests run, which is
-/// shipped nowhere, simulates a cloud and dies where it is told to.
+/// A hook that replaces a command's store and infrastructure. The released binary replaces nothing. The test binary, which is never
+/// shipped, uses it to simulate a cloud and to crash at chosen points.
 public struct Stage: Sendable {
-    /// Nil for a cloud that is the real one.
+    /// Returns the replacement for a cloud, or nil to use the real one.
     let infrastructure: @Sendable (CloudPlace) throws -> Infrastructure?
     let store: any StateStore
 
@@ -14,7 +14,7 @@ public struct Stage: Sendable {
         self.infrastructure = infrastructure
     }
 
-    /// Is given the command's store, and what tells an environment variable that is set and not empty.
+    /// A factory that receives the command's store and a lookup for non-empty environment variables.
     public typealias Maker = @Sendable (_ store: any StateStore, _ variable: (String) -> String?) throws -> Stage
 
     static let real: Maker = { store, _ in Stage(store: store) { _ in nil } }

@@ -4,7 +4,7 @@ import ClusterModel
 import Operations
 import StateStore
 
-/// Where clusters are remembered, and the key that their secrets are encrypted with.
+/// Options that select the state store and the key that encrypts its secrets.
 struct StoreAccess: ParsableArguments {
     @Option(name: .long, help: Help.state) var state: String?
     @Option(name: .long, help: Help.keyFile) var keyFile: String?
@@ -17,32 +17,33 @@ struct StoreAccess: ParsableArguments {
         }
         static var keyFile: ArgumentHelp {
             ArgumentHelp(
-                "The key that secrets are encrypted with (or $SLIPWAY_KEY_FILE). Default: ~/.config/slipway/key", valueName: "file")
+                "The key that encrypts secrets (or $SLIPWAY_KEY_FILE). Default: ~/.config/slipway/key", valueName: "file")
         }
         static var passphraseFile: ArgumentHelp {
             ArgumentHelp(
-                "A file with the passphrase that encrypts secrets instead, or - to be asked for it (or $SLIPWAY_PASSPHRASE_FILE, or the passphrase in $SLIPWAY_PASSPHRASE).",
+                "Encrypt secrets with the passphrase in this file, or - to prompt (or $SLIPWAY_PASSPHRASE_FILE, or the passphrase in $SLIPWAY_PASSPHRASE).",
                 valueName: "file")
         }
         static var kmsKey: ArgumentHelp {
             ArgumentHelp(
-                "A key of AWS KMS that encrypts secrets instead: its ARN, its id, or alias/NAME (or $SLIPWAY_KMS_KEY).", valueName: "key")
+                "Encrypt secrets with this AWS KMS key: an ARN, an ID or alias/NAME (or $SLIPWAY_KMS_KEY).", valueName: "key")
         }
     }
 
-    /// The store that the options name. `successor`: what seals secrets from now on.
+    /// Opens the selected store.
+    /// - Parameter successor: The key that encrypts secrets from now on.
     func store(successor: SecretsKey.Successor? = nil) throws -> any StateStore {
         try store(at: state, successor: successor)
     }
 
-    /// Another store, with the same key.
+    /// Opens the store at another location, with the same key.
     func store(at location: String?, successor: SecretsKey.Successor? = nil) throws -> any StateStore {
         var key = try key()
         key.successor = successor
         return try Places.current.store(location).open(key: key, environment: Surroundings.current.environment)
     }
 
-    /// Options that name the same store and key from another folder, and without this shell's variables. They hold no secret.
+    /// Returns arguments that select the same store and key regardless of working directory and environment. They contain no secrets.
     func fromAnywhere() throws -> [String] {
         let (places, surroundings) = (Places.current, Surroundings.current)
         var options = ["--state", try places.store(state).url, "--key-file", try places.key(keyFile).path]

@@ -4,11 +4,11 @@ public import ClusterModel
 import Operations
 import StateStore
 
-/// What every command takes that works on a store and then ends.
+/// Options shared by all commands that work on a store and then exit.
 ///
-/// No group of options holds another: in a debug build the parser checks a group four times for each level above it, on every start.
+/// Don't nest option groups: on every start of a debug build, ArgumentParser validates a group four times for each level above it.
 struct StoreOptions: ParsableArguments {
-    /// Their heading in help pages.
+    /// The heading of these options in help pages.
     static let title = "Common options"
 
     @Option(name: .long, help: StoreAccess.Help.state) var state: String?
@@ -18,7 +18,7 @@ struct StoreOptions: ParsableArguments {
 
     @Option(
         name: .long,
-        help: ArgumentHelp("Stop after this long: start nothing new, save, exit with 75. For example 30m.", valueName: "duration"))
+        help: ArgumentHelp("Stop gracefully and exit with 75 after this long, for example 30m.", valueName: "duration"))
     var timeout: Seconds?
 
     @Option(name: .long, help: ArgumentHelp("Log level.", valueName: "level"))
@@ -32,21 +32,21 @@ struct StoreOptions: ParsableArguments {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "With --recover, when the secrets are lost, too: the private key of one of access.sshPublicKeys.", valueName: "file"),
+            "A private key for access.sshPublicKeys, for --recover if the secrets are also lost.", valueName: "file"),
         completion: .file())
     var sshKey: String?
 
     mutating func validate() throws {
-        if sshKey != nil, !recover { throw ValidationError("--ssh-key belongs to --recover") }
-        if let timeout, timeout.duration <= .zero { throw ValidationError("--timeout is longer than 0s") }
+        if sshKey != nil, !recover { throw ValidationError("--ssh-key needs --recover") }
+        if let timeout, timeout.duration <= .zero { throw ValidationError("--timeout must be longer than 0s") }
     }
 
     var access: StoreAccess { StoreAccess(state: state, keyFile: keyFile, passphraseFile: passphraseFile, kmsKey: kmsKey) }
 
     func store(successor: SecretsKey.Successor? = nil) throws -> any StateStore { try access.store(successor: successor) }
 
-    /// - Parameter mayStart: whether machines may be started for it.
-    /// - Throws: `.notFound`, `.refused` for a key file that cannot be used.
+    /// - Parameter mayStart: Whether recovery may start stopped machines.
+    /// - Throws: `.notFound` or `.refused` if the SSH key file can't be used.
     func recovery(mayStart: Bool) throws -> RecoveryRequest? {
         guard recover else { return nil }
         let places = CloudProvider.offered.filter(Infrastructure.isConfigured).map { CloudPlace($0) }
@@ -57,15 +57,15 @@ struct StoreOptions: ParsableArguments {
 
 extension ArgumentHelp {
     static var lockTimeout: ArgumentHelp {
-        ArgumentHelp("Wait this long for a lock that somebody else holds, for example 30s or 5m.", valueName: "duration")
+        ArgumentHelp("Wait this long for another process's lock, for example 30s or 5m.", valueName: "duration")
     }
 
     static var interactive: ArgumentHelp {
-        "Ask before each machine is replaced, changed or removed; any answer but yes stops; run the command again to resume."
+        "Ask before replacing, changing or removing each machine. If you decline, run the command again to resume."
     }
 }
 
-/// How a run is applied and told.
+/// Options that control how a plan is applied and reported.
 struct RunOptions: ParsableArguments {
     @Flag(name: .long, help: "Apply the plan. Without --yes, only show it.")
     var yes = false
@@ -75,7 +75,7 @@ struct RunOptions: ParsableArguments {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "How many machines are worked on at once, from 1 to 256. Default: 16, or more where pools may surge by more.", valueName: "n"))
+            "How many machines to work on at once, 1 to 256. Default: 16, or more if pools allow a larger surge.", valueName: "n"))
     var parallelism: Int?
 
     @Option(
@@ -86,17 +86,17 @@ struct RunOptions: ParsableArguments {
     @Flag(name: .shortAndLong, help: "Show every step of the plan.")
     var verbose = false
 
-    @Flag(name: .long, help: "In a preview, exit with 2 when there is something to do.")
+    @Flag(name: .long, help: "In a preview, exit with 2 if there are changes.")
     var detailedExitCode = false
 
     mutating func validate() throws {
-        guard (1...256).contains(parallelism ?? 1) else { throw ValidationError("--parallelism is a number from 1 to 256") }
-        if yes, detailedExitCode { throw ValidationError("--detailed-exit-code belongs to a preview: leave --yes out") }
+        guard (1...256).contains(parallelism ?? 1) else { throw ValidationError("--parallelism must be between 1 and 256") }
+        if yes, detailedExitCode { throw ValidationError("--detailed-exit-code is only for previews and can't be used with --yes") }
     }
 }
 
 extension Seconds: ExpressibleByArgument {
-    /// As in a spec, and with days in front: `2d12h`.
+    /// Parses a duration as in a spec, with optional leading days: `2d12h`.
     public init?(argument: String) {
         var days: Seconds? = Seconds(0)
         var rest: Seconds? = Seconds(text: argument)

@@ -8,10 +8,10 @@ struct Unlock: AsyncParsableCommand {
         abstract: "Remove a stale lock.",
         usage: "slipway unlock <name> <id> [options]",
         discussion: """
-            Give the id exactly as the refused command printed it.
+            Pass the id exactly as the blocked command printed it.
 
             A store in a folder uses a kernel lock, which is released however its process ends, so the next command works without an \
-            unlock. Only the note of who held the lock can remain; this command removes it. While the holder is alive, unlock refuses: \
+            unlock. Only a record of the last holder can remain; this command removes it. While the holder is alive, unlock refuses: \
             stop that process instead, and the next run resumes its work.
 
             A lock on S3 expires some time after its holder last renewed it, or at once if the holder ran on this machine and has died. \
@@ -29,15 +29,15 @@ struct Unlock: AsyncParsableCommand {
         let store = try store.store()
         let broken = try await store.breakLock(name, id: id)
         guard let time = broken.mayActFor else {
-            console.say("removed what was left of lock \(id) on cluster \(name); its process had ended and held nothing any more")
+            console.say("removed the stale record of lock \(id) on cluster \(name); its process had already exited")
             return
         }
         let seconds = max(1, Int((time / .seconds(1)).rounded(.up)))
         console.say(
             """
             removed lock \(id) on cluster \(name), held by \(broken.holder)
-            if that process still lives, it finds out when it next renews the lock, and may change the cluster until then \
-            (\(seconds) s at most): run nothing on this cluster before that, unless you know that it is dead
+            if that process is still running, it notices when it next renews the lock, and may change the cluster until then \
+            (\(seconds) s at most): wait that long before running other commands, unless you know that it is dead
             """)
     }
 }

@@ -3,24 +3,23 @@ import Glibc
 import HostFiles
 
 extension UserFile {
-    /// Makes these bytes all that is in a file.
-    /// - Parameter mode: the permissions that it then has; nil for those it has, or the usual ones of a new file.
+    /// Replaces a file's contents.
+    /// - Parameter mode: The new permissions; nil keeps the current ones, or uses the default for a new file.
     static func write(_ bytes: [UInt8], to path: String, mode: mode_t? = nil) throws(Problem) {
         try Draft(bytes, for: path, mode: mode, tag: "\(getpid())").commit()
     }
 
-    /// What a file is to hold, durable beside it. A plain file is then replaced: at every moment the old one or the new one is
-    /// there, whole. What cannot be replaced is written in place: a device, a pipe, a file that is mounted on its own, and one
-    /// in a folder that is closed to us.
+    /// A file's new contents, synced to a temporary file next to it. Committing replaces a regular file atomically. Targets that can't be
+    /// replaced are written in place: devices, pipes, bind-mounted files, and files in folders that aren't writable.
     struct Draft {
         private let path: String
         private let bytes: [UInt8]
         private let mode: mode_t?
-        /// Nil when it is to be written in place.
+        /// The temporary file; nil if the target is written in place.
         private let temporary: String?
         private let target: String
 
-        /// - Parameter tag: names the draft. What a killed run left under the same one is written over.
+        /// - Parameter tag: The temporary file's suffix. A file that a killed run left with the same tag is overwritten.
         init(_ bytes: [UInt8], for path: String, mode: mode_t?, tag: String) throws(Problem) {
             self.path = path
             self.bytes = bytes
@@ -44,7 +43,7 @@ extension UserFile {
             }
             defer { close(file) }
             do throws(Problem) {
-                // Somebody's file stays theirs, also when root writes it.
+                // Preserve the owner, even when running as root.
                 if exists, old.st_uid != geteuid() { _ = fchown(file, old.st_uid, old.st_gid) }
                 if !exists { SudoUser.current?.adopt(name) }
                 if exists, mode == nil { _ = fchmod(file, old.st_mode & 0o7777) }
@@ -62,7 +61,7 @@ extension UserFile {
             guard rename(temporary, target) != 0 else { return }
             let failure = errno
             defer { unlink(temporary) }
-            // Mounted on its own; or in a folder where only owners replace files.
+            // Fall back for a bind-mounted file, or a sticky folder where only owners can replace files.
             guard [EBUSY, EXDEV, EACCES, EPERM].contains(failure) else { throw Problem(number: failure) }
             try writeInPlace()
         }
@@ -77,7 +76,7 @@ extension UserFile {
             var old = stat()
             guard fstat(file, &old) == 0 else { throw Problem(number: errno) }
             guard old.st_mode & S_IFMT == S_IFREG, descriptor(path) == nil else { return try UserFile.send(bytes, to: file) }
-            // Room for all of it before the first byte of the old is gone.
+            // Reserve all of the space before overwriting any old data.
             let failure = posix_fallocate(file, 0, max(off_t(bytes.count), 1))
             guard ![ENOSPC, EFBIG].contains(failure) else {
                 ftruncate(file, old.st_size)

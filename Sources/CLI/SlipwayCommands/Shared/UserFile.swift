@@ -1,12 +1,12 @@
 import Foundation
 import Glibc
 
-/// A file that a person named, whatever it is: there is one way to read it and one to write it. Both block.
+/// Reads and writes paths specified by the user, including pipes and devices. All methods block.
 enum UserFile {
-    /// More than any file that a command takes.
+    /// The read limit, which is larger than any valid input file.
     static let maximumBytes = 64 << 20
 
-    /// Why a file cannot be read or written.
+    /// The errno of a failed read or write.
     struct Problem: LocalizedError, CustomStringConvertible {
         let number: Int32
 
@@ -14,20 +14,20 @@ enum UserFile {
         var description: String { String(cString: strerror(number)) }
         var errorDescription: String? { description }
 
-        /// For a file that was to be read.
+        /// The message for a failed read.
         var whenReading: String {
             if isMissing { return "there is no such file" }
             return number == EFBIG ? "the file has more than \(maximumBytes >> 20) MiB" : "the file cannot be read: \(description)"
         }
 
-        /// For a file that was to be written.
+        /// The message for a failed write.
         var whenWriting: String {
-            if isMissing { return "the folder that it is to be in is not there" }
-            return number == EISDIR ? "a folder has that name" : "the file cannot be written: \(description)"
+            if isMissing { return "its parent folder does not exist" }
+            return number == EISDIR ? "the path is a folder" : "the file cannot be written: \(description)"
         }
     }
 
-    /// All that is in it, also in a pipe, as a shell's `<(...)` is one.
+    /// Reads a whole file or pipe, such as a shell's `<(...)`.
     static func read(_ path: String) throws(Problem) -> [UInt8] {
         let file = try open(path, O_RDONLY)
         defer { close(file) }
@@ -45,12 +45,12 @@ enum UserFile {
         }
     }
 
-    // MARK: For reading and writing alike
+    // MARK: Shared helpers
 
-    /// What a path leads to in the end, through links, whether it is there or not.
+    /// Follows symbolic links to their final target, which doesn't have to exist.
     static func target(of path: String) throws(Problem) -> String {
         var path = absolute(path)
-        // As many links as the kernel follows.
+        // The same limit as the kernel's.
         for _ in 0..<40 {
             guard let target = try? FileManager.default.destinationOfSymbolicLink(atPath: path) else { return path }
             path = target.hasPrefix("/") ? target : (path as NSString).deletingLastPathComponent + "/" + target
@@ -62,7 +62,7 @@ enum UserFile {
         path.hasPrefix("/") ? path : FileManager.default.currentDirectoryPath + "/" + path
     }
 
-    /// The file, open; closed in children.
+    /// Opens a file with close-on-exec set.
     static func open(_ path: String, _ flags: Int32) throws(Problem) -> Int32 {
         while true {
             let file =
@@ -76,7 +76,7 @@ enum UserFile {
         }
     }
 
-    /// What this process has open already under that name: a socket there cannot be opened again.
+    /// Returns the open descriptor that a path such as /dev/stdin refers to. If it is a socket, it can't be reopened by name.
     static func descriptor(_ path: String) -> Int32? {
         switch path {
         case "/dev/stdin": return STDIN_FILENO
@@ -88,7 +88,7 @@ enum UserFile {
         }
     }
 
-    /// After a call that failed: returns when it is worth another try.
+    /// Handles a failed read or write: returns once it can be retried, or throws.
     static func wait(for event: Int32, of file: Int32) throws(Problem) {
         if errno == EINTR { return }
         guard errno == EAGAIN else { throw Problem(number: errno) }

@@ -8,10 +8,10 @@ struct StateMove: AsyncParsableCommand {
         commandName: "move", abstract: "Move a cluster's state to another store.",
         usage: "slipway state move <name> --to <url> [options]",
         discussion: """
-            State, secrets, backups and loaded images go there, encrypted with the same key; logs of runs stay. Whatever interrupts it, \
-            the same command ends it; until then nothing else works on the cluster. Only while the new store has nothing of its state yet, \
-            --to with the old store takes the move back. The tags of network and machines name the new store then, for the day on which \
-            the state is lost: run it where the cloud can be reached.
+            Moves the state, secrets, backups and loaded images, keeping the same key. Run logs stay behind. If interrupted, run \
+            the same command again; until then no other command works on the cluster. As long as the new store has no state yet, \
+            --to with the old store cancels the move. The network and machines are tagged with the new store, in case \
+            the state is ever lost, so the command needs access to the cloud.
             """)
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
@@ -25,7 +25,7 @@ struct StateMove: AsyncParsableCommand {
         try await CommandContext.with(store, lockTimeout: lockTimeout) { context in
             if destination.location == context.store.location, try await Inspect(context).state(name, serial: nil).movingTo != nil {
                 try await MoveState.takeBack(name, context) { try store.access.store(at: $0) }
-                console.say("took the move back; cluster \(name) is in \(destination.location)")
+                console.say("cancelled the move; cluster \(name) is in \(destination.location)")
                 return
             }
             let key = try await MoveState(context, to: destination)(name)

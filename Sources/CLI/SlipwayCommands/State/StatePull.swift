@@ -7,12 +7,12 @@ struct StatePull: AsyncParsableCommand {
         commandName: "pull", abstract: "Print a cluster's state. Changes nothing.",
         usage: "slipway state pull <name> [--serial <n>] [-o <output>] [options]",
         discussion: """
-            The state is what Slipway remembers: identity, machines, high-water marks, the spec. It holds no secret. Nothing takes a state \
-            back: what a cluster owns is changed by its operations alone.
+            The state records the cluster's identity, machines, high-water marks and spec. It holds no secrets. It can't be pushed \
+            back: only cluster operations change it.
             """)
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
-    @Option(help: ArgumentHelp("An earlier state, of those that get state history lists.", valueName: "n")) var serial: Int?
+    @Option(help: ArgumentHelp("Print an earlier version, as listed by get state history.", valueName: "n")) var serial: Int?
     @Option(name: .shortAndLong, help: "json or yaml.") var output: OutputFormat = .json
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 

@@ -16,22 +16,22 @@ struct StateRotateKey: AsyncParsableCommand {
             This only changes the key to the store. Anyone who has the old key and a copy of the store can still read its secrets.
             """)
 
-    @Argument(help: "Clusters' names.", completion: LiveNames.clusters) var names: [String] = []
-    @Option(help: ArgumentHelp("Encrypt with the key in this file; created if there is none.", valueName: "file"), completion: .file())
+    @Argument(help: "The clusters.", completion: LiveNames.clusters) var names: [String] = []
+    @Option(help: ArgumentHelp("Encrypt with the key in this file; created if missing.", valueName: "file"), completion: .file())
     var newKeyFile: String?
     @Option(
-        help: ArgumentHelp("Encrypt with the passphrase in this file, or - to be asked for it.", valueName: "file"), completion: .file())
+        help: ArgumentHelp("Encrypt with the passphrase in this file, or - to prompt.", valueName: "file"), completion: .file())
     var newPassphraseFile: String?
     @Option(
         help: ArgumentHelp(
-            "Encrypt with a new data key of this key of AWS KMS; it may be the one that is in use.", valueName: "key"))
+            "Encrypt with a new data key from this AWS KMS key, which may be the current one.", valueName: "key"))
     var newKmsKey: String?
     @Option(name: .long, help: .lockTimeout) var lockTimeout = Seconds(0)
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     mutating func validate() throws {
         guard [newKeyFile, newPassphraseFile, newKmsKey].compactMap({ $0 }).count <= 1 else {
-            throw ValidationError("give one of --new-key-file, --new-passphrase-file and --new-kms-key")
+            throw ValidationError("specify only one of --new-key-file, --new-passphrase-file and --new-kms-key")
         }
     }
 

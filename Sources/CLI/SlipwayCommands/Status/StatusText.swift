@@ -3,9 +3,9 @@ import Foundation
 import Operations
 import Planning
 
-/// A cluster's status on one screen. Every list has a limit, and the machines get the lines that are left.
+/// Formats a cluster's status to fit one screen. Every list has a limit, and the machines get the remaining lines.
 struct StatusText {
-    /// The kind of the same data as JSON or YAML.
+    /// The document kind in JSON and YAML output.
     static let kind = "ClusterStatus"
 
     /// The height to fill if the output is not a terminal.
@@ -25,7 +25,7 @@ struct StatusText {
         [4, 3, 2].lazy.map { layout(listLimit: $0) }.first { $0.count < height } ?? layout(listLimit: 1)
     }
 
-    /// - Parameter listLimit: how many findings and runs are shown. Pools and changes get twice as many lines.
+    /// - Parameter listLimit: How many findings and runs are shown. Pools and changes get twice as many lines.
     private func layout(listLimit: Int) -> [String] {
         let above = [headline + findings(listLimit), pools(listLimit)].filter { !$0.isEmpty }
         let below = [pending(listLimit), runs(listLimit)].filter { !$0.isEmpty }
@@ -53,9 +53,9 @@ struct StatusText {
     }
 
     private func findings(_ listLimit: Int) -> [String] {
-        // Everything is missing then, which the pending changes say better.
+        // Before the cluster is built everything is missing, which the pending changes describe better.
         guard status.health != .notBuilt else { return [] }
-        // The headline has the cause already.
+        // The headline already states the cause.
         if status.health == .stopped, let remedy = status.problems.first?.remedy { return paragraph(remedy, indent: 2) }
         // Pending rolls have their own section.
         let warnings = status.warnings.filter { $0.name != "pending-roll" }
@@ -65,7 +65,7 @@ struct StatusText {
         var lines: [String] = []
         for (index, problem) in shownProblems.enumerated() {
             lines += labelled("problem", .red, "\(problem.address): \(problem.cause)")
-            // Neighbors with the same remedy share it.
+            // Print a remedy once for consecutive problems that share it.
             if index + 1 == shownProblems.count || shownProblems[index + 1].remedy != problem.remedy {
                 lines += paragraph(problem.remedy, indent: 2)
             }
@@ -145,7 +145,7 @@ extension Inspect.MachineSummary {
     /// A node may still look ready for a while after its machine has stopped.
     fileprivate var isReady: Bool { status == MachineRecord.Status.running.rawValue && (node == .ready || !role.isOfNodes) }
 
-    /// Lower for machines that deserve a line more.
+    /// The display priority. Machines with lower values are shown first.
     fileprivate var urgency: Int { (isReady ? 2 : 0) + (role == .controlPlane ? 0 : 1) }
 }
 

@@ -2,7 +2,7 @@ import ClusterModel
 import Foundation
 import Operations
 
-/// Shows one status after another: in place on a terminal, and otherwise whenever it has changed.
+/// Shows successive statuses: redrawn in place on a terminal, and otherwise printed on every change.
 struct StatusWatch {
     private let console: Console
     private let output: OutputFormat
@@ -10,14 +10,14 @@ struct StatusWatch {
     private var drawnRows = 0
     private var lastContent: String?
 
-    /// - Parameter terminal: the current size of the terminal.
+    /// - Parameter terminal: Returns the current size of the terminal.
     init(console: Console, output: OutputFormat, terminal: @escaping @Sendable () -> Page) {
         self.console = console
         self.output = output
         self.terminal = terminal
     }
 
-    /// - Returns: false once the output has no reader.
+    /// Shows a status. Returns false once the output can no longer be written.
     mutating func show(_ status: ClusterStatus) throws -> Bool {
         let page = terminal()
         if output == .table, console.output.height != nil, let height = page.height {
@@ -35,7 +35,7 @@ struct StatusWatch {
         var rest = page
         rest.height = height - lines.count
         lines += StatusText(status: status, page: rest).lines
-        // Rows that scroll off the screen could not be drawn over.
+        // Clip to the screen, because rows that scroll off can't be redrawn.
         var frame: [String] = []
         var rows = 0
         for line in lines {
@@ -50,7 +50,7 @@ struct StatusWatch {
     }
 
     private mutating func printIfChanged(_ status: ClusterStatus) throws {
-        // The mere passing of time is no change.
+        // Ignore timestamps and durations when comparing.
         var timeless = status
         timeless.time = Date(timeIntervalSince1970: 0)
         timeless.cluster.keeper?.time = timeless.time

@@ -13,7 +13,7 @@ struct Apply: AsyncParsableCommand {
             command again to resume an interrupted plan.
             """)
 
-    @Argument(help: "The plan.", completion: .file()) var file: String
+    @Argument(help: "Plan file.", completion: .file()) var file: String
     @Flag(help: "Let the plan's spec open the API or SSH to everyone.") var openToWorld = false
     @OptionGroup var run: RunOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions

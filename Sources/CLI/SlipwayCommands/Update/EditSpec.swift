@@ -15,8 +15,8 @@ struct EditClusterCommand: AsyncParsableCommand {
         abstract: "Open a cluster's stored spec in your editor and store the result.",
         usage: "slipway edit cluster <name> [options]",
         discussion: """
-            The editor is $VISUAL, else $EDITOR, else vi. A file with errors is opened again when you say so, and kept otherwise: nothing \
-            that you wrote is lost. Touches no machine: slipway update cluster NAME shows what follows from it.
+            The editor is $VISUAL, $EDITOR or vi, in that order. If the file has errors you can reopen it; otherwise it is kept, so no \
+            edits are lost. No machines are changed: slipway update cluster NAME previews the effect.
             """)
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
@@ -30,14 +30,14 @@ struct EditClusterCommand: AsyncParsableCommand {
             do {
                 guard let cluster = try await edited(file, console: console) else {
                     file.remove()
-                    return console.say("no changes: the file was closed as it was opened")
+                    return console.say("no changes: the file was not modified")
                 }
                 StoredSpec.say(try await ReplaceSpec(context)(cluster, basis: stored), of: name, console: console)
                 file.remove()
             } catch {
                 if file.isChanged {
-                    // As standard input: files that it names are looked for here, and not beside it.
-                    console.say("what you wrote is kept in \(file.path); once it is right: slipway replace -f - < \(file.path.shellWord)")
+                    // Suggest standard input, so that relative paths resolve against the working directory and not the temporary folder.
+                    console.say("your edits are saved in \(file.path); to store them: slipway replace -f - < \(file.path.shellWord)")
                 } else {
                     file.remove()
                 }
@@ -46,7 +46,7 @@ struct EditClusterCommand: AsyncParsableCommand {
         }
     }
 
-    /// Opens the file until it holds a valid spec or the person has had enough. Nil when nothing was changed.
+    /// Opens the editor until the file holds a valid spec or the user quits. Returns nil if the file is unchanged.
     private func edited(_ file: EditedFile, console: Console) async throws -> Cluster? {
         while true {
             try file.open(environment: Surroundings.current.environment)
@@ -56,8 +56,8 @@ struct EditClusterCommand: AsyncParsableCommand {
                     file.path, name: name, folder: FileManager.default.currentDirectoryPath, console: console)
             } catch let diagnostics as SpecDiagnostics {
                 console.say(diagnostics.render(width: console.messages.width, color: console.messages.color))
-                console.say("press Enter to open the file again, or type q to leave it")
-                // Nobody to ask: the errors were said already, but whoever called has to say them as the last word.
+                console.say("press Enter to open the file again, or type q to quit")
+                // The errors were already printed, so just exit if the user quits or there is no terminal.
                 guard let answer = Surroundings.current.answer(), answer.lowercased() != "q" else {
                     throw Answer(code: SlipwayExit.code(of: .invalidSpec))
                 }
@@ -66,7 +66,7 @@ struct EditClusterCommand: AsyncParsableCommand {
     }
 }
 
-/// A file of one's own for an editor to work on.
+/// A private temporary file for the editor.
 private struct EditedFile {
     let path: String
     private let original: String
@@ -84,17 +84,17 @@ private struct EditedFile {
         try Data(text.utf8).write(to: URL(fileURLWithPath: path))
     }
 
-    /// True also when it cannot be read any more: then it is not what it was.
+    /// Whether the contents differ from the original. An unreadable file counts as changed.
     var isChanged: Bool { FileManager.default.contents(atPath: path) != Data(original.utf8) }
 
     func open(environment: [String: String]) throws {
         let named = ["VISUAL", "EDITOR"].compactMap { environment[$0] }.first { !$0.isEmpty } ?? "vi"
-        // An editor may be a command with arguments, as 'code --wait'.
+        // Use a shell, because the editor may be a command with arguments, such as `code --wait`.
         let status = try Foreground.run("/bin/sh", ["-c", "\(named) \"$1\"", "sh", path], environment: environment)
         guard status == 0 else {
             throw SlipwayError(
-                .failed, doing: "editing \(path)", cause: "the editor '\(named)' ended with \(status)",
-                hint: status == 127 ? "name an editor that is installed in $EDITOR" : nil)
+                .failed, doing: "editing \(path)", cause: "the editor '\(named)' exited with \(status)",
+                hint: status == 127 ? "set $EDITOR to an installed editor" : nil)
         }
     }
 

@@ -8,7 +8,7 @@ struct PlanCommand: AsyncParsableCommand {
         commandName: "plan", abstract: "Show what an update would do.", subcommands: [PlanClusterCommand.self])
 }
 
-/// Another program that can make a part of a cluster.
+/// An external tool that can create part of a cluster.
 enum PlanTarget: String, ExpressibleByArgument, CaseIterable {
     case terraform
 }
@@ -18,7 +18,7 @@ struct PlanClusterCommand: AsyncParsableCommand {
         commandName: "cluster", abstract: "Show what an update would do, and change nothing.",
         usage: "slipway plan cluster [<name>] [-f <file>] [--out <file>] [options]",
         discussion: """
-            The same as update without --yes. With --detailed-exit-code it exits with 2 when there is something to do. With --out the \
+            The same as update without --yes. With --detailed-exit-code it exits with 2 if there are changes. With --out the \
             plan is also saved to a file, which slipway apply accepts as long as the cluster has not changed.
 
             --target terraform writes the network of a cluster on AWS to the folder --out, for Terraform to create. Terraform's output is \
@@ -30,22 +30,24 @@ struct PlanClusterCommand: AsyncParsableCommand {
               slipway plan cluster demo -f demo.yaml --target terraform --out network
             """)
 
-    @Argument(help: "The cluster's name. With -f: the file's.", completion: LiveNames.clusters) var name: String?
-    @Option(name: .shortAndLong, help: ArgumentHelp("Plan towards this spec.", valueName: "file"), completion: .file()) var file: String?
-    @Flag(help: "Print the plan as a graph in Graphviz' language.") var graph = false
+    @Argument(help: "The cluster's name. Optional with -f.", completion: LiveNames.clusters) var name: String?
+    @Option(name: .shortAndLong, help: ArgumentHelp("Plan for this spec.", valueName: "file"), completion: .file()) var file: String?
+    @Flag(help: "Print the plan as a Graphviz graph.") var graph = false
     @Option(help: ArgumentHelp("Write the plan to this file, for slipway apply.", valueName: "file"), completion: .file()) var out: String?
-    @Option(help: ArgumentHelp("terraform: write the network for it to the folder --out.", valueName: "program")) var target: PlanTarget?
+    @Option(help: ArgumentHelp("terraform: write the network's configuration to --out.", valueName: "program")) var target: PlanTarget?
     @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table
     @Flag(name: .shortAndLong, help: "Show every step of the plan.") var verbose = false
-    @Flag(name: .long, help: "Exit with 2 when there is something to do.") var detailedExitCode = false
+    @Flag(name: .long, help: "Exit with 2 if there are changes.") var detailedExitCode = false
     @OptionGroup var drain: DrainLimits
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     mutating func validate() throws {
-        if graph, output != .table { throw ValidationError("--graph has a form of its own: leave -o out") }
+        if graph, output != .table { throw ValidationError("-o can't be used with --graph") }
         guard target != nil else { return }
-        if out == nil { throw ValidationError("--target writes files: give their folder with --out") }
-        if graph || output != .table || detailedExitCode { throw ValidationError("--target shows no plan: leave out how to show one") }
+        if out == nil { throw ValidationError("--target needs an output folder: specify it with --out") }
+        if graph || output != .table || detailedExitCode {
+            throw ValidationError("--target can't be used with --graph, -o or --detailed-exit-code")
+        }
     }
 
     func run() async throws {
@@ -74,7 +76,7 @@ struct PlanClusterCommand: AsyncParsableCommand {
         } catch {
             throw SlipwayError(
                 .failed, doing: "writing the plan to \(path)", cause: (error as? UserFile.Problem)?.whenWriting ?? SystemReason.of(error),
-                hint: "give another file with --out")
+                hint: "choose another file with --out")
         }
         console.say("wrote the plan to \(path)")
     }

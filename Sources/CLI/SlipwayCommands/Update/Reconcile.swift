@@ -19,7 +19,7 @@ struct ReconcileClusterCommand: AsyncParsableCommand {
             """)
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
-    @Option(name: .long, help: "What becomes of a new machine that never served when the roll fails: keep or remove.")
+    @Option(name: .long, help: "If the roll fails, keep or remove new machines that never joined.")
     var onFailure: OnFailure = .keep
     @Flag(help: "Install a new release even if clients use APIs that it has removed.") var breakClients = false
     @OptionGroup var drain: DrainLimits

@@ -8,9 +8,9 @@ struct Replace: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Replace a cluster's stored spec.",
         usage: "slipway replace -f <file> [options]",
-        discussion: "Touches no machine: slipway update cluster NAME shows what follows from it.")
+        discussion: "No machines are changed: slipway update cluster NAME previews the effect.")
 
-    @Option(name: .shortAndLong, help: ArgumentHelp("The spec, a YAML file; - for standard input.", valueName: "file"), completion: .file())
+    @Option(name: .shortAndLong, help: ArgumentHelp("A YAML spec file, or - for standard input.", valueName: "file"), completion: .file())
     var file: String
     @Flag(help: "Let the file open the API or SSH to everyone.") var openToWorld = false
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
@@ -24,11 +24,11 @@ struct Replace: AsyncParsableCommand {
     }
 }
 
-/// What is said of a spec that is stored, or is to be.
+/// Prints changes to the stored spec.
 enum StoredSpec {
-    /// What a file would change in the stored spec: the plan shows only what comes of it on machines and in the cluster.
+    /// Prints how a file differs from the stored spec. The plan shows only the effects on machines and in the cluster.
     static func sayChanges(by file: Cluster?, context: OperationContext, console: Console) async {
-        // What is rebuilt first has nothing to compare with yet.
+        // With --recover, there is no state to compare with yet.
         guard context.recovery == nil, let file, let state = try? await context.store.readState(file.name) else { return }
         let differences = SpecDiff.differences(old: state.desired, new: file.resolved(as: state.desired).keepingHostKeys(of: state))
         guard !differences.isEmpty else { return }

@@ -15,33 +15,33 @@ enum OnFailure: String, ExpressibleByArgument, CaseIterable {
 struct RollingUpdateCluster: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
-        abstract: "Replace the machines that differ from the spec, pod by pod within their budgets.",
+        abstract: "Replace machines that differ from the spec, respecting pod disruption budgets.",
         usage: "slipway rolling-update cluster [<name>] [--yes] [options]",
         discussion: """
-            Shows which machines are replaced, why and in which order, which pods move, and what would hold them up. With --yes: a new \
+            Shows which machines are replaced, why and in which order, which pods move, and what would block them. With --yes: a new \
             machine joins, an old one is cordoned, drained through evictions and removed, as many at a time as the pool's \
-            update.maxSurge and update.maxUnavailable allow; the first new one alone until it is healthy.
+            update.maxSurge and update.maxUnavailable allow. The first new machine must be healthy first.
 
-            The control plane comes first, one node after the other and never below etcd's quorum. Where update.strategy is inPlace, \
+            The control plane comes first, one node at a time, always keeping etcd's quorum. Where update.strategy is inPlace, \
             and for the only control plane node, machines are drained, stopped, changed and started again instead.
 
-            A drain that a PodDisruptionBudget blocks beyond its time ends the roll with 77: what was cordoned takes pods again. \
+            If a PodDisruptionBudget blocks a drain until it times out, the command uncordons the nodes and exits with 77. \
             If interrupted or killed, run the same command again to resume.
 
             Examples:
               slipway rolling-update cluster demo
               slipway rolling-update cluster demo --yes
-              # replace this machine, whether it differs or not
+              # replace this machine even if it is up to date
               slipway rolling-update cluster demo --machine demo-nodes-a-1 --yes
             """)
 
-    @Argument(help: "The cluster's name. With -f: the file's.", completion: LiveNames.clusters) var name: String?
-    @Option(name: .shortAndLong, help: ArgumentHelp("Another spec; stored with --yes.", valueName: "file")) var file: String?
+    @Argument(help: "The cluster's name. Optional with -f.", completion: LiveNames.clusters) var name: String?
+    @Option(name: .shortAndLong, help: ArgumentHelp("A new spec, stored with --yes.", valueName: "file")) var file: String?
     @Flag(help: "Let the file open the API or SSH to everyone.") var openToWorld = false
-    @Option(name: .long, help: "Only machines of this pool, or control-plane.", completion: LiveNames.pools) var pool: String?
-    @Option(name: .long, help: "This machine, whether it differs or not.", completion: LiveNames.machines) var machine: String?
-    @Flag(name: .long, help: "Every machine, whether it differs or not.") var all = false
-    @Option(name: .long, help: "What becomes of a new machine that never served when the roll fails: keep or remove.")
+    @Option(name: .long, help: "Roll only this pool, or control-plane.", completion: LiveNames.pools) var pool: String?
+    @Option(name: .long, help: "Roll this machine, even if up to date.", completion: LiveNames.machines) var machine: String?
+    @Flag(name: .long, help: "Roll every machine, even if up to date.") var all = false
+    @Option(name: .long, help: "If the roll fails, keep or remove new machines that never joined.")
     var onFailure: OnFailure = .keep
     @Flag(help: "Install a new release even if clients use APIs that it has removed.") var breakClients = false
     @OptionGroup var drain: DrainLimits
@@ -51,7 +51,7 @@ struct RollingUpdateCluster: AsyncParsableCommand {
 
     mutating func validate() throws {
         guard [pool != nil, machine != nil, all].count(where: { $0 }) <= 1 else {
-            throw ValidationError("--pool, --machine and --all exclude each other")
+            throw ValidationError("--pool, --machine and --all can't be combined")
         }
     }
 

@@ -21,14 +21,14 @@ struct RotateClusterCommand: AsyncParsableCommand {
             Without --yes you see the first plan and the machines that are replaced later. If interrupted or killed, resume with \
             slipway rotate cluster <name> --yes. Afterwards, \
             older kubeconfigs stop working: export each one again. After a new login key, older copies of the store cannot log in to \
-            machines that Slipway made: copy the store again.
+            machines Slipway created: copy the store again.
             """)
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @Flag(help: "The certificate authorities of Kubernetes, of etcd, and of aggregated APIs.") var authorities = false
-    @Flag(help: "The key that signs the tokens of service accounts.") var serviceAccountKey = false
+    @Flag(help: "The key that signs service account tokens.") var serviceAccountKey = false
     @Flag(help: "The key that encrypts Secrets in etcd.") var encryptionKey = false
-    @Flag(help: "The SSH key that Slipway logs in to the machines with.") var loginKey = false
+    @Flag(help: "The SSH key that Slipway uses to log in to machines.") var loginKey = false
     @Flag(help: "All of them.") var all = false
     @OptionGroup var drain: DrainLimits
     @Flag(name: .long, help: .interactive) var interactive = false

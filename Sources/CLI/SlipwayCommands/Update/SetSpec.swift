@@ -14,8 +14,8 @@ struct SetClusterCommand: AsyncParsableCommand {
         abstract: "Set fields of a cluster's stored spec.",
         usage: "slipway set cluster <name> <path=value> ... [options]",
         discussion: """
-            A path is written as in error messages; 'spec.' may be left out, and pools go by their name. A value is YAML; an empty one \
-            gives the default back. All are set or none. Touches no machine: slipway update cluster NAME shows what follows from it.
+            Paths are written as in error messages; 'spec.' is optional, and pools are selected by name. Values are YAML; an empty one \
+            restores the default. All are set or none. No machines are changed: slipway update cluster NAME previews the effect.
 
             Examples:
               slipway set cluster demo spec.pools[nodes].count=3
@@ -36,7 +36,7 @@ struct SetClusterCommand: AsyncParsableCommand {
             let stored = try await Inspect(context).spec(name)
             let text = try SpecEdit.apply(assignments, to: stored)
             let changed = try await SpecFile.decode(Array(text.utf8), file: "the changed spec", name: name).get()
-            // What was doubtful before was said when it was stored.
+            // Print only new warnings. The others were printed when the spec was stored.
             let known = (try? SpecDecoder.decode(SpecEncoder.yaml(stored), file: "").get())?.warnings.map(\.message) ?? []
             for warning in changed.warnings where !known.contains(warning.message) {
                 console.say(warning.render(width: console.messages.width, color: console.messages.color))

@@ -3,13 +3,13 @@ import Foundation
 import HostFiles
 import SpecFormat
 
-/// A folder with a configuration for Terraform, of which one file is Slipway's.
+/// A Terraform configuration folder, in which Slipway owns one file.
 struct TerraformFolder {
     let path: String
 
     private static let file = "main.tf"
 
-    /// - Throws: `.refused` where somebody else's file has the name.
+    /// - Throws: `.refused` if the file exists and wasn't generated for this cluster.
     func write(_ text: String, cluster: String, console: Console) throws {
         let file = "\(path)/\(Self.file)"
         do {
@@ -18,8 +18,8 @@ struct TerraformFolder {
                 let old = String(decoding: try UserFile.read(file), as: UTF8.self)
                 guard old.hasPrefix(TerraformNetwork.title(cluster)) else {
                     throw SlipwayError(
-                        .refused, doing: "writing the network to \(file)", cause: "the file is there, and is not this cluster's",
-                        hint: "give another folder with --out")
+                        .refused, doing: "writing the network to \(file)", cause: "the file exists and was not generated for this cluster",
+                        hint: "choose another folder with --out")
                 }
             }
             try UserFile.write([UInt8](text.utf8), to: file)
@@ -28,7 +28,7 @@ struct TerraformFolder {
         } catch {
             throw SlipwayError(
                 .failed, doing: "writing the network to \(file)",
-                cause: (error as? UserFile.Problem)?.whenWriting ?? SystemReason.of(error), hint: "give another folder with --out")
+                cause: (error as? UserFile.Problem)?.whenWriting ?? SystemReason.of(error), hint: "choose another folder with --out")
         }
         let terraform = "terraform -chdir=\(path.shellWord)"
         console.say(

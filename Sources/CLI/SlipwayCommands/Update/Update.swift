@@ -4,27 +4,27 @@ import Operations
 
 struct Update: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Bring a cluster in line with its spec.", subcommands: [UpdateClusterCommand.self])
+        abstract: "Update a cluster to match its spec.", subcommands: [UpdateClusterCommand.self])
 }
 
 struct UpdateClusterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
-        abstract: "Bring a cluster in line with its spec; start its stopped machines.",
+        abstract: "Update a cluster to match its spec, and start stopped machines.",
         usage: "slipway update cluster [<name>] [-f <file>] [--yes] [options]",
         discussion: """
-            Compares the spec with everything that can be seen of the cluster and changes what differs, but replaces no running machine. \
-            After a reboot of a laptop it brings a local cluster back.
+            Compares the spec with the live cluster and applies the differences, but never replaces a running machine. \
+            It also restarts a local cluster after the host reboots.
 
             Examples:
               slipway update cluster demo          # shows what would be done
               slipway update cluster demo --yes
-              slipway update cluster -f demo.yaml --yes        # the file is the truth
+              slipway update cluster -f demo.yaml --yes        # uses the file's spec
               slipway update cluster demo --recover            # the store lost its state
             """)
 
-    @Argument(help: "The cluster's name. With -f: the file's.", completion: LiveNames.clusters) var name: String?
-    @Option(name: .shortAndLong, help: ArgumentHelp("Another spec; stored with --yes.", valueName: "file"), completion: .file()) var file:
+    @Argument(help: "The cluster's name. Optional with -f.", completion: LiveNames.clusters) var name: String?
+    @Option(name: .shortAndLong, help: ArgumentHelp("A new spec, stored with --yes.", valueName: "file"), completion: .file()) var file:
         String?
     @Flag(help: "Let the file open the API or SSH to everyone.") var openToWorld = false
     @OptionGroup var drain: DrainLimits

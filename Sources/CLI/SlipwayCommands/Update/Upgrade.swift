@@ -6,13 +6,13 @@ import Planning
 
 struct Upgrade: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Bring a cluster to a later release of Kubernetes.", subcommands: [UpgradeClusterCommand.self])
+        abstract: "Upgrade a cluster to a later Kubernetes release.", subcommands: [UpgradeClusterCommand.self])
 }
 
 struct UpgradeClusterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
-        abstract: "Bring a cluster to a later release of Kubernetes, without downtime.",
+        abstract: "Upgrade a cluster to a later Kubernetes release, without downtime.",
         usage: "slipway upgrade cluster <name> [--to <version>] [--yes] [options]",
         discussion: """
             Upgrades to the newest patch of the next minor release, unless --to names another; minor releases in between are installed \
@@ -24,7 +24,7 @@ struct UpgradeClusterCommand: AsyncParsableCommand {
 
     @Argument(help: "The cluster's name.", completion: LiveNames.clusters) var name: String
     @Option(help: ArgumentHelp("The release, for example \(SupportedVersions.example).", valueName: "version")) var to: KubernetesVersion?
-    @Option(help: ArgumentHelp("Where its binaries come from, if not from the spec's source.", valueName: "source")) var assets: String?
+    @Option(help: ArgumentHelp("Where to get the binaries. Default: the spec's source.", valueName: "source")) var assets: String?
     @Flag(help: "Continue even if clients use APIs that the release has removed.") var breakClients = false
     @OptionGroup var drain: DrainLimits
     @Flag(name: .long, help: .interactive) var interactive = false
@@ -41,7 +41,7 @@ struct UpgradeClusterCommand: AsyncParsableCommand {
             let results = try await UpgradeCluster(context)(name, options: options, yes: run.yes) { preview.show($0) }
             for result in results { try preview.finish(result) }
             guard results.isEmpty else { return }
-            console.say("no changes: cluster \(name) has the newest release that it can get")
+            console.say("no changes: cluster \(name) already runs the newest release available to it")
             if let version = try await Inspect(context).spec(name).spec.kubernetesVersion, version < SupportedVersions.example,
                 !SupportedVersions.canUpgrade(from: version, to: SupportedVersions.example)
             {

@@ -12,13 +12,13 @@ struct Validate: AsyncParsableCommand {
 struct ValidateClusterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
-        abstract: "Say, condition by condition, whether a cluster is healthy.",
+        abstract: "Check a cluster's health and report each condition.",
         usage: "slipway validate cluster [<name>] [--wait <duration>] [options]",
         discussion:
-            "Exits with 0 when it is and with 2 when it is not, also when its API or machines do not answer. Warnings don't change the exit code."
+            "Exits with 0 if the cluster is healthy, and 2 if it is unhealthy or unreachable. Warnings don't change the exit code."
     )
 
-    @Argument(help: "The cluster's name. With -f: the file's.", completion: LiveNames.clusters) var name: String?
+    @Argument(help: "The cluster's name. Optional with -f.", completion: LiveNames.clusters) var name: String?
     @Option(help: ArgumentHelp("Wait this long for it to become healthy, for example 10m.", valueName: "duration")) var wait: Seconds?
     @Option(help: ArgumentHelp("Require this many healthy rounds in a row.", valueName: "number")) var count = 1
     @Option(help: ArgumentHelp("The pause between the rounds of --count.", valueName: "duration")) var interval = Seconds(10)
@@ -52,7 +52,7 @@ struct ValidateSpecCommand: AsyncParsableCommand {
         usage: "slipway validate spec -f <file>",
         discussion: "Prints every error with file, line and column. Exits with 65 when there is one.")
 
-    @Option(name: .shortAndLong, help: ArgumentHelp("The spec, a YAML file; - for standard input.", valueName: "file"), completion: .file())
+    @Option(name: .shortAndLong, help: ArgumentHelp("A YAML spec file, or - for standard input.", valueName: "file"), completion: .file())
     var file: String
 
     func run() async throws {
@@ -67,11 +67,11 @@ struct ValidateHostsCommand: AsyncParsableCommand {
         commandName: "hosts", abstract: "Check the hosts of a spec without changing them.",
         usage: "slipway validate hosts -f <file> [options]",
         discussion: """
-            Logs in to every host, spares too, and has each pair try the ports that it needs. Prints what is wrong and what helps. \
+            Logs in to every host, including spares, and tests the required ports between each pair. Prints problems and fixes. \
             Exits with 2 when a host cannot be used.
             """)
 
-    @Option(name: .shortAndLong, help: ArgumentHelp("The spec, a YAML file; - for standard input.", valueName: "file"), completion: .file())
+    @Option(name: .shortAndLong, help: ArgumentHelp("A YAML spec file, or - for standard input.", valueName: "file"), completion: .file())
     var file: String
     @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
