@@ -3,28 +3,28 @@ import ClusterModel
 import Foundation
 import HostFiles
 
-/// Files that a store keeps beside its clusters, and beyond their ends. Each is written whole, and readable by its owner only.
+/// Files that a store keeps alongside its clusters, and that outlive them. Each is written atomically and readable only by its owner.
 public protocol KeptFiles: Sendable {
-    /// Where they are, for people.
+    /// The files' location, for display.
     var location: String { get }
-    /// All files in a folder and below it, with their sizes by path. Empty when there is no such folder. "" is the top folder.
+    /// Returns the sizes of all files under a folder, by path. "" is the top folder; a missing folder gives an empty result.
     func sizes(_ folder: String) async throws -> [String: Int]
-    /// Nil when there is no such file.
+    /// Returns a file's contents, or nil if it doesn't exist.
     func read(_ path: String) async throws -> [UInt8]?
-    /// So many bytes from `offset` on, or fewer where the file ends. Nil when there is no such file.
+    /// Returns up to `count` bytes from `offset`, or nil if the file doesn't exist.
     func read(_ path: String, from offset: Int, count: Int) async throws -> [UInt8]?
     func write(_ path: String, _ bytes: [UInt8]) async throws
-    /// No such file is not an error.
+    /// Removes files, ignoring missing ones.
     func remove(_ paths: [String]) async throws
-    /// Removes what interrupted writes have left in a folder and below it. Only while nobody writes there.
+    /// Removes the leftovers of interrupted writes under a folder. Must not run while anything is writing there.
     func removeLeftovers(_ folder: String) async throws
 }
 
 extension KeptFiles {
-    /// Their paths, sorted.
+    /// Returns the sorted paths of all files under a folder.
     public func list(_ folder: String) async throws -> [String] { try await sizes(folder).keys.sorted() }
 
-    /// Brings files of a folder to another one, in this order, but for those that are there already.
+    /// Copies files to another folder in the given order, skipping those that already exist there.
     public func copy(_ paths: [String], of folder: String, to target: String, in other: any KeptFiles) async throws {
         let there = Set(try await other.list(target))
         for path in paths {
@@ -92,7 +92,7 @@ private struct KeptFolder: KeptFiles {
         }
     }
 
-    /// All that a file is in, below the root.
+    /// Returns all of a path's ancestor folders below the root.
     private static func folders(above path: String) -> [String] {
         let names = path.split(separator: "/").dropLast()
         return names.indices.map { names[...$0].joined(separator: "/") }
@@ -101,7 +101,7 @@ private struct KeptFolder: KeptFiles {
     func remove(_ paths: [String]) async throws {
         try await BlockingWork.run {
             for path in paths { try files.remove("\(root)/\(path)") }
-            // Deepest first, so that a folder is empty when it is its turn.
+            // Go deepest first, so that children are removed before their parents.
             for folder in Set(paths.flatMap(Self.folders)).sorted().reversed() { try files.removeEmptyFolder("\(root)/\(folder)") }
         }
     }
@@ -128,10 +128,10 @@ private struct KeptObjects: KeptFiles {
         }
     }
 
-    /// More than any part that is kept here: most files take one request.
+    /// The size of one read. It is larger than any stored part, so most files take one request.
     private static let rangeSize = 9 << 20
 
-    /// In ranges, each with the time that a slow line needs.
+    /// Reads in ranges, so that each request gets enough time on a slow connection.
     func read(_ path: String) async throws -> [UInt8]? {
         var bytes: [UInt8] = []
         while let more = try await read(path, from: bytes.count, count: Self.rangeSize) {
@@ -146,6 +146,6 @@ private struct KeptObjects: KeptFiles {
     }
     func write(_ path: String, _ bytes: [UInt8]) async throws { _ = try await objects.put(root + path, bytes, if: .none) }
     func remove(_ paths: [String]) async throws { try await objects.delete(paths.map { root + $0 }) }
-    /// An object is there whole or not at all.
+    /// Does nothing, because S3 writes are atomic.
     func removeLeftovers(_ folder: String) async throws {}
 }

@@ -2,10 +2,10 @@ public import ClusterModel
 public import Foundation
 import Glibc
 
-/// Who holds a lock, since when and for what. Shown to everyone who wanted it, too.
+/// The holder of a lock, with its start time and purpose. It is shown to other processes that request the lock.
 public struct LockInfo: Codable, Sendable, Equatable {
     public var id: String
-    /// What is being done, as the user typed it: `update cluster demo`.
+    /// The operation as the user typed it, for example `update cluster demo`.
     public var operation: String
     public var user: String
     public var host: String
@@ -24,22 +24,22 @@ public struct LockInfo: Codable, Sendable, Equatable {
         self.version = version
     }
 
-    /// This process, on this host, from now on.
+    /// Returns the lock information for this process, starting now.
     public static func current(operation: String, version: String, context: RunContext = .live) -> LockInfo {
         LockInfo(
             id: context.randomHex(12), operation: operation, user: ProcessInfo.processInfo.userName, host: hostName(), pid: getpid(),
             since: context.now(), version: version)
     }
 
-    /// `user@host`
+    /// The holder as `user@host`.
     public var who: String { "\(user)@\(host)" }
 
-    /// True when the process is of this host and does not run any more.
+    /// True if the holder ran on this host and has exited.
     public var isOfDeadProcess: Bool {
         host == LockInfo.hostName() && kill(pid, 0) != 0 && errno == ESRCH
     }
 
-    // ProcessInfo.hostName asks the resolver, which can take seconds.
+    // ProcessInfo.hostName queries the resolver, which can take seconds.
     static func hostName() -> String {
         var name = [CChar](repeating: 0, count: 256)
         guard gethostname(&name, name.count - 1) == 0 else { return "localhost" }

@@ -1,22 +1,22 @@
 public import ClusterModel
 
-/// The two ends of a run's log, which are enough to tell who started the run and how far it got.
+/// The first and last events of a run's log, which show who started the run and how far it got.
 public struct RunExcerpt: Sendable, Equatable {
-    /// Nil in logs from earlier releases.
+    /// The run's owner; nil in logs from earlier releases.
     public var owner: RunOwner?
-    /// Nil if the log has no readable event.
+    /// The first event; nil if the log has no readable event.
     public var first: RunEvent?
     public var last: RunEvent?
 }
 
 extension RunExcerpt {
-    /// A file or object with whole lines of a log.
+    /// A file or object that holds complete lines of a log.
     struct Part {
         var size: Int
         var read: (_ offset: Int, _ count: Int) async throws -> [UInt8]
     }
 
-    /// Holds a dozen typical events.
+    /// The initial read size, enough for a dozen typical events.
     private static let window = 4096
 
     /// Reads only the start of `head` and the end of `tail`.

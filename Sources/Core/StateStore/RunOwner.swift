@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Who started a run. Its fields are extra keys of the first event in the run's log, which earlier releases ignore.
+/// The user who started a run. The fields are stored as extra keys in the log's first event, which earlier releases ignore.
 public struct RunOwner: Codable, Sendable, Equatable {
     public var user: String
     public var host: String
@@ -25,7 +25,7 @@ extension StateCoding {
         }
     }
 
-    /// One event as a line of a run's log, with the owner's fields if there is one.
+    /// Encodes an event as a run log line, with the owner's fields if there is an owner.
     static func line(of event: RunEvent, owner: RunOwner?) throws -> [UInt8] {
         try encode(OwnedEvent(event: event, owner: owner)) + [UInt8(ascii: "\n")]
     }

@@ -1,17 +1,17 @@
 public import ClusterModel
 import Foundation
 
-/// What `--state` and `$SLIPWAY_STATE` can say.
+/// The parsed value of `--state` or `$SLIPWAY_STATE`.
 public enum StateLocation: Sendable, Equatable {
     /// An absolute path.
     case folder(String)
-    /// Below a prefix of a bucket; the prefix has no slashes at its ends and may be empty.
+    /// A bucket and a prefix. The prefix has no leading or trailing slashes, and may be empty.
     case s3(bucket: String, prefix: String)
 
-    /// `./state`, from where the process was started.
+    /// The default location, relative to the working directory.
     public static let standard = "./state"
 
-    /// What names it from anywhere.
+    /// An absolute path or URL that doesn't depend on the working directory.
     public var url: String {
         switch self {
         case .folder(let path): path
@@ -24,7 +24,7 @@ public enum StateLocation: Sendable, Equatable {
         func wrong(_ cause: String) -> SlipwayError {
             SlipwayError(
                 .usage, doing: "reading the location of the state store", cause: cause,
-                hint: "give a folder, for example ./state or file:///srv/slipway, or a bucket, for example s3://BUCKET/PREFIX")
+                hint: "specify a folder, for example ./state or file:///srv/slipway, or a bucket, for example s3://BUCKET/PREFIX")
         }
         guard !text.isEmpty else { throw wrong("the location is empty") }
         guard let scheme = text.range(of: "://") else {
@@ -44,7 +44,7 @@ public enum StateLocation: Sendable, Equatable {
             }
             return
         }
-        guard name == "file" else { throw wrong("'\(text)': no store speaks \(name)://") }
+        guard name == "file" else { throw wrong("'\(text)': the scheme \(name):// is not supported") }
         var path = text[scheme.upperBound...]
         if path.hasPrefix("localhost/") { path = path.dropFirst("localhost".count) }
         guard path.hasPrefix("/"), let decoded = path.removingPercentEncoding else {
@@ -53,7 +53,7 @@ public enum StateLocation: Sendable, Equatable {
         self = .folder(URL(fileURLWithPath: decoded).standardizedFileURL.path)
     }
 
-    /// The URL that a slip of the hand was to be, as `s3:/BUCKET`, `s3:BUCKET` or `s3//BUCKET`. Nil for a path.
+    /// Returns the intended URL for a typo such as `s3:/BUCKET`, `s3:BUCKET` or `s3//BUCKET`, or nil for an ordinary path.
     private static func url(meantBy text: String) -> String? {
         let text = text.trimmingCharacters(in: .whitespaces).replacing(/^arn:aws[a-z-]*:s3:/, with: "s3:")
         let name = text.prefix { $0.isASCII && ($0.isLetter || $0.isNumber) }
@@ -64,9 +64,9 @@ public enum StateLocation: Sendable, Equatable {
         return "\(name.lowercased())://\(name.lowercased() == "file" ? "/" : "")\(place)"
     }
 
-    /// The store there. Touches nothing yet.
-    /// - Parameter environment: where a store on S3 looks for credentials, region and endpoint. Nil: that of this process.
-    /// - Throws: `.usage` for settings of a store on S3 that cannot be.
+    /// Returns the store at this location, without any I/O.
+    /// - Parameter environment: The source of S3 credentials, region and endpoint; nil for the process's environment.
+    /// - Throws: `.usage` for invalid S3 store settings.
     public func open(key: SecretsKey, environment: [String: String]? = nil, context: RunContext = .live) throws -> any StateStore {
         switch self {
         case .s3(let bucket, let prefix):

@@ -1,70 +1,68 @@
 public import ClusterModel
 
-/// The right to change one cluster's state: holds its lock until `release`.
+/// Exclusive write access to one cluster's state. Holds the cluster's lock until `release`.
 public protocol StateSession: Sendable {
     var cluster: String { get }
     var owner: LockInfo { get }
 
-    /// The state with all changes that are durable. Nil before `create` and after `remove`.
+    /// The state with all durable changes applied. Nil before `create` and after `remove`.
     var state: ClusterState? { get async }
 
-    /// Ids of the steps that the last run to touch this cluster began and did not finish, sorted.
+    /// The sorted IDs of the steps that the cluster's last run started and didn't finish.
     var unfinishedSteps: [String] { get async }
 
-    /// Begins the cluster. Throws `.exists` when it has a state, and `.refused` when its state document is missing
-    /// though other files of it are here.
+    /// Creates the cluster's state. Throws `.exists` if it has one, and `.refused` if its state document is missing but other files remain.
     func create(_ initial: ClusterState) async throws
 
-    /// How long the lock outlives its holder's last sign of life; nil for a lock that ends with its process and is never
-    /// lost before.
+    /// How long the lock stays valid after its last renewal; nil for a lock that lasts exactly as long as its process.
     var leaseLength: Duration? { get }
 
-    /// Returns when the lock is still this session's, and will be for as long as a call that takes up to `call` (or half the
-    /// lease, if that is less). Asked before every act that changes something outside.
-    /// Throws `.tryAgain` when it is not: then nothing more may be changed.
+    /// Ensures that the lock is held for the duration of `call`, or half the lease if that is shorter. Call this before every external
+    /// change.
+    /// - Throws: `.tryAgain` if the lock is lost. Nothing may be changed after that.
     func ensureHeld(for call: Duration) async throws
 
-    /// Begins the cluster again from what was found out about it, also where other files of it are left, which are put aside;
-    /// secrets first, so that a crash between leaves a lost state and no state without secrets. Serials go on from the highest
-    /// that a backup has. Takes the place of a state only when it follows it, as where the store was put back from an older copy: of the
-    /// same lineage, with a higher serial. Throws `.exists` otherwise.
+    /// Re-creates the cluster's state from recovered data, setting aside any leftover files. Serials continue from the highest backup. The
+    /// secrets are saved first, so that a crash leaves a lost state instead of a state without secrets.
+    ///
+    /// An existing state is replaced only by one with the same lineage and a higher serial, as after the store was restored from an older
+    /// copy. Throws `.exists` otherwise.
     @discardableResult
     func rebuild(_ state: ClusterState, secrets: [String: Secret]) async throws -> KeyUse
 
-    /// Makes a change durable before it returns; concurrent calls share one sync. Changes are applied in the order in
-    /// which they were handed over. After one failure every later call fails: what is stored then ends before it.
+    /// Makes a change durable before returning. Concurrent calls share one sync, and changes apply in submission order. After a failure,
+    /// all later calls fail and the stored state ends before the failed change.
     func record(_ change: StateChange) async throws
 
-    /// Notes how far a run is. Returns when the mark is durable for `stepStarted` and `runStarted`; a `stepDone` may be
-    /// lost with the power, on S3 with the process, too, which only means that the step is checked once more.
-    /// After `remove` marks go nowhere.
+    /// Records a run's progress. `stepStarted` and `runStarted` are durable on return. A `stepDone` may be lost in a power failure, or on
+    /// S3 in a crash, which only means that the step is checked again. Marks are discarded after `remove`.
     func journal(_ mark: JournalMark) async throws
 
-    /// Folds the journal into the state document. The document that it replaces is kept among the last ten.
+    /// Folds the journal into the state document. The replaced document joins the history of the last ten.
     func checkpoint() async throws
 
-    /// Finds the key that secrets are encrypted with, or makes one if no secrets in this store need an older one.
-    /// When it says `created`, tell the user to back the key up.
+    /// Returns the key that encrypts secrets, creating one if no secrets in this store need an existing key. If `created` is set, the
+    /// caller should remind the user to back the key up.
     @discardableResult
     func prepareKey() async throws -> KeyUse
 
-    /// The secrets as last saved, nil when none were.
+    /// Returns the last saved secrets, or nil if there are none.
     func secrets() async throws -> [String: Secret]?
 
-    /// Replaces all secrets, durably. Needs a state: secrets are bound to its lineage.
+    /// Replaces all secrets durably. Requires a state, because secrets are bound to its lineage.
     @discardableResult
     func saveSecrets(_ secrets: [String: Secret]) async throws -> KeyUse
 
-    /// The log of one run. Logs outlive the cluster. `id` is made of letters, digits, `.`, `_` and `-`.
+    /// Opens the log of one run. Logs outlive the cluster. `id` may contain letters, digits, `.`, `_` and `-`.
     func runLog(_ id: String) async throws -> any RunLog
 
-    /// Forgets the cluster: state, journal, backups and secrets, in one act that a crash cannot halve.
+    /// Removes the cluster's state, journal, backups and secrets. The removal is atomic even across a crash.
     func remove() async throws
 
-    /// Folds the journal and gives the lock back. The session is of no use afterwards; releasing twice does nothing.
+    /// Folds the journal and releases the lock. The session can't be used afterwards; releasing twice does nothing.
     func release() async
 
-    /// Gives the lock back and leaves everything else as it is, as when the process ends without a word.
+    /// Gives up the lock without any cleanup, as if the process had died.
     func abandon() async
 }
 
@@ -73,23 +71,23 @@ extension StateSession {
     public func ensureHeld(for call: Duration) async throws {}
 }
 
-/// Where the events of one run are written down, one JSON object a line.
+/// The log of one run's events, with one JSON object per line.
 public protocol RunLog: Sendable {
-    /// Appends one event; returns at once. A log that cannot be written never fails a run.
+    /// Appends an event without waiting. A write failure never fails the run.
     func append(_ event: RunEvent)
 
-    /// Returns when all events are durable. Says what failed, if anything did.
+    /// Waits until all events are durable, and returns the failure if there was one.
     @discardableResult
     func close() async -> SlipwayError?
 }
 
-/// A key as it was found or made. Holds nothing secret.
+/// A description of a key that was found or created. It contains nothing secret.
 public struct KeyUse: Sendable, Equatable {
-    /// Names the key without giving it away.
+    /// An identifier that doesn't reveal the key.
     public var id: String
-    /// Where the key is.
+    /// The key's location.
     public var path: String
-    /// True when it was made just now and exists nowhere else.
+    /// True if the key was just created, and so has no backup yet.
     public var created: Bool
 
     public init(id: String, path: String, created: Bool) {

@@ -2,78 +2,78 @@ public import ClusterModel
 
 public import struct Foundation.Date
 
-/// Where clusters are remembered: state, secrets, locks and run logs, one set for each cluster.
-/// Reads need no lock and no key, but for reading secrets; they see the state as it was at some moment during the call.
+/// Persistent storage for each cluster's state, secrets, lock and run logs. Reads take no lock and see the state at some moment during the
+/// call. Only reading secrets needs the key.
 public protocol StateStore: Sendable {
-    /// The store's URL, as `file:///srv/slipway`. Goes into tags.
+    /// The store's URL, for example `file:///srv/slipway`. It is used in resource tags.
     var location: String { get }
 
-    /// Made once, for stores whose URL others may have, too. Nil where there is none, or not yet: the first lock makes it.
+    /// Returns the unique ID of a store whose URL may not be unique. Nil if the store has none, or until the first lock creates it.
     func id() async throws -> String?
 
-    /// Names of the clusters that have anything kept here, sorted.
+    /// Returns the sorted names of the clusters that have any data in the store.
     func clusters() async throws -> [String]
 
-    /// The state now. Nil when there is no such cluster. Throws `.notFound` when the state document is missing though
-    /// other files of the cluster are here, and `.refused` when what is stored is damaged or of a newer format.
+    /// Returns the current state, or nil if there is no such cluster. Throws `.notFound` if the state document is missing but other files
+    /// remain, and `.refused` if the data is damaged or has a newer format.
     func readState(_ cluster: String) async throws -> ClusterState?
 
-    /// The secrets now. Nil when none were ever saved. Throws `.notFound` when the key is not here, and `.refused`
-    /// when it is another one than encrypted them.
+    /// Returns the current secrets, or nil if none were saved. Throws `.notFound` if the key is missing, and `.refused` if it is the wrong
+    /// key.
     func readSecrets(_ cluster: String) async throws -> [String: Secret]?
 
-    /// Takes the cluster's lock, which need not exist yet, and reads its state under it. Waits up to `timeout`
-    /// (zero: not at all) and calls `waiting` once, with the holder if it has said who it is, before it starts to wait.
-    /// Throws `.tryAgain` saying who holds the lock, since when and for what; `.refused` as `readState` does;
-    /// `CancellationError` when cancelled or interrupted while waiting.
+    /// Takes a cluster's lock and reads its state. The cluster doesn't have to exist yet. Waits up to `timeout`, or not at all if that is
+    /// zero, and first calls `waiting` once with the holder, if known.
+    /// - Throws: `.tryAgain` with the holder's details; `.refused` as `readState` does; `CancellationError` if cancelled or interrupted
+    ///   while waiting.
     func lock(
         _ cluster: String, as owner: LockInfo, timeout: Duration, waiting: @Sendable (LockInfo?) -> Void
     ) async throws -> any StateSession
 
-    /// Removes the lock with exactly this id. Throws `.refused` when it has another id, or cannot be taken from a holder that
-    /// is alive; `.notFound` when there is no lock.
+    /// Removes the lock with exactly this ID. Throws `.refused` if the ID differs or the lock can't be taken from a live holder, and
+    /// `.notFound` if there is no lock.
     @discardableResult
     func breakLock(_ cluster: String, id: String) async throws -> BrokenLock
 
-    /// The states that are still kept, oldest first; the last one is what `readState` gives. Empty when there is no such
-    /// cluster. Throws as `readState` does.
+    /// Returns the retained states, oldest first and ending with the current one. Empty if there is no such cluster. Throws as `readState`
+    /// does.
     func history(_ cluster: String) async throws -> [KeptState]
 
-    /// What outlives the clusters.
+    /// Cluster backups, which outlive their clusters.
     var backups: any KeptFiles { get }
 
-    /// Archives of images that clusters' users have loaded.
+    /// The image archives that users have loaded.
     var images: any KeptFiles { get }
 
-    /// What keepers note of the clusters that they look after.
+    /// The keepers' records about the clusters that they watch.
     var keepers: any KeptFiles { get }
 
-    /// The cluster's secrets as they are stored, encrypted. Nil when none were ever saved.
+    /// Returns the cluster's secrets in their stored, encrypted form, or nil if none were saved.
     func sealedSecrets(_ cluster: String) async throws -> [UInt8]?
 
-    /// What `sealedSecrets` once gave. Throws as `readSecrets` does.
+    /// Decrypts data returned by `sealedSecrets`. Throws as `readSecrets` does.
     func openSecrets(_ sealed: [UInt8], cluster: String) async throws -> [String: Secret]
 
-    /// What `sealedSecrets` once gave, encrypted with the key that the store seals with now. Throws as `readSecrets` does.
+    /// Re-encrypts data returned by `sealedSecrets` with the store's current key. Throws as `readSecrets` does.
     func resealSecrets(_ sealed: [UInt8], cluster: String) async throws -> (sealed: [UInt8], key: KeyUse)
 
-    /// Ids of the runs that left a log, oldest first if ids begin with a time.
+    /// Returns the IDs of the runs that have a log, oldest first if the IDs begin with a time.
     func runs(_ cluster: String) async throws -> [String]
 
-    /// The events of one run, as far as they were written. Throws `.notFound` when there is no such run.
+    /// Returns the events that a run has written so far. Throws `.notFound` if there is no such run.
     func runEvents(_ cluster: String, run: String) async throws -> [RunEvent]
 
-    /// The first and last event of a run, at a cost that doesn't grow with its log. Throws as `runEvents` does.
+    /// Returns a run's first and last event, at a cost that doesn't grow with its log. Throws as `runEvents` does.
     func runExcerpt(_ cluster: String, run: String) async throws -> RunExcerpt
 
-    /// Who holds the cluster's lock. Nil if it is free, or if its holder has died. Never waits for the lock.
+    /// Returns the lock's holder, or nil if the lock is free or its holder has died. Never waits for the lock.
     func lockHolder(_ cluster: String) async throws -> LockInfo?
 }
 
 /// A lock that was removed.
 public struct BrokenLock: Sendable, Equatable {
     public var holder: LockInfo
-    /// How long its holder may go on before it finds out, if it lives. Nil when it is known to be dead, or its time was over.
+    /// How long a live holder may keep running before it notices. Nil if it is known to be dead or its lease had expired.
     public var mayActFor: Duration?
 
     public init(holder: LockInfo, mayActFor: Duration? = nil) {
@@ -82,10 +82,10 @@ public struct BrokenLock: Sendable, Equatable {
     }
 }
 
-/// A state that a store still has.
+/// A state in a store's history.
 public struct KeptState: Sendable, Equatable {
     public var state: ClusterState
-    /// When it was written. Nil for the one of now, of which parts may be in the journal.
+    /// The time it was written. Nil for the current state, part of which may still be in the journal.
     public var written: Date?
 
     public init(_ state: ClusterState, written: Date?) {

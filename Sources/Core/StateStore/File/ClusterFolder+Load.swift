@@ -3,9 +3,10 @@ import Glibc
 import HostFiles
 
 extension ClusterFolder {
-    /// State document and journal as they were together at one moment during the call; nil when there is no document.
-    /// Needs no lock: the document is only ever replaced whole, the journal only ever appended to or replaced by an empty
-    /// one, and that after the document; so if the document is still the same after the journal was read, they fit.
+    /// Returns a consistent snapshot of the state document and the journal, or nil if there is no document.
+    ///
+    /// No lock is needed. The document is only replaced atomically, and the journal is only appended to, or emptied after the document is
+    /// replaced. So the two match if the document is unchanged after the journal was read.
     func load(_ files: FileSystem, name: String) throws -> LoadedState? {
         for attempt in 0..<1000 {
             guard let file = try files.open(state, O_RDONLY) else { return nil }
@@ -33,7 +34,7 @@ extension ClusterFolder {
         }
     }
 
-    /// Says what is damaged, and the newest copy that is not.
+    /// Returns an error that describes the damage and names the newest intact backup.
     private func refusal(_ damage: StateDamage, _ document: StateDocument?, _ files: FileSystem, _ name: String) -> SlipwayError {
         let cause: String
         var hint =
@@ -49,7 +50,7 @@ extension ClusterFolder {
         case .journal(let line, let sequence, let text):
             let record = sequence.map { "record \($0) in" } ?? "the record in"
             cause = "\(record) line \(line) of \(journal) is damaged: \(text)"
-            if let document { hint += "; state.json itself is whole at serial \(document.state.serial)" }
+            if let document { hint += "; state.json itself is intact at serial \(document.state.serial)" }
             hint += "; to go back to that, move journal.jsonl away"
         }
         return SlipwayError(.refused, at: Address(.state, name), doing: "reading the state", cause: cause, hint: hint)
@@ -63,7 +64,7 @@ extension ClusterFolder {
         return nil
     }
 
-    /// For a cluster without state document; nil when nothing else is here of it, either.
+    /// Returns the lost-state error for a cluster without a state document, or nil if it has no other files either.
     func loss(_ files: FileSystem, name: String) throws -> SlipwayError? {
         let traces = try traces(files)
         guard !traces.isEmpty else { return nil }
@@ -71,12 +72,12 @@ extension ClusterFolder {
     }
 }
 
-/// What a cluster's folder says.
+/// The state loaded from a cluster's folder, with the journal applied.
 struct LoadedState: Sendable {
     var document: StateDocument
-    /// The last record that the state document contained by itself.
+    /// The sequence number of the last record in the document on disk.
     var foldedSequence: Int
-    /// What its serial was by itself.
+    /// The serial of the document on disk.
     var foldedSerial: Int
     var documentSize: Int
     var journalSize: Int

@@ -1,7 +1,7 @@
 import ClusterModel
 import HostFiles
 
-/// Where the files of one cluster are.
+/// The paths of one cluster's files.
 struct ClusterFolder: Sendable, Equatable {
     var path: String
 
@@ -16,21 +16,21 @@ struct ClusterFolder: Sendable, Equatable {
 
     static let backupsKept = 10
 
-    /// Sorts by serial.
+    /// Returns a backup's file name, zero-padded so that names sort by serial.
     static func backupName(serial: Int) -> String {
         let digits = String(serial)
         return "state-\(String(repeating: "0", count: max(0, 12 - digits.count)))\(digits).json"
     }
 
-    /// What a backup is called once somebody went back to a state before it. Not as the others: those are the states that led to now.
-    /// - Parameter id: of the lock under which it was noticed.
+    /// Returns the name for a backup after a rollback to an earlier state, which takes it out of the current history.
+    /// - Parameter id: The ID of the lock under which the rollback was detected.
     static func abandonedName(_ name: String, id: String) -> String { "abandoned-\(id)-\(name)" }
 
-    /// Nil for another file.
+    /// Returns the serial in a backup's name, or nil if the name isn't a backup's.
     static func serial(ofBackup name: String) -> Int? {
         guard name.hasPrefix("state-"), name.hasSuffix(".json") else { return nil }
         let digits = name.dropFirst("state-".count).dropLast(".json".count)
-        // `Int` takes nothing but digits, and a sign before them.
+        // `Int` rejects everything but digits and a leading sign, so only the sign needs a check.
         guard digits.utf8.count >= 12, !digits.hasPrefix("+"), !digits.hasPrefix("-") else { return nil }
         return Int(digits)
     }
@@ -38,12 +38,12 @@ struct ClusterFolder: Sendable, Equatable {
     func backup(serial: Int) -> String { "\(backups)/\(Self.backupName(serial: serial))" }
     func run(_ id: String) -> String { "\(runs)/\(id).jsonl" }
 
-    /// Backups, newest first.
+    /// Returns the names of the backups, newest first.
     func backupNames(_ files: FileSystem) throws -> [String] {
         try files.list(backups).filter(Self.isState).reversed()
     }
 
-    /// What is here of a cluster besides its state document, locks and logs.
+    /// Returns the cluster's files other than its state document, locks and logs.
     func traces(_ files: FileSystem) throws -> [String] {
         var traces: [String] = []
         if (files.size(journal) ?? 0) > 0 { traces.append("journal.jsonl") }
@@ -53,20 +53,20 @@ struct ClusterFolder: Sendable, Equatable {
     }
 }
 
-/// Which files are ours: people may keep others beside them, and those are never removed.
+/// Distinguishes Slipway's files from files that users keep next to them, which are never removed.
 extension ClusterFolder {
     private static let names: Set<String> = ["state.json", "journal.jsonl", "secrets.enc", "lock", "lock.owner"]
 
-    /// A file or folder of somebody else.
+    /// A file or folder that doesn't belong to Slipway.
     struct Foreign {
-        /// The folder that it is in, below this one; nil for this one.
+        /// The subfolder that contains it; nil for the cluster's folder itself.
         var folder: String?
         var name: EntryName
-        /// For people.
+        /// The relative path, for display.
         var path: String { (folder.map { "\($0)/" } ?? "") + name.readable }
     }
 
-    /// Our own files here by their paths below the folder, and other people's files and folders.
+    /// Returns the relative paths of Slipway's files, and all other files and folders.
     func content(_ files: FileSystem) throws -> (own: [String], foreign: [Foreign]) {
         var (own, foreign): ([String], [Foreign]) = ([], [])
         func add(_ entry: EntryName, in folder: String? = nil, isOwn: (String) -> Bool) {
@@ -97,7 +97,7 @@ extension ClusterFolder {
     private static func isAbandonedState(_ name: String) -> Bool { name.wholeMatch(of: /abandoned-.+-state-[0-9]{12,}\.json/) != nil }
 }
 
-/// Names that become names of files.
+/// Validates names that are used as file names.
 enum FileName {
     static func check(_ name: String, _ what: String) throws {
         let allowed = name.utf8.allSatisfy {
@@ -107,7 +107,7 @@ enum FileName {
         }
         guard allowed, !name.isEmpty, !name.hasPrefix("."), name.utf8.count <= 200 else {
             throw SlipwayError(
-                .usage, doing: "looking into the state store", cause: "'\(name)' cannot be the name of a \(what)",
+                .usage, doing: "accessing the state store", cause: "'\(name)' cannot be the name of a \(what)",
                 hint: "a name consists of letters, digits and '-'")
         }
     }

@@ -2,13 +2,12 @@ import ClusterModel
 import Glibc
 import HostFiles
 
-/// The kernel's lock on a cluster's `lock` file: it ends with its process, however that ends.
-/// The owner's text beside it only says who it is.
+/// A kernel lock on a cluster's `lock` file, which is released however the process ends. The owner file next to it is only informational.
 ///
-/// The file also keeps room on the disk between runs. A run gets it for its records when the disk is full: it may be the delete that
-/// makes room.
+/// Between runs, the lock file also reserves disk space. A run on a full disk reclaims it for its records, because that run may be the
+/// delete that frees space.
 final class FileLock: Sendable {
-    /// In bytes: enough for a large state document and the journal beside it.
+    /// The reserved space in bytes: enough for a large state document and its journal.
     private static let reserve: UInt64 = 256 << 10
 
     let owner: LockInfo
@@ -19,9 +18,9 @@ final class FileLock: Sendable {
         self.file = file
     }
 
-    /// One try, which blocks on nothing. Nil when somebody else has it, also within this process.
+    /// Tries to take the lock without blocking. Returns nil if it is held, including by this process.
     static func attempt(_ folder: ClusterFolder, as owner: LockInfo, _ files: FileSystem) throws -> FileLock? {
-        // A folder or lock file that is removed between the steps is re-created; that cannot go on for ever.
+        // Retry a bounded number of times if the folder or lock file is removed between steps.
         for _ in 0..<100 {
             try files.createFolder(folder.path)
             guard let file = try files.open(folder.lock, O_RDWR | O_CREAT) else { continue }
@@ -35,7 +34,8 @@ final class FileLock: Sendable {
         throw SlipwayError(.failed, doing: "locking \(folder.lock)", cause: "the lock file keeps being removed", retry: .transient)
     }
 
-    /// A lock that was taken is good without it, on a full disk. Only an earlier owner's must not stay: it would count as whose the lock is.
+    /// Writes the owner file. The lock is valid without it, as on a full disk, but a previous owner's file is then removed so that it isn't
+    /// mistaken for the current one.
     private func noteOwner(_ folder: ClusterFolder, _ files: FileSystem) throws {
         let note = try StateCoding.encode(owner) + [UInt8(ascii: "\n")]
         do { try files.replace(folder.owner, note) } catch { try files.remove(folder.owner) }
@@ -46,21 +46,21 @@ final class FileLock: Sendable {
         return try? StateCoding.decode(LockInfo.self, bytes)
     }
 
-    /// Nil if the lock is free, even if a killed process has left its owner's note behind.
+    /// Returns the holder, or nil if the lock is free, even if a killed process left its owner file behind.
     static func holder(_ folder: ClusterFolder, _ files: FileSystem) throws -> LockInfo? {
         guard let owner = readOwner(folder, files), !owner.isOfDeadProcess, let file = try files.open(folder.lock, O_RDONLY) else {
             return nil
         }
-        // Only the kernel knows about another host's process, or one whose id was reused. The probe fails while the lock is held, so
-        // it never gets in the way of a holder.
+        // Only the kernel can tell for a process on another host or a reused PID. The probe fails while the lock is held, so it never
+        // disturbs a holder.
         guard flock(file.number, LOCK_SH | LOCK_NB) == 0 else { return owner }
         file.unlock()
         return nil
     }
 
-    /// Other references to the open file do not keep it locked.
+    /// Releases the lock, even if other references to the open file remain.
     func unlock() {
-        // As much as there is, root's own part of the disk included: the next run may be the delete.
+        // Reserve as much as is available, including root's reserved blocks, because the next run may be the delete.
         var room = off_t(Self.reserve)
         while room > 0, FileSystem().exists(file.path), posix_fallocate(file.number, 0, room) != 0 { room -= 4096 }
         file.unlock()

@@ -4,14 +4,14 @@ import Glibc
 import HostFiles
 import Synchronization
 
-/// A run's log in a file. Events are written one by one, in the order of the calls, on a thread of its own.
+/// A run's log in a file. Events are written in call order on a dedicated queue.
 public final class FileRunLog: RunLog {
     public let path: String
     private let file: Descriptor
     private let files: FileSystem
     private let queue = DispatchQueue(label: "slipway.state.runlog")
     private let failure = Mutex<SlipwayError?>(nil)
-    /// Nil once the first line has it.
+    /// The run's owner, until it has been written with the first line.
     private let owner: Mutex<RunOwner?>
 
     init(path: String, owner: RunOwner, _ files: FileSystem) throws {

@@ -20,12 +20,12 @@ extension FileStateSession {
         try await withCheckedThrowingContinuation { continuation in
             entry.done = continuation
             pending.append(entry)
-            // Runs after everything that is handed over already, and takes it all along.
+            // The flush runs after the appends that are already queued, and writes them as one batch.
             if pending.count == 1 { Task { self.flush() } }
         }
     }
 
-    /// Writes what is pending, with one sync for all, and applies it.
+    /// Writes the pending records with a single sync, and applies them.
     func flush() {
         guard !pending.isEmpty else { return }
         let batch = pending
@@ -40,7 +40,7 @@ extension FileStateSession {
             return
         }
         for entry in batch { entry.done?.resume() }
-        // If this fails all is still in the journal, and the next one tries again.
+        // If folding fails, the journal still has everything and the next flush retries.
         if journalSize > max(store.foldingSize, 4 * documentSize) { try? fold() }
     }
 
@@ -56,19 +56,19 @@ extension FileStateSession {
                 countSync()
             }
         } catch {
-            // Whether it is on disk is not known: take it back as far as possible, and write nothing after it.
+            // The batch may be partly on disk. Truncate it if possible, and write nothing after it.
             ftruncate(journalFile.number, off_t(journalSize))
             throw error
         }
         journalSize += bytes.count
-        phase = .empty  // so that the document has one owner and is changed in place
+        phase = .empty  // Keeps the document uniquely referenced, to avoid a copy.
         for entry in batch { document.apply(entry.record) }
         phase = .live(document)
     }
 
     public func checkpoint() throws { try fold() }
 
-    /// Writes the document and begins an empty journal, if there is anything to fold.
+    /// Writes the document and starts an empty journal, if there is anything to fold.
     func fold() throws {
         flush()
         if let failure { throw failure }
@@ -88,7 +88,7 @@ extension FileStateSession {
         try pruneBackups()
     }
 
-    /// Keeps the document on disk under its serial.
+    /// Saves the document on disk as a backup named after its serial.
     private func keepBackup() throws {
         guard let bytes = try files.read(folder.state), let document = try? StateDocument(bytes) else { return }
         let backup = folder.backup(serial: document.state.serial)
@@ -96,15 +96,15 @@ extension FileStateSession {
         do {
             isNew = try files.link(folder.state, backup)
         } catch {
-            // Not every file system has second names.
+            // Not every file system supports hard links.
             isNew = try files.createOnce(backup, bytes)
         }
-        // Somebody may have brought back a state that others followed: serials are then given a second time.
+        // Serials are reused after a user restores an earlier state, so an existing backup may differ.
         if !isNew, try files.read(backup) != bytes { try files.replace(backup, bytes) }
     }
 
-    /// Of a state that somebody has gone back to, later ones are no successors: they neither stand in its history nor take the places
-    /// of those that will follow it. They are kept, as somebody may want to look at them.
+    /// Renames backups that are newer than a restored state, so that they neither appear in its history nor collide with its successors.
+    /// They are kept for inspection.
     func abandonBackups(after serial: Int) throws {
         for name in try folder.backupNames(files) {
             guard let later = ClusterFolder.serial(ofBackup: name), later > serial else { return }
@@ -116,14 +116,14 @@ extension FileStateSession {
         for name in try folder.backupNames(files).dropFirst(ClusterFolder.backupsKept) { try files.remove("\(folder.backups)/\(name)") }
     }
 
-    /// Puts an empty journal in place of the one whose records the document contains. The old one is left as it is:
-    /// a reader that has it open must not see it shrink.
+    /// Replaces the folded journal with an empty one. The old file isn't truncated, because a reader that has it open must not see it
+    /// shrink.
     func startJournal() throws {
         do {
             journalFile = try files.replace(folder.journal, [])
             journalSize = 0
         } catch {
-            // Which of the two is in place is not known.
+            // It is unknown whether the old or the new journal is in place.
             let failure = (error as? SlipwayError)?.at(Address(.state, cluster))
             self.failure = failure ?? SlipwayError(.failed, at: Address(.state, cluster), doing: "beginning a journal", cause: "\(error)")
             throw error

@@ -3,13 +3,13 @@ import Foundation
 import Glibc
 import HostFiles
 
-/// A session with a file store. It blocks while it reads and writes, on a thread of its own.
+/// A session on a file store. It does blocking I/O on its own executor.
 public actor FileStateSession: StateSession {
     public nonisolated let cluster: String
     public nonisolated let owner: LockInfo
     let store: FileStateStore
     let lock: FileLock
-    /// Moves when the cluster is removed.
+    /// The cluster's folder, which moves when the cluster is removed.
     var folder: ClusterFolder
     var phase = SessionPhase.empty
 
@@ -18,12 +18,12 @@ public actor FileStateSession: StateSession {
     var journalSize = 0
     var pending: [PendingRecord] = []
     var tail = JournalTail()
-    /// The last record that the document on disk contains.
+    /// The sequence number of the last record in the document on disk.
     var foldedSequence = 0
     var documentSize = 0
-    /// Why nothing can be written any more.
+    /// The failure that prevents further writes.
     var failure: SlipwayError?
-    /// How often the journal was synced.
+    /// The number of journal syncs.
     public private(set) var syncs = 0
 
     private nonisolated let executor: QueueExecutor
@@ -44,7 +44,7 @@ public actor FileStateSession: StateSession {
 
     public var unfinishedSteps: [String] { phase.unfinishedSteps }
 
-    /// Reads what is there, and folds what the last run left in the journal.
+    /// Loads the state, and folds any records that the previous run left in the journal.
     func open() throws {
         for name in try files.list(folder.path) where name.hasSuffix(FileSystem.temporarySuffix) && ClusterFolder.isOwn(name) {
             try files.remove("\(folder.path)/\(name)")
@@ -80,7 +80,7 @@ public actor FileStateSession: StateSession {
         var state = state
         if let backup = folder.newestGoodBackup(files) { state.serial = max(state.serial, backup.serial + 1) }
         let use = try seal(secrets, lineage: state.lineage)
-        // Its records are of a document that is no more; somebody may want to look at them.
+        // The journal belongs to the lost document. Keep it for inspection.
         if (files.size(folder.journal) ?? 0) > 0 { try files.rename(folder.journal, "\(folder.journal).lost-\(owner.id)") }
         try begin(state)
         return use
@@ -95,7 +95,7 @@ public actor FileStateSession: StateSession {
         do {
             try fold()
         } catch {
-            // Records that follow it would not follow what is stored.
+            // Further records wouldn't be consistent with the stored document.
             failure = failure ?? SlipwayError(wrapping: error, doing: "rebuilding the state")
             throw error
         }
@@ -144,18 +144,18 @@ public actor FileStateSession: StateSession {
         if case .released = phase { throw misuse("opening the log of run \(id)") }
         try FileName.check(id, "run")
         try files.createFolder(folder.runs)
-        // Their names begin with the time.
-        // A keeper's count apart, or a busy one would drive out people's.
+        // Log names start with the time, so they sort oldest first. Keeper logs have a separate limit, or a busy keeper would evict the
+        // logs of users' runs.
         let isKeepers = id.hasSuffix("-serve")
         let logs = try files.list(folder.runs).filter { $0.hasSuffix(".jsonl") && $0.hasSuffix("-serve.jsonl") == isKeepers }
         for name in logs.dropLast(Self.keptLogs - 1) { try files.remove("\(folder.runs)/\(name)") }
         return try FileRunLog(path: folder.run(id), owner: RunOwner(owner), files)
     }
 
-    /// How many runs of a cluster can be looked at.
+    /// The number of run logs kept per cluster.
     static let keptLogs = 200
 
-    // MARK: The end
+    // MARK: Removal and release
 
     public func remove() throws {
         flush()
@@ -166,13 +166,13 @@ public actor FileStateSession: StateSession {
         case .removed: return
         case .released: throw misuse("removing the state")
         }
-        // What it points to may be on another disk, where nothing can be moved to at once.
+        // A link's target may be on another disk, so it can't be renamed atomically.
         if files.status(folder.path)?.kind == .link { return try removeInPlace() }
         try files.createFolder(store.graveyard)
         var grave = ClusterFolder(path: "\(store.graveyard)/\(cluster)-\(uid)")
         if files.exists(grave.path) { grave.path += "-\(owner.id)" }
         let foreign = try folder.content(files).foreign
-        // From here on there is no such cluster. What a crash leaves of it is removed when the next lock is taken.
+        // The rename removes the cluster atomically. Leftovers from a crash are purged when the next lock is taken.
         try files.rename(folder.path, grave.path)
         let former = folder
         folder = grave
@@ -185,9 +185,9 @@ public actor FileStateSession: StateSession {
         if let stuck { throw stuck }
     }
 
-    /// What others kept in the cluster's folder stays where it was. One file that cannot be moved holds up no other, nor the removal of the
+    /// Moves the user's files back to their original folder. A file that can't be moved blocks neither the others nor the removal of the
     /// secrets.
-    /// - Returns: the first failure.
+    /// - Returns: The first failure.
     private func giveBack(_ foreign: [ClusterFolder.Foreign], from grave: ClusterFolder, to former: ClusterFolder) -> SlipwayError? {
         var failures: [SlipwayError] = []
         for file in foreign {
@@ -196,16 +196,16 @@ public actor FileStateSession: StateSession {
                 try files.createFolder(former.path + below)
                 try files.move(file.name, from: grave.path + below, to: former.path + below)
             } catch {
-                failures.append(SlipwayError(wrapping: error, doing: "giving \(file.path) back"))
+                failures.append(SlipwayError(wrapping: error, doing: "moving \(file.path) back"))
             }
         }
         if !foreign.isEmpty { try? files.syncFolder(former.path) }
         guard var first = failures.first else { return nil }
-        first.hint = "the cluster is gone; what is not ours and could not be moved back is in \(grave.path)"
+        first.hint = "the cluster is deleted; other files that could not be moved back are in \(grave.path)"
         return first
     }
 
-    /// The state goes last: whoever finds it after a crash removes the cluster once more.
+    /// Removes the files without renaming the folder. The state is removed last, so that a removal can be repeated after a crash.
     private func removeInPlace() throws {
         if case .live = phase { try fold() }
         phase = .removed
@@ -217,7 +217,7 @@ public actor FileStateSession: StateSession {
         switch phase {
         case .released: return
         case .live:
-            // What fails here is in the journal.
+            // If folding fails, the journal still has everything.
             try? fold()
             removeOwner()
         case .empty:
@@ -244,14 +244,13 @@ public actor FileStateSession: StateSession {
         lock.unlock()
     }
 
-    /// File systems of a network can lose a lock without a word, as when their server starts again. Whoever has it since has put a name
-    /// beside it.
-    /// - Throws: `.failed` when the lock is another's. Nothing may be written then.
+    /// Checks the owner file for a new holder. Network file systems can lose a lock silently, for example when their server restarts.
+    /// - Throws: `.failed` if another process holds the lock. Nothing may be written after that.
     func checkLock() throws {
         guard let holder = FileLock.readOwner(folder, files), holder.id != owner.id else { return }
         throw SlipwayError(
             .failed, at: Address(.state, cluster), doing: "writing the state",
-            cause: "the lock is held by \(holder) now: the file system of \(folder.path) has lost this run's",
+            cause: "the lock is held by \(holder) now: the file system of \(folder.path) lost this run's lock",
             hint: "let that run end, then run this again; keep the state on a disk of this machine or in a bucket")
     }
 

@@ -3,7 +3,7 @@ import Foundation
 import HostFiles
 
 extension FileStateStore {
-    /// The backups and what is now. A damaged backup is left out.
+    /// Returns the backups, followed by the current state. Damaged backups are skipped.
     public func history(_ cluster: String) async throws -> [KeptState] {
         let folder = try folder(cluster)
         guard let now = try await readState(cluster) else { return [] }

@@ -4,7 +4,7 @@ import HostFiles
 extension FileStateStore {
     private static let gitignore = "*\n!README.md\n!.gitignore\n"
     private static let pollInterval = Duration.milliseconds(100)
-    /// How long a holder may take to say who it is, on a busy host.
+    /// How long a new holder may take to write its owner file on a busy host.
     private static let grace = Duration.seconds(5)
 
     public func lock(
@@ -41,7 +41,7 @@ extension FileStateStore {
         while true {
             if let lock = try await BlockingWork.run({ try FileLock.attempt(folder, as: owner, files) }) { return lock }
             let holder = try await BlockingWork.run { FileLock.readOwner(folder, files) }
-            // Whoever just took the lock has not written its name yet: what is there is its predecessor's.
+            // A new holder may not have written its owner file yet, so the file may still name its predecessor.
             let isKnown = holder.map { !$0.isOfDeadProcess } ?? false
             guard waited < max(timeout, isKnown ? .zero : Self.grace) else { return nil }
             if !told, timeout > .zero, isKnown || waited >= Self.grace {
@@ -58,11 +58,11 @@ extension FileStateStore {
         let holder = text.flatMap { $0.isOfDeadProcess ? nil : $0 }
         return SlipwayError(
             .tryAgain, at: Address(.state, cluster), doing: "taking the lock",
-            cause: "the lock is held by " + (holder.map { "\($0)" } ?? "a process that does not say who it is"),
+            cause: "the lock is held by " + (holder.map { "\($0)" } ?? "an unidentified process"),
             hint: "wait until it is done, or run again with --lock-timeout 10m; the lock ends with its process", retry: .transient)
     }
 
-    /// A file store's lock cannot be taken from a live process; what is left of a dead one is no lock.
+    /// Removes the owner file that a dead process left behind. A live process's lock can't be broken.
     @discardableResult
     public func breakLock(_ cluster: String, id: String) async throws -> BrokenLock {
         let folder = try folder(cluster)
@@ -73,7 +73,7 @@ extension FileStateStore {
             guard let holder = FileLock.readOwner(folder, files) else {
                 throw SlipwayError(.notFound, at: Address(.state, cluster), doing: "removing the lock", cause: "there is no lock")
             }
-            guard holder.id == id else { throw refusal("its id is not \(id); it is held by \(holder)", "name exactly that id") }
+            guard holder.id == id else { throw refusal("its id is not \(id); it is held by \(holder)", "specify exactly that id") }
             guard let lock = try FileLock.attempt(folder, as: holder, files) else {
                 throw refusal(
                     "the lock is held by \(holder), which is alive",
@@ -85,7 +85,7 @@ extension FileStateStore {
         }
     }
 
-    /// Not even a lock comes into a folder with other people's files that is no cluster's. Blocks.
+    /// Refuses a folder that has other files and isn't a cluster's, before even a lock file is created in it. Blocks.
     private func refuseForeign(_ folder: ClusterFolder, cluster: String) throws {
         guard files.size(folder.state) == nil, try folder.traces(files).isEmpty else { return }
         let foreign = try folder.content(files).foreign
@@ -97,26 +97,26 @@ extension FileStateStore {
             hint: "keep clusters in a folder of their own, with --state FOLDER")
     }
 
-    /// Makes the root and keeps it out of version control, unless it was there, gives it its id, and finishes removals that were interrupted. Blocks.
+    /// Creates the root with a .gitignore if it is missing, assigns the store's ID, and finishes interrupted removals. Blocks.
     private func prepareRoot() throws {
         if files.status(root, followsLinks: true) == nil {
             try files.createFolder(root)
             _ = try files.createOnce("\(root)/.gitignore", Array(Self.gitignore.utf8))
         }
         if files.size(idFile) == nil { _ = try files.createOnce(idFile, Array("\(context.randomHex(16))\n".utf8)) }
-        // What fails here is tried again with the next lock.
+        // A failed purge is retried with the next lock.
         for name in try files.list(graveyard) { try? purge(ClusterFolder(path: "\(graveyard)/\(name)")) }
     }
 
     var graveyard: String { "\(root)/.deleted" }
 
-    /// Removes what is ours but the logs: secrets first, and the lock only when there is no state any more.
+    /// Removes all of Slipway's files except the logs. The secrets go first, and the lock only after the state.
     func purge(_ folder: ClusterFolder) throws {
         let last = [folder.state, folder.owner, folder.lock]
         let own = try folder.content(files).own.filter { !$0.hasPrefix("runs/") }.map { "\(folder.path)/\($0)" }
         for path in [folder.secrets] + own.filter({ !last.contains($0) }) + last { try files.remove(path) }
         try files.removeEmptyFolder(folder.backups)
-        // No logs: nothing to keep. A link is its owner's.
+        // Remove the folder if it has no logs, unless it is the user's symbolic link.
         if try files.removeEmptyFolder(folder.runs), files.isFolder(folder.path) { try files.removeEmptyFolder(folder.path) }
     }
 }

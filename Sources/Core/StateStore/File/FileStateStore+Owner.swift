@@ -3,8 +3,9 @@ import Glibc
 import HostFiles
 
 extension FileStateStore {
-    /// Only its writer can read a file of the store, so root would lock another owner out. Under sudo it doesn't: see `SudoUser`.
-    /// - Throws: `.refused` for a store that another user made.
+    /// Checks that the current user owns the store. Only a file's writer can read it, so root would lock out another owner, except under
+    /// sudo (see `SudoUser`).
+    /// - Throws: `.refused` if another user created the store.
     public func checkOwner() throws { try checkOwner(is: geteuid()) }
 
     func checkOwner(is user: UInt32) throws {

@@ -15,7 +15,7 @@ extension FileStateStore {
         try await BlockingWork.run { try key.open(try SecretsDocument(sealed, cluster: cluster), cluster: cluster, files) }
     }
 
-    /// Blocks. `lineage`: that of the state, if it is known.
+    /// Reads and decrypts the secrets, checking them against the state's `lineage` if it is known. Blocks.
     func secrets(in folder: ClusterFolder, cluster: String, lineage: String?) throws -> [String: Secret]? {
         guard let bytes = try files.read(folder.secrets) else { return nil }
         do {
@@ -24,20 +24,20 @@ extension FileStateStore {
             return try key.open(document, cluster: cluster, files)
         } catch var error as SlipwayError where SecretsDocument.isDamage(error) {
             if let copy = goodCopy(in: folder, cluster: cluster, lineage: lineage) {
-                error.hint = "copy \(copy) over \(folder.secrets): it is whole, and of the same moment or the save before"
+                error.hint = "copy \(copy) over \(folder.secrets): it is intact, and from the same save or the previous one"
             }
             throw error
         }
     }
 
-    /// What seals this cluster's secrets. A key is made only if no cluster of this store has secrets that need another one:
-    /// a new key in the place of a lost one would be in the way when that comes back. Blocks.
+    /// Returns the key that seals this cluster's secrets. A key is created only if no cluster in the store needs an existing one, because a
+    /// replacement for a lost key would conflict with it once that is restored. Blocks.
     func seal(for cluster: String, in folder: ClusterFolder) throws -> SecretsKey.Seal {
         let own = try files.read(folder.secrets).map { try SecretsDocument($0, cluster: cluster) }
         return try key.seal(replacing: own, cluster: cluster, neededElsewhere: { try anyKeyID() }, files)
     }
 
-    /// Saves the secrets, and then a copy: what a disk does to one of them it seldom does to both. Blocks.
+    /// Saves the secrets and then a copy, because disk damage rarely hits both. Blocks.
     func save(_ document: SecretsDocument, in folder: ClusterFolder) throws {
         let bytes = try document.bytes()
         try files.replace(folder.secrets, bytes)

@@ -3,31 +3,31 @@ import Foundation
 import Glibc
 import HostFiles
 
-/// A store in a folder: one folder for each cluster, everything readable by its owner only.
+/// A store in a local folder, with one subfolder per cluster. Everything is readable only by its owner.
 ///
 ///     ROOT/CLUSTER/state.json      the state document
-///                  journal.jsonl   the changes since
+///                  journal.jsonl   changes since the document was written
 ///                  secrets.enc     the secrets, encrypted
-///                  lock            locked by whoever changes something
-///                  lock.owner      who that is
+///                  lock            held by the process that makes changes
+///                  lock.owner      identifies that process
 ///                  backups/        the last ten state documents, and a copy of the secrets
 ///                  runs/           one log for each run
-///     ROOT/.deleted/CLUSTER-UID/runs/   logs of clusters that are no more
+///     ROOT/.deleted/CLUSTER-UID/runs/   logs of deleted clusters
 ///     ROOT/.slipway-store               the store's id
 public struct FileStateStore: StateStore {
     public let root: String
     public let key: SecretsKey
     let context: RunContext
     let files: FileSystem
-    /// A journal larger than this, in bytes, and than four times the document is folded while a run goes on.
+    /// The journal is folded during a run once it exceeds both this many bytes and four times the document's size.
     var foldingSize = 8 << 20
 
-    /// Touches nothing yet: the folder is made when the first lock is taken. A relative path is made absolute now.
+    /// Creates a store without any I/O; its folder is created with the first lock. A relative path is resolved immediately.
     public init(root: String, keyFile: KeyFile = .standard(), context: RunContext = .live) {
         self.init(root: root, key: SecretsKey(keyFile: keyFile), context: context)
     }
 
-    /// The same with any key.
+    /// Creates a store with any kind of key.
     public init(root: String, key: SecretsKey, context: RunContext = .live) {
         self.init(root: root, key: key, context: context, files: .store)
     }

@@ -1,8 +1,8 @@
 import Glibc
 
-/// Without optimization the standard library's searches go through generic code for each byte. The C library's do not.
+/// Byte searches that use libc, because in debug builds the standard library's run generic code for every byte.
 extension ArraySlice<UInt8> {
-    /// The same as `starts(with:)`.
+    /// Returns the same result as `starts(with:)`.
     func begins(with prefix: [UInt8]) -> Bool {
         guard prefix.count <= count else { return false }
         return withUnsafeBytes { (bytes: UnsafeRawBufferPointer) -> Bool in
@@ -11,7 +11,7 @@ extension ArraySlice<UInt8> {
         }
     }
 
-    /// The same as `firstIndex(of:)`.
+    /// Returns the same result as `firstIndex(of:)`.
     func position(of byte: UInt8) -> Int? {
         withUnsafeBytes { (bytes: UnsafeRawBufferPointer) -> Int? in
             guard let start = bytes.baseAddress, let found = memchr(start, Int32(byte), bytes.count) else { return nil }

@@ -2,16 +2,16 @@ import ClusterModel
 import Foundation
 
 extension StateCoding {
-    /// What a value was read from says more than the value: written again it would be lost.
+    /// The input has fields that the decoded value lacks, and that would be lost if it were written back.
     struct SaysMore: Error, Equatable {}
 
-    /// Decodes a value that says all that the bytes say. A newer version may have added something that this one does not
-    /// know; decoding alone would drop it silently, and the next write would make that final.
+    /// Decodes a value, and throws if that loses any data. Plain decoding would silently drop fields added by a newer version, and the next
+    /// write would make the loss permanent.
     static func decodeWhole<Value: Codable>(_ type: Value.Type, _ bytes: some Sequence<UInt8>) throws -> Value {
         let bytes = Data(bytes)
         let value = try decode(type, bytes)
         let again = try encoder().encode(value)
-        // What this version wrote is the same to the byte; the comparison of what it means is for everything else.
+        // Data written by this version round-trips byte for byte. Anything else needs a structural comparison.
         if again == bytes { return value }
         let before = try decode(JSONValue.self, bytes)
         guard try decode(JSONValue.self, again).contains(before) else { throw SaysMore() }
@@ -20,7 +20,7 @@ extension StateCoding {
 }
 
 extension JSONValue {
-    /// Everything that `other` says is here as well; members of objects may be here that it has not.
+    /// Returns whether this value includes everything in `other`. Objects may have additional members.
     fileprivate func contains(_ other: JSONValue) -> Bool {
         switch (self, other) {
         case (.object(let mine), .object(let theirs)):

@@ -1,23 +1,23 @@
 import ClusterModel
 
-/// Functions that read what earlier versions of a format wrote: each makes the JSON of one version into that of the next.
+/// Migrations from earlier format versions. Each converts one version's JSON to the next version's.
 ///
-/// There is one version yet. Whoever changes what a document can say raises its version, adds the function that reads the one
-/// before, and adds fixtures of the new version beside the old ones.
+/// There is only one version so far. To change a format, raise its version, add a function that reads the previous one, and add fixtures
+/// for the new version next to the old ones.
 struct FormatUpgrades: Sendable {
     typealias Function = @Sendable (JSONValue) throws -> JSONValue
 
     /// The version that is written.
     var current: Int
-    /// By the version that it reads.
+    /// The migrations, keyed by the version that they read.
     var functions: [Int: Function] = [:]
 
-    /// Of the body of the state document.
+    /// Upgrades for the body of the state document.
     static let state = FormatUpgrades(current: ClusterState.currentFormatVersion)
-    /// Of a record of the journal.
+    /// Upgrades for journal records.
     static let record = FormatUpgrades(current: ClusterState.currentFormatVersion)
 
-    /// The JSON as the version that is written now would have it.
+    /// Converts JSON of the given version to the current version.
     func upgrade(_ value: JSONValue, from version: Int) throws -> JSONValue {
         guard version <= current else { throw Missing(version: version) }
         var value = value
@@ -28,6 +28,6 @@ struct FormatUpgrades: Sendable {
         return value
     }
 
-    /// No function reads this version.
+    /// The error for a version that has no migration.
     struct Missing: Error, Equatable { var version: Int }
 }

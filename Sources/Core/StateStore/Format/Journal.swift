@@ -1,18 +1,17 @@
 import ClusterModel
 
-/// What is wrong with stored bytes. Becomes a `SlipwayError` where the store and its backups are known.
+/// A defect in stored bytes. It is converted to a `SlipwayError` by code that knows the store and its backups.
 enum StateDamage: Error, Equatable {
-    /// The line, counted from 1, and the sequence number that was to be there, if one before it could be read.
+    /// A damaged record, with its one-based line and its expected sequence number if an earlier record could be read.
     case journal(line: Int, sequence: Int?, cause: String)
     case document(cause: String)
-    /// Whole, but written by a newer Slipway.
+    /// The data is intact, but was written by a newer version of Slipway.
     case newer(cause: String)
 }
 
-/// The records of a journal, read from its bytes.
+/// The records parsed from a journal.
 ///
-/// A last line that was not finished never happened: nobody was told that it is durable. Everything before it must be
-/// as it was written.
+/// An incomplete last line is ignored, because it was never acknowledged as durable. All earlier lines must be intact.
 struct Journal: Equatable {
     var records: [JournalRecord] = []
     /// True when an unfinished last line was dropped.
@@ -20,7 +19,7 @@ struct Journal: Equatable {
 
     init() {}
 
-    /// - Parameter upgrades: what reads records of earlier versions.
+    /// - Parameter upgrades: The migrations for records of earlier versions.
     init(_ bytes: [UInt8], upgrades: FormatUpgrades = .record) throws {
         var start = bytes.startIndex
         while let end = bytes[start...].position(of: JournalRecord.newline) {
@@ -29,7 +28,7 @@ struct Journal: Equatable {
             start = end + 1
         }
         let rest = bytes[start...]
-        // A whole record with something else where its newline was is no unfinished write.
+        // A complete record whose newline was replaced is corruption, not an incomplete write.
         if !rest.isEmpty, JournalRecord.content(of: rest.dropLast()) != nil { throw damage("its end does not match") }
         isTorn = !rest.isEmpty
     }
@@ -44,7 +43,7 @@ struct Journal: Equatable {
     }
 
     private func decode(_ content: ArraySlice<UInt8>, _ upgrades: FormatUpgrades) throws -> JournalRecord {
-        func newer(_ cause: String) -> StateDamage { .newer(cause: "record \(place) of the journal is whole, but \(cause)") }
+        func newer(_ cause: String) -> StateDamage { .newer(cause: "record \(place) of the journal is intact, but \(cause)") }
         do {
             let version = upgrades.current > 1 ? Self.version(of: content) : 1
             guard version != upgrades.current else { return try StateCoding.decodeWhole(JournalRecord.self, content) }
@@ -56,11 +55,11 @@ struct Journal: Equatable {
                 ? newer("its format version is \(version), this version of Slipway reads up to \(upgrades.current)")
                 : newer(
                     error is StateCoding.SaysMore
-                        ? "the record says more than this version knows" : "this version does not know what it says")
+                        ? "it has fields that this version does not know" : "this version cannot decode it")
         }
     }
 
-    /// Records of version 1 do not say it.
+    /// Returns a record's format version. Version 1 records omit it.
     private static func version(of content: ArraySlice<UInt8>) -> Int {
         struct Version: Decodable { var formatVersion: Int? }
         return (try? StateCoding.decode(Version.self, content))?.formatVersion ?? 1

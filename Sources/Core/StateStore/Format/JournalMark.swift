@@ -1,11 +1,11 @@
-/// How far a run is. Marks explain a crash; what must not be forgotten is a `StateChange`.
+/// A record of a run's progress. Marks only help explain a crash; anything that must persist is a `StateChange`.
 public enum JournalMark: Codable, Sendable, Equatable {
-    /// Steps that an earlier run left unfinished are forgotten: the new run has planned afresh.
+    /// Starts a run. It clears an earlier run's unfinished steps, because the new run has its own plan.
     case runStarted(id: String, operation: String)
     case stepStarted(id: String)
     case stepDone(id: String)
 
-    /// Whether to wait until it is on disk.
+    /// Whether the caller waits until the mark is on disk.
     var mustBeDurable: Bool {
         switch self {
         case .runStarted, .stepStarted: true

@@ -2,18 +2,17 @@ import ClusterModel
 
 import struct Foundation.Date
 
-/// One record of the journal: a change of the state, or a mark.
+/// One journal record: a state change or a mark.
 ///
-/// On disk it is one line, `{"sum":"<16 hex digits>","record":<JSON>}`, where the sum is the beginning of the SHA-256
-/// of the bytes of the record as they stand there.
+/// On disk it is one line, `{"sum":"<16 hex digits>","record":<JSON>}`. The sum is a prefix of the SHA-256 of the record's exact bytes.
 struct JournalRecord: Codable, Sendable, Equatable {
-    /// One more than the record before it, over the whole life of the cluster.
+    /// The record's number, which increases by one over the cluster's entire lifetime.
     var sequence: Int
     var lineage: String
     /// The state's serial with this record applied.
     var serial: Int
     var time: Date
-    /// Exactly one of the two is there.
+    /// Exactly one of `change` and `mark` is set.
     var change: StateChange?
     var mark: JournalMark?
 
@@ -24,14 +23,14 @@ struct JournalRecord: Codable, Sendable, Equatable {
 
     static let newline = UInt8(ascii: "\n")
 
-    /// The line, with its newline.
+    /// Encodes the record as a line, including the newline.
     func line() throws -> [UInt8] {
         let record = try StateCoding.encode(self)
         let sum = Array(StateCoding.checksum(record, bytes: Self.sumBytes).utf8)
         return Self.head + sum + Self.middle + record + Self.end + [Self.newline]
     }
 
-    /// The bytes of the record in a line without newline; nil when the line is not whole and as it was written.
+    /// Returns the record's bytes from a line without its newline, or nil if the line is incomplete or corrupt.
     static func content(of line: ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
         var rest = line
         func take(_ expected: [UInt8]) -> Bool {

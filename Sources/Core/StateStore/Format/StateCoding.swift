@@ -2,8 +2,7 @@ public import ClusterModel
 import Crypto
 import Foundation
 
-/// How values are written in a store: JSON on one line with sorted keys and times in UTC, so that equal values are
-/// equal bytes.
+/// The store's encoding: single-line JSON with sorted keys and UTC times, so that equal values have equal bytes.
 public enum StateCoding {
     static func encoder() -> JSONEncoder {
         let encoder = JSONEncoder()
@@ -34,9 +33,9 @@ public enum StateCoding {
         try decoder().decode(type, from: Data(bytes))
     }
 
-    /// `2026-01-31T12:00:00.250Z`
+    /// Formats a date as `2026-01-31T12:00:00.250Z`.
     static func text(of date: Date) -> String {
-        // What is formatted is cut off after the milliseconds, and most of them are a little less than they should be.
+        // The formatter truncates to milliseconds, and a Double is often slightly below the exact value, so round and nudge it up.
         let rounded = Date(timeIntervalSince1970: (date.timeIntervalSince1970 * 1000).rounded() / 1000 + 0.0001)
         return rounded.formatted(Date.ISO8601FormatStyle(includingFractionalSeconds: true))
     }
@@ -46,7 +45,7 @@ public enum StateCoding {
             ?? (try? Date.ISO8601FormatStyle().parse(text))
     }
 
-    /// Lower-case hexadecimal digits of the first `bytes` bytes of the SHA-256.
+    /// Returns the first `bytes` bytes of the SHA-256 in lower-case hexadecimal.
     static func checksum(_ content: some Sequence<UInt8>, bytes: Int = 32) -> String {
         var hash = SHA256()
         if content.withContiguousStorageIfAvailable({ hash.update(bufferPointer: UnsafeRawBufferPointer($0)) }) == nil {
@@ -55,10 +54,10 @@ public enum StateCoding {
         return hash.finalize().withUnsafeBytes { UnsafeRawBufferPointer(rebasing: $0.prefix(bytes)).hexadecimal }
     }
 
-    /// One event as a line of a run's log, with its newline. Standard output shows events in the same form.
+    /// Encodes an event as a run log line, including the newline. Standard output shows events in the same form.
     public static func line(of event: RunEvent) throws -> [UInt8] { try encode(event) + [UInt8(ascii: "\n")] }
 
-    /// The events of a log. A last line that was not finished is left out, as is what no event can be read from.
+    /// Decodes a log's events, skipping incomplete and unreadable lines.
     public static func events(in log: [UInt8]) -> [RunEvent] {
         log.split(separator: UInt8(ascii: "\n")).compactMap { try? decode(RunEvent.self, $0) }
     }

@@ -1,18 +1,17 @@
 import ClusterModel
 
-/// The state document with what the journal needs to continue from it.
+/// The stored state, with the metadata needed to apply the journal to it.
 ///
-/// On disk: `{"formatVersion":1,"sum":"<64 hex digits>","body":<JSON>}` and a newline, where the sum is the SHA-256
-/// of the bytes of the body as they stand there. A change of what `body` or a journal's records can say needs a new
-/// format version and a function that reads the old one.
+/// On disk it is `{"formatVersion":1,"sum":"<64 hex digits>","body":<JSON>}` and a newline. The sum is the SHA-256 of the body's exact
+/// bytes. Any change to the schema of `body` or of journal records needs a new format version and a migration.
 struct StateDocument: Sendable, Equatable {
     static let formatVersion = ClusterState.currentFormatVersion
 
     struct Body: Codable, Sendable, Equatable {
-        /// The number of the last journal record that is contained.
+        /// The sequence number of the last journal record that was applied.
         var sequence: Int
         var state: ClusterState
-        /// Steps begun and not done.
+        /// The IDs of steps that started and didn't finish.
         var unfinishedSteps: Set<String>
 
         private enum CodingKeys: String, CodingKey { case sequence, state, unfinishedSteps }
@@ -43,13 +42,13 @@ struct StateDocument: Sendable, Equatable {
         return Self.head + version + Self.sum + Array(StateCoding.checksum(content).utf8) + Self.middle + content + Self.end
     }
 
-    /// - Parameter upgrades: what reads earlier versions.
+    /// - Parameter upgrades: The migrations for earlier versions.
     init(_ bytes: [UInt8], upgrades: FormatUpgrades = .state) throws {
         let (version, content) = try Self.content(of: bytes, upgrades)
         do {
             if version == upgrades.current {
                 body = try StateCoding.decodeWhole(Body.self, content)
-                // The head is not in the sum: the body says it again.
+                // The checksum doesn't cover the header, so compare it with the version in the body.
                 guard body.state.formatVersion == version else { throw Self.contradiction(version, body.state.formatVersion) }
             } else {
                 let old = try StateCoding.decode(JSONValue.self, content)
@@ -58,15 +57,15 @@ struct StateDocument: Sendable, Equatable {
         } catch let damage as StateDamage {
             throw damage
         } catch is StateCoding.SaysMore {
-            throw StateDamage.newer(cause: "the file is whole, but says more than this version knows")
+            throw StateDamage.newer(cause: "the file is intact, but has fields that this version does not know")
         } catch let missing as FormatUpgrades.Missing {
-            throw StateDamage.newer(cause: "its format version is \(version), and nothing here reads version \(missing.version) any more")
+            throw StateDamage.newer(cause: "its format version is \(version), and this Slipway no longer reads version \(missing.version)")
         } catch {
-            throw StateDamage.newer(cause: "the file is whole, but this version does not know what it says")
+            throw StateDamage.newer(cause: "the file is intact, but this version cannot decode it")
         }
     }
 
-    /// The version and the bytes of the body, found to be as they were written.
+    /// Returns the version and the body's bytes, after verifying the checksum.
     private static func content(of bytes: [UInt8], _ upgrades: FormatUpgrades) throws -> (version: Int, content: ArraySlice<UInt8>) {
         guard bytes[...].begins(with: head) else { throw foreign(bytes, upgrades) }
         var rest = bytes.dropFirst(head.count)
@@ -90,7 +89,7 @@ struct StateDocument: Sendable, Equatable {
     }
 
     private static func contradiction(_ head: Int, _ inside: Int) -> StateDamage {
-        .document(cause: "the file begins as format version \(head), and continues as \(inside)")
+        .document(cause: "the file's header has format version \(head), but its body has \(inside)")
     }
 
     private static func versionInside(_ content: ArraySlice<UInt8>) -> Int? {
@@ -104,7 +103,7 @@ struct StateDocument: Sendable, Equatable {
     private static func foreign(_ bytes: [UInt8], _ upgrades: FormatUpgrades) -> StateDamage {
         struct Version: Decodable { var formatVersion: Int }
         guard let version = try? StateCoding.decode(Version.self, bytes), version.formatVersion > upgrades.current else {
-            return .document(cause: "the file does not begin as a state document does")
+            return .document(cause: "the file does not have a state document's header")
         }
         return newer(version.formatVersion, upgrades)
     }
@@ -113,7 +112,7 @@ struct StateDocument: Sendable, Equatable {
         .newer(cause: "its format version is \(version), this version of Slipway reads up to \(upgrades.current)")
     }
 
-    /// Applies one record. What the document contains already is left out.
+    /// Validates and applies one record. Records that the document already contains are skipped.
     mutating func replay(_ record: JournalRecord) throws {
         guard record.sequence > body.sequence else { return }
         func damage(_ cause: String) -> StateDamage { .journal(line: 0, sequence: record.sequence, cause: cause) }
@@ -125,7 +124,7 @@ struct StateDocument: Sendable, Equatable {
         apply(record)
     }
 
-    /// Applies a record that is known to be the next.
+    /// Applies a record without checking that it is the next one.
     mutating func apply(_ record: JournalRecord) {
         body.sequence = record.sequence
         if let change = record.change { body.state.apply(change) }

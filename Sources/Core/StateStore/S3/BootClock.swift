@@ -1,6 +1,6 @@
 import Glibc
 
-/// Time since this machine was started, sleep included: a lease goes on running out while its holder is suspended.
+/// The time since boot, including suspend, because a lease keeps expiring while its holder's machine sleeps.
 enum BootClock {
     static func now() -> Duration {
         var time = timespec()

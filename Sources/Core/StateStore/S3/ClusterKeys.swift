@@ -1,9 +1,9 @@
 import AWSAPI
 import ClusterModel
 
-/// Where the objects of one cluster are.
+/// The S3 keys of one cluster's objects.
 struct ClusterKeys: Sendable, Equatable {
-    /// Ends with `/`.
+    /// The cluster's prefix, which ends with `/`.
     var root: String
 
     var state: String { "\(root)state.json" }
@@ -14,21 +14,21 @@ struct ClusterKeys: Sendable, Equatable {
     var history: String { "\(root)history/" }
     var runs: String { "\(root)runs/" }
 
-    /// The segments that continue one state document. Each document has a folder of its own: what a process that lost its
-    /// lock still writes, it writes where nobody looks any more once another one has folded the journal.
+    /// Returns the prefix for the segments that continue a state document. Each document has its own, so late writes by a process that lost
+    /// its lock are ignored once another process has folded the journal.
     func segments(continuing document: StateDocument) -> String {
         "\(journal)\(document.state.lineage)-\(Self.digits(document.body.sequence))/"
     }
 
-    /// Named by the number of its first record, so that there is one at most of each.
+    /// Returns a segment's key. It is named after its first record, so that two segments can't start at the same number.
     static func segment(from sequence: Int, in folder: String) -> String { "\(folder)\(digits(sequence)).jsonl" }
 
-    /// Of a listing of `history/` the state documents, oldest first.
+    /// Returns the state documents in a listing of `history/`, oldest first.
     func states(in listing: [S3Entry]) -> [String] { listing.map(\.key).filter { serial(ofState: $0) != nil }.sorted() }
 
     func serial(ofState key: String) -> Int? { ClusterFolder.serial(ofBackup: String(key.dropFirst(history.count))) }
 
-    /// As `ClusterFolder.abandonedName`.
+    /// Returns the key for an abandoned state. See `ClusterFolder.abandonedName`.
     func abandoned(_ key: String, id: String) -> String {
         "\(history)\(ClusterFolder.abandonedName(String(key.dropFirst(history.count)), id: id))"
     }
@@ -37,7 +37,7 @@ struct ClusterKeys: Sendable, Equatable {
     func run(_ id: String) -> String { "\(runs)\(id)/" }
     func runPart(_ id: String, _ number: Int) -> String { "\(run(id))\(Self.digits(number, count: 6)).jsonl" }
 
-    /// Sorts by number.
+    /// Pads a number with zeros, so that keys sort numerically.
     private static func digits(_ number: Int, count: Int = 12) -> String {
         let text = String(number)
         return String(repeating: "0", count: max(0, count - text.count)) + text

@@ -3,22 +3,21 @@ import ClusterModel
 import Foundation
 import Synchronization
 
-/// The lock while this process holds it: renewed again and again, and known to end when it could not be.
+/// A lock held by this process. It is renewed periodically, and is known to expire if renewal fails.
 ///
-/// Until when it is held is counted from the moment before the renewal was sent, on a clock that goes on while the machine
-/// sleeps. Others wait for longer, by the service's clock and from the moment when the renewal took effect, so no two
-/// clocks are ever compared.
+/// The holder measures expiry from just before it sent the renewal, on a clock that keeps running during suspend. Other processes wait
+/// longer, measuring on the service's clock from when the renewal took effect. So no two clocks are ever compared.
 final class Lease: Sendable {
     let cluster: String
     let owner: LockInfo
-    /// How long the lock outlives its last renewal.
+    /// How long the lock stays valid after its last renewal.
     let length: Duration
     private let objects: any ObjectStore
     private let key: String
     private let clock: @Sendable () -> Duration
     private let context: RunContext
     private let status: Mutex<Status>
-    /// Whatever reads or writes the lock takes turns, so that nobody sees a tag that is not known yet.
+    /// Serializes all access to the lock object, so that no check sees an ETag before it is recorded.
     private let queue = SerialQueue()
     private let heart = Mutex<Task<Void, Never>?>(nil)
 
@@ -44,7 +43,7 @@ final class Lease: Sendable {
         status = Mutex(Status(document: document, etag: etag, heldUntil: sentAt + .seconds(document.lease)))
     }
 
-    /// From now on it is renewed, six times in its length.
+    /// Starts renewing the lock, six times per lease length.
     func beginRenewals() {
         let task = Task { [weak self, context, length] in
             while !Task.isCancelled {
@@ -55,20 +54,19 @@ final class Lease: Sendable {
         heart.withLock { $0 = task }
     }
 
-    /// It is lost or was given back.
+    /// Whether the lock was lost or released.
     private var isOver: Bool { status.withLock { $0.loss != nil || $0.isReleased } }
 
     deinit { heart.withLock { $0?.cancel() } }
 
     // MARK: Holding
 
-    /// Returns when the lock is this process's for at least as long as `call` may take, or half its length if that is
-    /// less.
-    /// - Throws: `.tryAgain` when it is not.
+    /// Ensures that the lock is held for at least the duration of `call`, or half the lease if that is shorter.
+    /// - Throws: `.tryAgain` if it isn't.
     func ensure(for call: Duration) async throws {
         let needed = min(call, length / 2)
         if try left() >= needed { return }
-        // After a sleep of the machine the lock may still be ours: the service knows.
+        // Even after a suspend the lock may still be ours, which only the service can tell.
         do {
             try await renew()
         } catch {
@@ -85,8 +83,8 @@ final class Lease: Sendable {
         }
     }
 
-    /// Asks the service whether the lock is still the one that was taken. Whoever takes it replaces it before reading
-    /// anything; so what was written before a yes is seen by every later holder.
+    /// Checks with the service that the lock is still ours. A new holder replaces the lock before it reads anything, so it sees everything
+    /// that was written before a successful check.
     func verify() async throws {
         try await queue.run { [self] in
             let known = try status.withLock { status in
@@ -98,7 +96,7 @@ final class Lease: Sendable {
         }
     }
 
-    /// Proves to the service that this process lives.
+    /// Extends the lease with a conditional write.
     func renew() async throws {
         try await queue.run { [self] in
             while true {
@@ -116,13 +114,13 @@ final class Lease: Sendable {
                     }
                     return
                 }
-                // An earlier renewal that was not answered proves nothing of now.
+                // The mismatch may be an earlier renewal whose response was lost. That doesn't extend the lease, so try again.
                 try await examine()
             }
         }
     }
 
-    /// The lock is not what it was: says whose it is. An earlier renewal that was not answered is ours, too.
+    /// Reads the lock after an ETag mismatch, and throws if it was lost. A renewal whose response was lost still counts as ours.
     private func examine() async throws {
         guard let found = try await objects.get(key) else { throw lose("its object is gone") }
         let document = try LockDocument(found.bytes, cluster: cluster, key: key)
@@ -149,9 +147,9 @@ final class Lease: Sendable {
         }
     }
 
-    // MARK: The end
+    // MARK: Release
 
-    /// Lets others have it at once.
+    /// Frees the lock, so that other processes can take it immediately.
     func release() async {
         stop()
         await queue.run { [self] in
@@ -159,7 +157,7 @@ final class Lease: Sendable {
                 defer { status.isReleased = true }
                 return !status.isReleased
             }
-            // What fails here ends by itself.
+            // If this fails, the lock expires by itself.
             if isFirst { try? await free() }
         }
     }
@@ -173,12 +171,12 @@ final class Lease: Sendable {
             var next = document.renewed(context)
             next.status = .free
             if try await objects.putOwn(key, next.bytes(), if: .matches(etag: known)) != nil { return }
-            // The renewal that the release cut off may have taken effect.
+            // A renewal that the release cancelled may have taken effect.
             try await examine()
         }
     }
 
-    /// Renews it no more and leaves it as it is.
+    /// Stops renewing the lock without freeing it.
     func stop() {
         heart.withLock { heart in
             heart?.cancel()

@@ -1,31 +1,31 @@
 import ClusterModel
 
-/// The object that is the lock. It is only ever replaced under a condition, by whoever read it last; no two puts of it hold
-/// the same bytes (`renewed`).
+/// The content of the lock object. It is only replaced by a write that is conditional on the last read, and no two writes have the same
+/// bytes (see `renewed`).
 struct LockDocument: Codable, Sendable, Equatable {
     static let formatVersion = 1
 
     enum Status: String, Codable, Sendable {
         case held
-        /// Given back, or removed by `unlock`. Anyone may take it.
+        /// The lock was released, or removed by `unlock`. Any process may take it.
         case free
     }
 
     var formatVersion = LockDocument.formatVersion
     var status = Status.held
-    /// Whose it is, or was.
+    /// The current or last holder.
     var holder: LockInfo
     var process: ProcessIdentity?
-    /// Seconds after its last renewal at which it ends by itself.
+    /// The number of seconds after the last renewal at which the lock expires.
     var lease: Double
-    /// Grows with each renewal.
+    /// A counter that increases with each renewal.
     var beat = 0
-    /// Of one put. S3 names an object by its bytes: an unanswered put that takes effect late would pass for the next one.
+    /// A value unique to each write. S3 derives ETags from content, so a delayed write could otherwise be mistaken for the next one.
     private(set) var nonce: String?
-    /// Who removed it, when its holder did not give it back.
+    /// The user who broke the lock, if its holder didn't release it.
     var removedBy: String?
 
-    /// As its next put has it.
+    /// Returns the document for the next write.
     func renewed(_ context: RunContext) -> LockDocument {
         var next = self
         next.beat += 1
@@ -35,7 +35,7 @@ struct LockDocument: Codable, Sendable, Equatable {
 
     func bytes() throws -> [UInt8] { try StateCoding.encode(self) + [UInt8(ascii: "\n")] }
 
-    /// - Throws: `.refused` for what a newer version wrote, or nobody of us.
+    /// - Throws: `.refused` if a newer version wrote the object, or it isn't a lock document.
     init(_ bytes: [UInt8], cluster: String, key: String) throws {
         struct Version: Decodable { var formatVersion: Int }
         func refusal(_ cause: String, _ hint: String) -> SlipwayError {
@@ -47,7 +47,7 @@ struct LockDocument: Codable, Sendable, Equatable {
                 "use the version of Slipway that wrote it, or a newer one")
         }
         guard let document = try? StateCoding.decode(Self.self, bytes) else {
-            throw refusal("\(key) is damaged", "if nothing works on the cluster, remove that object")
+            throw refusal("\(key) is damaged", "if no command is running on the cluster, remove that object")
         }
         self = document
     }

@@ -1,7 +1,7 @@
 import Synchronization
 
-/// Since when each lock has been seen unchanged. Where the service does not say what time it is, a lock that does not change for its
-/// length has ended. This outlasts a single wait, as a keeper, and a command beside one, ask for a lock in many short tries.
+/// Tracks how long each lock has been unchanged. If the service doesn't report its time, a lock that is unchanged for a full lease has
+/// expired. The data outlives a single wait, because a keeper, or a command next to one, requests the lock in many short attempts.
 final class LockSightings: Sendable {
     private struct Sighting: Sendable {
         var etag: String
@@ -10,7 +10,7 @@ final class LockSightings: Sendable {
 
     private let byCluster = Mutex<[String: Sighting]>([:])
 
-    /// Notes that the lock is seen so now.
+    /// Records a sighting, and returns how long the lock has had this ETag.
     func age(of etag: String, cluster: String, now: Duration) -> Duration {
         byCluster.withLock { seen -> Duration in
             if let known = seen[cluster], known.etag == etag { return now - known.since }

@@ -1,10 +1,10 @@
 import AWSAPI
 import ClusterModel
 
-/// What the S3 store needs of S3. Tests have another one, with faults.
+/// The S3 operations that the store uses. Tests substitute an implementation that injects faults.
 protocol ObjectStore: Sendable {
     func get(_ key: String) async throws -> S3Object?
-    /// So many bytes from `offset` on, or fewer where the object ends.
+    /// Returns up to `count` bytes from `offset`.
     func get(_ key: String, from offset: Int, count: Int) async throws -> [UInt8]?
     func head(_ key: String) async throws -> S3Object?
     func put(_ key: String, _ bytes: [UInt8], if condition: S3Condition) async throws -> S3Put
@@ -12,7 +12,7 @@ protocol ObjectStore: Sendable {
     func list(_ prefix: String, delimiter: String?) async throws -> S3Listing
 }
 
-/// A bucket that is looked for when it is first needed: naming a store touches nothing, not even the settings.
+/// A bucket that is opened on first use, so that creating a store does no I/O and doesn't even read the AWS settings.
 actor LazyBucket: ObjectStore {
     private let name: String
     private let environment: [String: String]
@@ -47,9 +47,9 @@ actor LazyBucket: ObjectStore {
 }
 
 extension ObjectStore {
-    /// Puts what no other put writes: the bytes say whose they are. So a failed condition is looked into, as an earlier try
-    /// of this very put may have taken effect without an answer.
-    /// - Returns: the object's tag; nil when the condition was not true.
+    /// Conditionally writes bytes that are unique to this write. If the condition fails, it reads the object back, because an earlier
+    /// attempt may have succeeded without a response.
+    /// - Returns: The object's ETag, or nil if the condition failed.
     func putOwn(_ key: String, _ bytes: [UInt8], if condition: S3Condition) async throws -> String? {
         switch try await put(key, bytes, if: condition) {
         case .stored(let etag): return etag
@@ -62,6 +62,6 @@ extension ObjectStore {
         }
     }
 
-    /// Several objects at once, in the order of their keys; nil for those that are not there.
+    /// Gets several objects concurrently. The results are in the order of `keys`, with nil for missing objects.
     func get(_ keys: [String]) async throws -> [S3Object?] { try await keys.concurrentMap { try await get($0) } }
 }

@@ -1,15 +1,14 @@
 import Foundation
 
-/// A process that cannot be taken for another one: not for one of another machine, of another boot or container, nor for a
-/// later one with the same number.
+/// Identifies a process uniquely across machines, boots, containers and reused PIDs.
 struct ProcessIdentity: Codable, Sendable, Equatable {
-    /// The boot of the machine, and the process numbers' name space on it.
+    /// The machine's boot ID and the PID namespace.
     var machine: String
     var pid: Int32
-    /// When it was started, in the kernel's ticks since the boot.
+    /// The start time, in kernel ticks since boot.
     var started: UInt64
 
-    /// This process; nil where the kernel does not say.
+    /// This process's identity; nil if the kernel doesn't provide it.
     static let current: ProcessIdentity? = {
         guard let machine = currentMachine, let found = read(getpid()) else { return nil }
         return ProcessIdentity(machine: machine, pid: getpid(), started: found.started)
@@ -22,7 +21,7 @@ struct ProcessIdentity: Codable, Sendable, Equatable {
         return boot.trimmingCharacters(in: .whitespacesAndNewlines) + " " + space
     }()
 
-    /// True only when it is certain: a process that could be seen from here and is not there.
+    /// True only if the process is certainly dead: it would be visible from here, and isn't running.
     var isDead: Bool {
         guard machine == Self.currentMachine else { return false }
         guard let found = Self.read(pid) else { return !FileManager.default.fileExists(atPath: "/proc/\(pid)") }
@@ -31,7 +30,7 @@ struct ProcessIdentity: Codable, Sendable, Equatable {
 
     private static func read(_ pid: Int32) -> (started: UInt64, hasEnded: Bool)? {
         guard let text = try? String(contentsOfFile: "/proc/\(pid)/stat", encoding: .utf8),
-            // The program's name, in parentheses, may hold anything.
+            // The command name, in parentheses, may contain any character.
             let end = text.lastIndex(of: ")")
         else { return nil }
         let fields = text[text.index(after: end)...].split(separator: " ")

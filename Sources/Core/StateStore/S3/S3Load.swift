@@ -1,30 +1,30 @@
 import AWSAPI
 import ClusterModel
 
-/// What a cluster's objects say.
+/// The state loaded from a cluster's objects, with the journal applied.
 struct S3LoadedState: Sendable {
     var document: StateDocument
-    /// The last record that the state document contained by itself.
+    /// The sequence number of the last record in the stored document.
     var foldedSequence: Int
     var object: S3Object
-    /// Where the segments are that continue the document as it is stored.
+    /// The prefix of the segments that continue the stored document.
     var segmentFolder: String
-    /// Keys of all segments, those that continue an earlier document included.
+    /// The keys of all segments, including those of earlier documents.
     var segments: [String]
 }
 
 enum S3Found: Sendable {
     case nothing
-    /// The cluster was removed; what is left of it has still to be.
+    /// The cluster was removed, but its remaining objects haven't been purged yet.
     case removed
     case state(S3LoadedState)
 }
 
 extension S3StateStore {
-    /// State document and journal as they were together at one moment during the call.
+    /// Returns a consistent snapshot of the state document and the journal.
     ///
-    /// Needs no lock. The journal is listed first: what it held then is in the document that is read after it, or in segments
-    /// that are still there; one that is gone was folded meanwhile, and all is read again.
+    /// No lock is needed. The journal is listed first, so each listed record is either in the document read afterwards or in a segment that
+    /// still exists. A missing segment was folded in the meantime, and the read starts over.
     func load(_ keys: ClusterKeys, name: String) async throws -> S3Found {
         for attempt in 0..<100 {
             let listed = try await objects.list(keys.journal, delimiter: nil).entries.map(\.key).sorted()
@@ -59,7 +59,7 @@ extension S3StateStore {
     ) throws {
         do {
             let segment = try Journal(bytes)
-            // Objects are put whole: an end that is missing is no unfinished write.
+            // S3 writes are atomic, so a truncated segment is corruption, not an incomplete write.
             guard !segment.isTorn else {
                 throw StateDamage.journal(
                     line: segment.records.count + 1, sequence: segment.records.last.map { $0.sequence + 1 }, cause: "its end is missing")
@@ -70,7 +70,7 @@ extension S3StateStore {
         }
     }
 
-    /// Says what is damaged, and where copies are that may not be.
+    /// Returns an error that describes the damage and points to earlier states.
     private func refusal(_ damage: StateDamage, _ key: String, whole serial: Int?, _ keys: ClusterKeys, _ name: String) -> SlipwayError {
         let cause: String
         var hint = "earlier states are below \(url(keys.history))"
@@ -81,12 +81,12 @@ extension S3StateStore {
         case .document(let text): cause = "\(url(key)) is damaged: \(text)"
         case .journal(let line, let sequence, let text):
             cause = "record \(sequence.map(String.init) ?? "?") in line \(line) of \(url(key)) is damaged: \(text)"
-            if let serial { hint = "all before it is whole, up to serial \(serial); \(hint)" }
+            if let serial { hint = "everything before it is intact, up to serial \(serial); \(hint)" }
         }
         return SlipwayError(.refused, at: Address(.state, name), doing: "reading the state", cause: cause, hint: hint)
     }
 
-    /// What is here of a cluster besides its state document, lock and logs.
+    /// Returns the cluster's objects other than its state document, lock and logs.
     func traces(_ keys: ClusterKeys) async throws -> [String] {
         let listing = try await objects.list(keys.root, delimiter: "/")
         // SeaweedFS lists an emptied folder as a prefix for a while, so a prefix alone proves nothing.
@@ -101,7 +101,7 @@ extension S3StateStore {
         return traces
     }
 
-    /// For a cluster without state document; nil when nothing else is here of it, either.
+    /// Returns the lost-state error for a cluster without a state document, or nil if it has no other objects either.
     func loss(_ keys: ClusterKeys, name: String) async throws -> SlipwayError? {
         let traces = try await traces(keys)
         guard !traces.isEmpty else { return nil }
@@ -119,7 +119,7 @@ extension S3StateStore {
     }
 }
 
-/// What stands in the place of a state document while a removed cluster's objects go: the one act that removes it.
+/// The marker that replaces the state document while a removed cluster's objects are deleted. Writing it removes the cluster atomically.
 enum Tombstone {
     private static let head = #"{"formatVersion":1,"removed":""#
 
@@ -127,6 +127,6 @@ enum Tombstone {
 
     static func isOne(_ bytes: [UInt8]) -> Bool { bytes.starts(with: Array(head.utf8)) }
 
-    /// Larger objects are none.
+    /// The maximum size of a tombstone, in bytes.
     static let largest = 512
 }

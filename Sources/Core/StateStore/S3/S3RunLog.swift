@@ -2,7 +2,7 @@ import AWSAPI
 import ClusterModel
 import Synchronization
 
-/// A run's log in parts: objects cannot be appended to, so what was gathered is put as one more after a while.
+/// A run's log on S3. Objects can't be appended to, so events are buffered and periodically written as a new part.
 final class S3RunLog: RunLog {
     private let objects: any ObjectStore
     private let keys: ClusterKeys
@@ -10,7 +10,7 @@ final class S3RunLog: RunLog {
     private let status: Mutex<Status>
     private let queue = SerialQueue()
 
-    /// After so many bytes, or so long after the first of them, a part is put.
+    /// A part is written once it reaches `partSize` bytes, or `pause` after its first event.
     private static let partSize = 256 << 10
     private static let pause = Duration.seconds(5)
 
@@ -19,7 +19,7 @@ final class S3RunLog: RunLog {
         var parts = 0
         var isWaiting = false
         var failure: SlipwayError?
-        /// Nil once the first line has it.
+        /// The run's owner, until it has been written with the first line.
         var owner: RunOwner?
     }
 

@@ -17,7 +17,7 @@ extension S3StateSession {
         var entry = try tail.next(
             change: change, mark: mark, mustBeDurable: mustBeDurable, lineage: document.state.lineage, time: store.context.now())
         guard mustBeDurable else {
-            // Goes along with the next that must be.
+            // The record is written with the next one that must be durable.
             pending.append(entry)
             return
         }
@@ -30,18 +30,18 @@ extension S3StateSession {
         }
     }
 
-    /// While one put is under way the next one's records gather.
+    /// Flushes until no durable record is pending. Records that arrive during one write form the next batch.
     private func flushWhileNeeded() async {
         while pending.contains(where: \.mustBeDurable) { try? await flushAll() }
         isFlushing = false
     }
 
-    /// Writes all that is pending.
+    /// Writes all pending records.
     func flushAll() async throws {
         try await queue.run { [self] in try await flush() }
     }
 
-    /// Puts what is pending as one segment, and applies it. Only in turn.
+    /// Writes the pending records as one segment, and applies them. Must run on `queue`.
     private func flush() async throws {
         guard !pending.isEmpty else { return }
         let batch = pending
@@ -50,7 +50,7 @@ extension S3StateSession {
             try await write(batch)
         } catch {
             let failure = SlipwayError(wrapping: error, doing: "writing the journal").at(Address(.state, cluster))
-            // Whether it is stored is not known: nothing is written after it.
+            // The segment may or may not have been stored, so write nothing after it.
             self.failure = self.failure ?? failure
             for entry in batch + pending { entry.done?.resume(throwing: failure) }
             pending = []
@@ -58,7 +58,7 @@ extension S3StateSession {
         }
         for entry in batch { entry.done?.resume() }
         if segments.count > store.foldingSegments || journalSize > max(store.foldingSize, 4 * (stored?.bytes.count ?? 0)) {
-            // If this fails all is still in the journal, and the next one tries again.
+            // If folding fails, the journal still has everything and the next flush retries.
             try? await foldInTurn()
         }
     }
@@ -70,19 +70,19 @@ extension S3StateSession {
         let bytes = batch.flatMap(\.line)
         try await lease.ensure(for: S3Bucket.timeout)
         guard try await objects.putOwn(key, bytes, if: .absent) != nil else { throw overtaken("writing the journal") }
-        // Whoever holds the lock after us read the journal after taking it, so while it is ours this segment is seen.
+        // The next holder reads the journal after taking the lock, so it will see this segment if the lock is still ours.
         try await lease.verify()
         puts += 1
         segments.append(key)
         journalSize += bytes.count
-        phase = .empty  // so that the document has one owner and is changed in place
+        phase = .empty  // Keeps the document uniquely referenced, to avoid a copy.
         for entry in batch { document.apply(entry.record) }
         phase = .live(document)
     }
 
     public func checkpoint() async throws { try await fold() }
 
-    /// Puts the document, and removes the segments that it contains.
+    /// Writes the document, and removes the segments that it contains.
     func fold() async throws {
         try await queue.run { [self] in
             try await flush()
@@ -114,7 +114,7 @@ extension S3StateSession {
         try await pruneHistory(upTo: before)
     }
 
-    /// A put of the document that brought no answer may have taken effect.
+    /// Checks whether a document write that got no response took effect.
     private func resolveUnanswered() async throws {
         guard let (bytes, sequence) = unanswered else { return }
         if let found = try await objects.get(keys.state), found.bytes == bytes {
@@ -125,14 +125,14 @@ extension S3StateSession {
         unanswered = nil
     }
 
-    /// Keeps the document that is replaced under its serial.
+    /// Saves the document that is being replaced to the history, under its serial.
     private func keep(_ object: S3Object) async throws {
         guard let document = try? StateDocument(object.bytes) else { return }
         _ = try await objects.put(keys.history(serial: document.state.serial), object.bytes, if: .none)
     }
 
-    /// - Parameter newest: the document that was kept last. Later ones are of states that somebody has given up by going back to an
-    ///   earlier one: they are put aside, as `FileStateSession.abandonBackups` does it.
+    /// - Parameter newest: The document that was saved last. Later serials belong to states abandoned by a rollback, and are set aside as
+    ///   in `FileStateSession.abandonBackups`.
     private func pruneHistory(upTo newest: S3Object) async throws {
         guard let serial = try? StateDocument(newest.bytes).state.serial else { return }
         let kept = keys.states(in: try await objects.list(keys.history, delimiter: nil).entries)

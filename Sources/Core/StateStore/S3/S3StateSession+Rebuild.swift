@@ -2,7 +2,7 @@ import AWSAPI
 public import ClusterModel
 
 extension S3StateSession {
-    /// Segments and history of the lost document are left as they are; somebody may want to look at them.
+    /// Rebuilds the state. The lost document's segments and history are left in place for inspection.
     @discardableResult
     public func rebuild(_ state: ClusterState, secrets: [String: Secret]) async throws -> KeyUse {
         if phase.followed(by: state) != nil { return try await succeed(with: state, secrets) }
@@ -11,7 +11,7 @@ extension S3StateSession {
         if let backup = try await store.newestGoodBackup(keys) { state.serial = max(state.serial, backup.serial + 1) }
         let use = try await seal(secrets, lineage: state.lineage)
         var document = StateDocument(state)
-        // So its segments have a folder that no document before had.
+        // Start past all earlier sequence numbers, so that the new segments get an unused prefix.
         document.body.sequence = max(state.serial, try await lastSequenceStored()) + 1
         try await begin(document, doing: "rebuilding the state")
         return use
@@ -26,14 +26,14 @@ extension S3StateSession {
         do {
             try await fold()
         } catch {
-            // Records that follow it would not follow what is stored.
+            // Further records wouldn't be consistent with the stored document.
             failure = failure ?? SlipwayError(wrapping: error, doing: "rebuilding the state")
             throw error
         }
         return use
     }
 
-    /// The highest number in the names of segments and their folders, whichever document they are of.
+    /// Returns the highest number in the names of all documents' segments and their prefixes.
     private func lastSequenceStored() async throws -> Int {
         try await objects.list(keys.journal, delimiter: nil).entries.flatMap { entry in
             entry.key.dropFirst(keys.journal.count).split { !$0.isASCII || !$0.isNumber }.filter { $0.count == 12 }.compactMap { Int($0) }

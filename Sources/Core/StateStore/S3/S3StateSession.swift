@@ -1,7 +1,7 @@
 import AWSAPI
 public import ClusterModel
 
-/// A session with an S3 store.
+/// A session on an S3 store.
 public actor S3StateSession: StateSession {
     public nonisolated let cluster: String
     public nonisolated let owner: LockInfo
@@ -9,30 +9,30 @@ public actor S3StateSession: StateSession {
     let keys: ClusterKeys
     nonisolated let lease: Lease
     var phase = SessionPhase.empty
-    /// Whatever writes takes turns.
+    /// Serializes writes.
     let queue = SerialQueue()
 
-    // The state document as it is stored.
+    // The stored state document.
     var stored: S3Object?
-    /// The last record that it contains.
+    /// The sequence number of the last record in the stored document.
     var foldedSequence = 0
-    /// A document whose put was begun, and the last record that it contains.
+    /// A document write whose outcome is unknown, with the sequence number of its last record.
     var unanswered: (bytes: [UInt8], sequence: Int)?
 
     // The journal. See S3StateSession+Journal.swift.
     var segments: [String] = []
-    /// Where segments go that continue the document as it is stored.
+    /// The prefix for segments that continue the stored document.
     var segmentFolder = ""
     var journalSize = 0
     var pending: [PendingRecord] = []
     var isFlushing = false
     var tail = JournalTail()
-    /// Why nothing can be written any more.
+    /// The failure that prevents further writes.
     var failure: SlipwayError?
-    /// How often the journal was put.
+    /// The number of journal segments written.
     var puts = 0
 
-    /// Of the secrets that are stored.
+    /// The stored secrets, as last read or written.
     private var secretsObject: S3Object?
     private var hasReadSecrets = false
     private var logs: [S3RunLog] = []
@@ -51,17 +51,17 @@ public actor S3StateSession: StateSession {
 
     public var unfinishedSteps: [String] { phase.unfinishedSteps }
 
-    /// Nothing that another holder might see undone is done without it.
+    /// Checks the lease. Required before any change that could conflict with another holder.
     public func ensureHeld(for call: Duration) async throws { try await lease.ensure(for: call) }
 
     public nonisolated var leaseLength: Duration? { lease.length }
 
-    /// Reads what is there, and folds what the last run left in the journal.
+    /// Loads the state, and folds any records that the previous run left in the journal.
     func open() async throws {
         switch try await store.load(keys, name: cluster) {
         case .nothing: break
         case .removed:
-            // A removal that was interrupted.
+            // Finish an interrupted removal.
             try await purge()
         case .state(let loaded):
             segments = loaded.segments
@@ -92,7 +92,7 @@ public actor S3StateSession: StateSession {
         try await begin(StateDocument(initial), doing: "creating the state")
     }
 
-    /// Puts the first document, which contains all of its records.
+    /// Writes the first document, which has no journal yet.
     func begin(_ document: StateDocument, doing: String) async throws {
         let bytes = try document.bytes()
         try await lease.verify()
@@ -145,8 +145,8 @@ public actor S3StateSession: StateSession {
         return seal.use
     }
 
-    /// What overwrites or damages one of the two objects seldom does it to both. Like the secrets themselves it takes the place
-    /// of what was read before only: a process that lost its lock brings no old copy back.
+    /// Writes a copy of the secrets, because damage rarely hits both objects. This write is conditional too, so a process that lost its
+    /// lock can't bring back an old copy.
     private func keepCopy(of bytes: [UInt8], over copy: S3Object?) async throws {
         let condition: S3Condition = copy.map { .matches(etag: $0.etag) } ?? .absent
         guard try await objects.putOwn(keys.secretsCopy, bytes, if: condition) != nil else {
@@ -164,7 +164,7 @@ public actor S3StateSession: StateSession {
         return log
     }
 
-    // MARK: The end
+    // MARK: Removal and release
 
     public func remove() async throws {
         try await flushAll()
@@ -181,7 +181,7 @@ public actor S3StateSession: StateSession {
         case .released: throw misuse("removing the state")
         }
         try await lease.verify()
-        // From here on there is no such cluster. What a crash leaves of it is removed when the next lock is taken.
+        // The tombstone removes the cluster atomically. Leftovers from a crash are purged when the next lock is taken.
         guard try await objects.putOwn(keys.state, Tombstone.bytes(uid: uid, by: owner), if: condition) != nil else {
             throw overtaken("removing the state")
         }
@@ -190,7 +190,7 @@ public actor S3StateSession: StateSession {
         phase = .removed
     }
 
-    /// Removes everything but the lock and the logs: secrets first, what says that it is removed last.
+    /// Removes everything but the lock and the logs. The secrets go first, and the tombstone last.
     private func purge() async throws {
         let journal = try await objects.list(keys.journal, delimiter: nil).entries.map(\.key)
         let history = try await objects.list(keys.history, delimiter: nil).entries.map(\.key)
@@ -208,7 +208,7 @@ public actor S3StateSession: StateSession {
         switch phase {
         case .released: return
         case .live:
-            // What fails here is in the journal.
+            // If folding fails, the journal still has everything.
             try? await flushAll()
             try? await checkpoint()
         case .empty, .removed: break
@@ -225,10 +225,10 @@ public actor S3StateSession: StateSession {
 
     func misuse(_ doing: String) -> SlipwayError { phase.misuse(doing, cluster: cluster) }
 
-    /// A condition was not true: another process wrote, though this one holds the lock.
+    /// Returns the error for a failed conditional write: another process wrote although this one holds the lock.
     func overtaken(_ doing: String) -> SlipwayError {
         SlipwayError(
-            .tryAgain, at: Address(.state, cluster), doing: doing, cause: "another process wrote in between; nothing of this was stored",
+            .tryAgain, at: Address(.state, cluster), doing: doing, cause: "another process wrote in between; this change was not stored",
             hint: "run the same command again to resume")
     }
 }

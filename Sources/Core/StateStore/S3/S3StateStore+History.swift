@@ -2,7 +2,7 @@ import AWSAPI
 import ClusterModel
 
 extension S3StateStore {
-    /// The documents under `history/` and what is now. A damaged one is left out.
+    /// Returns the documents under `history/`, followed by the current state. Damaged documents are skipped.
     public func history(_ cluster: String) async throws -> [KeptState] {
         guard let now = try await readState(cluster) else { return [] }
         let keys = try keys(cluster)

@@ -28,7 +28,7 @@ extension S3StateStore {
         return timeStillHeld(found, document, cluster: cluster) == nil ? nil : document.holder
     }
 
-    /// Nil if the lock is free, has expired, or belongs to a dead process.
+    /// Returns the lock's remaining time, or nil if it is free, has expired, or belongs to a dead process.
     private func timeStillHeld(_ found: S3Object, _ document: LockDocument, cluster: String) -> Duration? {
         guard document.status == .held, document.process?.isDead != true else { return nil }
         let age: Duration = sightings.age(of: found.etag, cluster: cluster, now: clock())
@@ -53,20 +53,20 @@ extension S3StateStore {
                 continue
             }
             let left = timeout - (clock() - began)
-            // Also when one try took all the time: callers go by who holds it.
+            // Report the holder even if the first attempt used up the timeout, because callers depend on knowing it.
             if !told, timeout > .zero {
                 told = true
                 waiting(document.holder)
             }
             guard left > .zero else { throw held(document, endsIn: endsIn, cluster: cluster) }
-            // Not all at the same moment, when many wait, and not as often when it takes long.
+            // Back off as the wait grows, with jitter so that waiters don't poll in step.
             let patience = min(4, 1 + (clock() - began) / .seconds(20))
             let pause = Self.pollInterval * (patience * Double.random(in: 0.5..<1.5))
             try await context.pause(min(pause, left))
         }
     }
 
-    /// One try.
+    /// Makes one attempt to take the lock.
     private func attempt(_ keys: ClusterKeys, cluster: String, as owner: LockInfo) async throws -> Attempt {
         var refusals = Refusals(cluster: cluster)
         // After a lost race, the next read shows the winner.
@@ -90,8 +90,8 @@ extension S3StateStore {
         }
     }
 
-    /// Makes the lock's object, free for anyone.
-    /// - Throws: `.refused` for a service that writes whatever the condition: there two runs would both have the lock.
+    /// Creates the lock object in the free state.
+    /// - Throws: `.refused` if the service ignores write conditions, which would let two runs hold the lock.
     private func createLock(_ keys: ClusterKeys, cluster: String, as owner: LockInfo) async throws {
         var free = LockDocument(holder: owner, lease: lease).renewed(context)
         free.status = .free
@@ -103,11 +103,11 @@ extension S3StateStore {
             hint: "keep the state in a bucket of a service with conditional writes, or in a folder")
     }
 
-    /// How long others wait for a lock that is not renewed: longer than its holder believes to have it, as the service
-    /// counts in whole seconds and on more than one machine.
+    /// Returns how long other processes wait for a lock that isn't renewed. It is longer than the holder's lease, because the service
+    /// counts in whole seconds and on several machines.
     private static func patience(_ lease: Duration) -> Duration { lease + lease / 10 + .seconds(2) }
 
-    /// Both times are the service's own.
+    /// Returns the time until the lock expires, using only the service's timestamps.
     private func timeLeft(_ object: S3Object, _ document: LockDocument) -> Duration? {
         guard let modified = object.modified, let answered = object.answered else { return nil }
         return Self.patience(.seconds(document.lease)) - .seconds(answered.timeIntervalSince(modified))
@@ -132,7 +132,7 @@ extension S3StateStore {
             let document = try LockDocument(found.bytes, cluster: cluster, key: url(keys.lock))
             guard document.status == .held else { throw failure(.notFound, "there is no lock") }
             guard document.holder.id == id else {
-                throw failure(.refused, "its id is not \(id); it is held by \(document.holder)", "name exactly that id")
+                throw failure(.refused, "its id is not \(id); it is held by \(document.holder)", "specify exactly that id")
             }
             let isDead = document.process?.isDead == true
             let left = isDead ? .zero : max(.zero, timeLeft(found, document) ?? Self.patience(.seconds(document.lease)))
@@ -149,7 +149,7 @@ extension S3StateStore {
     }
 }
 
-/// Ends the retries of a conditional write once it is clear that no other process is the reason for the refusals.
+/// Stops retrying a conditional write once it is clear that the failures aren't caused by another process.
 private struct Refusals {
     let cluster: String
     var counts: [String: Int] = [:]

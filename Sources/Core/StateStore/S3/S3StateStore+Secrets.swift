@@ -13,7 +13,7 @@ extension S3StateStore {
         try await unseal(sealed, cluster: cluster, lineage: nil)
     }
 
-    /// `lineage`: that of the state, if it is known.
+    /// Decrypts the secrets, checking them against the state's `lineage` if it is known.
     func open(_ bytes: [UInt8], cluster: String, lineage: String?) async throws -> [String: Secret] {
         do {
             return try await unseal(bytes, cluster: cluster, lineage: lineage)
@@ -23,7 +23,7 @@ extension S3StateStore {
                 (try? await unseal(copy.bytes, cluster: cluster, lineage: lineage)) != nil
             {
                 error.hint =
-                    "copy \(url(keys.secretsCopy)) over \(url(keys.secrets)): it is whole, and of the same moment or the save before"
+                    "copy \(url(keys.secretsCopy)) over \(url(keys.secrets)): it is intact, and from the same save or the previous one"
             }
             throw error
         }
@@ -37,11 +37,11 @@ extension S3StateStore {
         }
     }
 
-    /// What seals this cluster's secrets. A key is made only if no cluster of this store has secrets that need another one.
-    /// - Parameter own: the secrets as they are stored.
+    /// Returns the key that seals this cluster's secrets. A key is created only if no cluster in the store needs an existing one.
+    /// - Parameter own: The cluster's stored secrets.
     func seal(for cluster: String, own: [UInt8]?) async throws -> SecretsKey.Seal {
         let document = try own.map { try SecretsDocument($0, cluster: cluster) }
-        // Only a key that has to be made asks what the others need.
+        // Check the other clusters only if a key would have to be created.
         let isCreated = try await BlockingWork.run { [key] in
             try document == nil && key.preferred == .keyFile && key.keyFile.load() == nil
         }

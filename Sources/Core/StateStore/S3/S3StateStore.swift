@@ -2,38 +2,38 @@ import AWSAPI
 public import ClusterModel
 import Foundation
 
-/// A store below a prefix of a bucket, of S3 or of what speaks its language.
+/// A store under a prefix of an S3 or S3-compatible bucket.
 ///
 ///     PREFIX/CLUSTER/state.json                 the state document, replaced by compare-and-swap
-///                    journal/.../000000000042.jsonl   the changes since, in segments that are never changed
+///                    journal/.../000000000042.jsonl   later changes, in immutable segments
 ///                    secrets.enc                the secrets, encrypted
-///                    lock.json                  whose the lock is, or was last
+///                    lock.json                  the lock's current or last holder
 ///                    history/                   the last ten state documents, and a copy of the secrets
 ///                    runs/RUN/000001.jsonl      the log of each run, in parts
 ///
-/// Who writes proves with each put that nobody else did meanwhile; the lock only spares everyone from finding that out.
+/// Conditional writes detect concurrent writers. The lock only keeps them from running into that conflict.
 public struct S3StateStore: StateStore {
     public let bucket: String
-    /// Without slashes at its ends; may be empty.
+    /// The key prefix, without leading or trailing slashes. May be empty.
     public let prefix: String
     public let key: SecretsKey
     let context: RunContext
     let objects: any ObjectStore
     let sightings = LockSightings()
-    /// How long a lock outlives its holder's last sign of life.
+    /// How long a lock stays valid after its last renewal.
     var lease = S3StateStore.standardLease
     var clock: @Sendable () -> Duration = { BootClock.now() }
-    /// A journal of more segments than this, or of more bytes and more than four times the document, is folded while a run
-    /// goes on.
+    /// The journal is folded during a run once it has more segments than this, or exceeds both `foldingSize` and four times the document's
+    /// size.
     var foldingSegments = 128
     var foldingSize = 8 << 20
 
     public static let standardLease = Duration.seconds(90)
     static let leaseVariable = "SLIPWAY_S3_LEASE"
 
-    /// Touches nothing yet.
-    /// - Parameter environment: where credentials, region and endpoint are looked for. Nil: that of this process.
-    /// - Throws: `.usage` for a lease that cannot be.
+    /// Creates a store without any I/O.
+    /// - Parameter environment: The source of credentials, region and endpoint; nil for the process's environment.
+    /// - Throws: `.usage` for an invalid lease length.
     public init(
         bucket: String, prefix: String, key: SecretsKey = SecretsKey(keyFile: .standard()), environment: [String: String]? = nil,
         context: RunContext = .live
@@ -45,7 +45,7 @@ public struct S3StateStore: StateStore {
         lease = try Self.lease(environment) ?? lease
     }
 
-    /// Too short a lease would be lost to a slow answer.
+    /// The allowed lease lengths in seconds. One slow response could lose a shorter lease.
     private static let leases = 2.0...3600.0
 
     private static func lease(_ environment: [String: String]) throws -> Duration? {
@@ -53,7 +53,7 @@ public struct S3StateStore: StateStore {
         guard let seconds = Double(text), leases.contains(seconds) else {
             throw SlipwayError(
                 .usage, doing: "opening the store", cause: "$\(leaseVariable) is '\(text)'",
-                hint: "give seconds from 2 to 3600, or unset it: \(Int(standardLease / .seconds(1))) is the standard")
+                hint: "set it to between 2 and 3600 seconds, or unset it: the default is \(Int(standardLease / .seconds(1)))")
         }
         return .seconds(seconds)
     }

@@ -3,23 +3,23 @@ import Crypto
 import CryptoExtras
 import Foundation
 
-/// How a key is made of a passphrase: scrypt, with the numbers that it took. In clear beside what the key seals.
+/// The scrypt parameters that derive a key from a passphrase. They are stored in plaintext next to the sealed data.
 struct Derivation: Codable, Sendable, Hashable {
     var algorithm = "scrypt"
-    /// Rounds, a power of two. Memory is 128 bytes times rounds times block size.
+    /// The cost, a power of two. Memory use is 128 × rounds × block size bytes.
     var rounds: Int
     var blockSize: Int
     var parallelism: Int
-    /// Base64.
+    /// The salt, in Base64.
     var salt: String
 
-    /// 128 MiB and about half a second: what it costs to try one passphrase.
+    /// The default cost, at which one passphrase guess takes 128 MiB and about half a second.
     static let standardRounds = 1 << 17
     private static let saltBytes = 16
-    /// More than this is no derivation of ours, and would only stop the program.
+    /// The memory limit. Slipway never writes larger parameters, and using them would only stall the process.
     private static let mostMemory = 1 << 30
 
-    /// A new one, with a salt of its own.
+    /// Creates parameters with a new random salt.
     init(rounds: Int = standardRounds) {
         self.rounds = rounds
         blockSize = 8
@@ -28,7 +28,7 @@ struct Derivation: Codable, Sendable, Hashable {
         salt = Data((0..<Self.saltBytes).map { _ in UInt8.random(in: .min ... .max, using: &generator) }).base64EncodedString()
     }
 
-    /// Takes memory and time. Nil when the numbers are none that Slipway writes.
+    /// Derives the key, which is slow and memory-intensive. Returns nil for parameters that Slipway wouldn't write.
     func key(from passphrase: Secret) -> StoreKey? {
         guard algorithm == "scrypt", (2...1 << 30).contains(rounds), rounds & (rounds - 1) == 0, (1...64).contains(blockSize),
             (1...16).contains(parallelism), 128 * rounds * blockSize <= Self.mostMemory,

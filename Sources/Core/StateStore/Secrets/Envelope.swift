@@ -1,6 +1,6 @@
-/// A data key as a KMS key encrypted it. In clear beside what the data key seals: without that KMS key it opens nothing.
+/// A data key encrypted under a KMS key. It is stored next to the sealed data, and is useless without that KMS key.
 struct Envelope: Codable, Sendable, Hashable {
-    /// The KMS key's ARN, as KMS said it.
+    /// The KMS key's ARN, as returned by KMS.
     var kmsKey: String
     /// Base64 of the encrypted data key.
     var dataKey: String

@@ -4,26 +4,26 @@ import ClusterModel
 import Foundation
 import Synchronization
 
-/// Data keys of AWS KMS. Looks for credentials when it is first asked: naming a key touches nothing.
+/// Data keys from AWS KMS. Credentials are resolved on first use, so creating an instance does no I/O.
 final class KMSDataKeys: DataKeys {
     private let environment: [String: String]
     private let context: RunContext
     private let transport: (any AWSTransport)?
-    /// By region; nil is that of the settings.
+    /// The clients by region; nil is the region from the AWS settings.
     private let accounts = Mutex<[String?: AWSAccount]>([:])
 
     private static let timeout = Duration.seconds(20)
-    /// A session that waits for KMS holds a lock.
+    /// The retry limit. It is short because the session holds a lock while it waits for KMS.
     private static let patience = Duration.seconds(20)
 
-    /// - Parameter transport: nil is the network.
+    /// - Parameter transport: A custom transport, or nil to use the network.
     init(environment: [String: String], context: RunContext, transport: (any AWSTransport)? = nil) {
         self.environment = environment
         self.context = context
         self.transport = transport
     }
 
-    /// A key that is named by ARN is asked for where it is.
+    /// Returns the client for a key. A key specified by ARN is requested in its own region.
     private func account(for key: String) throws -> AWSAccount {
         let region = KMSKey.region(of: key)
         return try accounts.withLock { accounts in
@@ -57,15 +57,15 @@ final class KMSDataKeys: DataKeys {
 
     private static func silence(_ doing: String) -> SlipwayError {
         SlipwayError(
-            .failed, doing: doing, cause: "the answer holds no key of \(StoreKey.byteCount) bytes",
-            hint: "does the endpoint speak as KMS does?")
+            .failed, doing: doing, cause: "the response has no key of \(StoreKey.byteCount) bytes",
+            hint: "check that the endpoint is compatible with AWS KMS")
     }
 
     private func send<Operation: AWSOperation>(_ request: Operation, key: String, doing: String) async throws -> Operation.Output {
         do {
             return try await account(for: key).send(request, patience: Self.patience)
         } catch let error as AWSError {
-            // What only means something for a data key is told by who asked for it.
+            // The caller reports errors that are specific to the data key.
             if Self.refusals.contains(error.code) { throw error }
             var told = error.error(doing: doing)
             if let denial = error.denial {
@@ -75,7 +75,7 @@ final class KMSDataKeys: DataKeys {
             } else if error.isNotFound {
                 told.code = .notFound
                 told.hint =
-                    "is it a key of this account and region (\(try account(for: key).region))? Keys elsewhere are named by their ARN"
+                    "is it a key of this account and region (\(try account(for: key).region))? Specify other keys by their ARN"
             } else if Self.asleep.contains(error.code) {
                 told.hint = "enable the key, or cancel its deletion: without it the secrets cannot be read"
             }

@@ -3,15 +3,15 @@ import Foundation
 import Glibc
 import HostFiles
 
-/// The file with the key that secrets are encrypted under: outside of every store, readable by its owner only.
+/// The file with the key that encrypts secrets. It is kept outside all stores, and is readable only by its owner.
 ///
-/// A rotation puts a new key before the old one: the first encrypts, all of them open.
+/// Rotation adds a new key before the old ones. The first key encrypts, and all of them decrypt.
 public struct KeyFile: Sendable, Equatable {
     public let path: String
 
     public init(path: String) { self.path = URL(fileURLWithPath: path).standardizedFileURL.path }
 
-    /// `$SLIPWAY_KEY_FILE`, else `~/.config/slipway/key`. `environment` nil: that of this process.
+    /// Returns `$SLIPWAY_KEY_FILE`, or else `~/.config/slipway/key`. A nil `environment` means the process's.
     public static func standard(environment: [String: String]? = nil) -> KeyFile {
         let environment = environment ?? ProcessInfo.processInfo.environment
         if let path = environment["SLIPWAY_KEY_FILE"], !path.isEmpty { return KeyFile(path: path) }
@@ -25,10 +25,10 @@ public struct KeyFile: Sendable, Equatable {
 
         """
 
-    /// The key that encrypts, nil when there is no such file. Throws as `loadAll`. Blocks.
+    /// Returns the encryption key, or nil if the file doesn't exist. Throws like `loadAll`. Blocks.
     func load(_ files: FileSystem = .store) throws -> StoreKey? { try loadAll(files).first }
 
-    /// The keys, none when there is no such file. Throws `.refused` when others may read it or it is no key file. Blocks.
+    /// Returns all keys, or none if the file doesn't exist. Throws `.refused` if it is invalid or other users can read it. Blocks.
     func loadAll(_ files: FileSystem = .store) throws -> [StoreKey] { try lines(files).map { StoreKey($0.bytes) } }
 
     private func lines(_ files: FileSystem) throws -> [(text: String, bytes: [UInt8])] {
@@ -46,27 +46,26 @@ public struct KeyFile: Sendable, Equatable {
         return keys
     }
 
-    /// Puts a new key before those that are there, which go on opening what they sealed. Durable; a crash leaves the file as
-    /// it was or as it is then. A link stays one. Blocks, also while another process does the same.
-    /// - Returns: the new key's name and the one's that encrypted before.
-    /// - Throws: `.notFound` when there is no such file: a new key in the place of a lost one would be in the way when that
-    ///   comes back.
+    /// Adds a new key before the existing ones, which can still decrypt. The change is atomic and durable, and preserves a symbolic link.
+    /// Blocks, including while another process rotates the file.
+    /// - Returns: The IDs of the new and the previous encryption key.
+    /// - Throws: `.notFound` if the file doesn't exist, because a replacement for a lost key would conflict with it once that is restored.
     public func rotate() throws -> (new: String, old: String) { try rotate(.store) }
 
     func rotate(_ files: FileSystem) throws -> (new: String, old: String) {
         let target = KeyFile(path: URL(fileURLWithPath: path).resolvingSymlinksInPath().path)
         while let file = try files.open(target.path, O_RDONLY) {
             guard try files.status(of: file).kind == .file else {
-                throw refusal("only a file can take another key", hint: "name the file that the key comes from with --key-file")
+                throw refusal("a key can only be added to a regular file", hint: "specify the file that the key comes from with --key-file")
             }
             try files.lock(file)
-            // Whoever had the lock before has put another file in its place.
+            // The previous lock holder may have replaced the file.
             guard try files.isCurrent(file) else { continue }
             return try target.rotateAlone(files)
         }
         throw SlipwayError(
             .notFound, doing: "rotating the key", cause: "there is no key file \(path)",
-            hint: "name it with --key-file, or bring it back from your copy")
+            hint: "specify it with --key-file, or restore it from your backup")
     }
 
     private func rotateAlone(_ files: FileSystem) throws -> (new: String, old: String) {
@@ -81,7 +80,7 @@ public struct KeyFile: Sendable, Equatable {
         return (StoreKey(new).id, StoreKey(last.bytes).id)
     }
 
-    /// What a rotation that was killed has left holds every key.
+    /// Removes temporary files from a killed rotation, because they contain every key.
     private func removeLeftovers(_ files: FileSystem) throws {
         let own = URL(fileURLWithPath: path)
         let folder = own.deletingLastPathComponent().path
@@ -95,14 +94,14 @@ public struct KeyFile: Sendable, Equatable {
         return (0..<StoreKey.byteCount).map { _ in UInt8.random(in: .min ... .max, using: &generator) }
     }
 
-    /// The key, made when there is none. `neededID` names the key that secrets here were encrypted with, if there are
-    /// any: then none is made, and `.notFound` is thrown instead. Blocks.
+    /// Returns the key, creating it if there is none. If existing secrets need the key `neededID`, a missing file throws `.notFound`
+    /// instead. Blocks.
     func loadOrCreate(neededID: String?, _ files: FileSystem = .store) throws -> (key: StoreKey, created: Bool) {
         if let key = try load(files) { return (key, false) }
         if let neededID { throw missing(neededID) }
         try files.createFolder(URL(fileURLWithPath: path).deletingLastPathComponent().path)
         let text = Self.header + Data(Self.randomBytes()).base64EncodedString() + "\n"
-        // Another process may do the same just now: the first one's key is everybody's.
+        // If another process creates the file at the same time, both use the key that was written first.
         let created = try files.createOnce(path, Array(text.utf8))
         guard let key = try load(files) else { throw refusal("the file vanished after it was created", hint: nil) }
         return (key, created)
@@ -111,7 +110,7 @@ public struct KeyFile: Sendable, Equatable {
     func missing(_ id: String) -> SlipwayError {
         SlipwayError(
             .notFound, doing: "reading the key file", cause: "the key \(id) that encrypted the secrets is not here: \(path)",
-            hint: "bring the key file back from your copy, or name it with --key-file")
+            hint: "restore the key file from your backup, or specify it with --key-file")
     }
 
     private func refusal(_ cause: String, hint: String?) -> SlipwayError {

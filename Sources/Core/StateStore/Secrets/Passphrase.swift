@@ -1,9 +1,9 @@
 public import ClusterModel
 import Synchronization
 
-/// A passphrase in the place of a key file. It is asked for when something needs it, once.
+/// A passphrase used instead of a key file. It is read once, on first use.
 public final class Passphrase: Sendable {
-    /// Where it comes from, in words: `the file /run/passphrase`.
+    /// A description of the source, for example `the file /run/passphrase`.
     public let origin: String
     private let read: @Sendable (_ isNew: Bool) throws -> Secret
     private let rounds: Int
@@ -12,14 +12,14 @@ public final class Passphrase: Sendable {
     private struct Known {
         var passphrase: Secret?
         var keys: [Derivation: StoreKey] = [:]
-        /// What seals for the first time in this process.
+        /// The parameters that this process generated for new secrets.
         var fresh: Derivation?
     }
 
     public static let leastLength = 12
 
-    /// - Parameter read: gives it; may ask a person, and is called at most once. Told whether it will seal something that it
-    ///   did not seal before.
+    /// - Parameter read: Returns the passphrase, possibly by prompting. It is called at most once. `isNew` is true if the passphrase will
+    ///   seal something for the first time.
     public convenience init(from origin: String, read: @escaping @Sendable (_ isNew: Bool) throws -> Secret) {
         self.init(from: origin, rounds: Derivation.standardRounds, read: read)
     }
@@ -30,13 +30,13 @@ public final class Passphrase: Sendable {
         self.read = read
     }
 
-    /// Whether its key for this derivation was made already.
+    /// Returns whether the key for these parameters has already been derived.
     func knows(_ derivation: Derivation) -> Bool { known.withLock { $0.keys[derivation] != nil } }
 
-    /// The key that a derivation gives. Blocks.
+    /// Derives the key for these parameters. Blocks.
     func key(_ derivation: Derivation) throws -> StoreKey { try key(derivation, isNew: false) }
 
-    /// A derivation of its own for what is sealed for the first time. Blocks.
+    /// Returns new parameters and their key, for secrets that are sealed for the first time. Blocks.
     func fresh() throws -> (derivation: Derivation, key: StoreKey) {
         let derivation = known.withLock { known in
             let derivation = known.fresh ?? Derivation(rounds: rounds)
@@ -56,11 +56,11 @@ public final class Passphrase: Sendable {
                 throw SlipwayError(
                     .usage, doing: "taking the passphrase from \(origin)",
                     cause: "the passphrase has fewer than \(Self.leastLength) characters",
-                    hint: "who has the store can try as many as they like: take several words that nobody would put together")
+                    hint: "anyone with the store can make unlimited guesses: use several unrelated words")
             }
             guard let key = derivation.key(from: passphrase) else {
                 throw SlipwayError(
-                    .refused, doing: "deriving a key from the passphrase", cause: "how it was derived is not known to this version",
+                    .refused, doing: "deriving a key from the passphrase", cause: "this version does not support the derivation parameters",
                     hint: "use the version of Slipway that wrote the secrets, or a newer one")
             }
             known.keys[derivation] = key

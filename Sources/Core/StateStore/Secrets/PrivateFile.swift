@@ -4,26 +4,26 @@ import Glibc
 import HostFiles
 import Synchronization
 
-/// A file that only its owner may read, as keys, passphrases and passwords need it.
+/// Reads files that must be readable only by their owner, such as keys, passphrases and passwords.
 public enum PrivateFile {
-    /// What a file with one secret line says, without the newlines at its end. Blocks.
-    /// - Parameter isNew: whether something is to be encrypted with it for the first time. What opens older secrets is taken as it is.
-    /// - Throws: `.notFound` when it cannot be opened; `.refused` when others may read it.
+    /// Reads a one-line passphrase file, without trailing newlines. Blocks.
+    /// - Parameter isNew: Whether the passphrase will encrypt something for the first time. Only then is its format checked.
+    /// - Throws: `.notFound` if the file can't be opened; `.refused` if other users can read it.
     public static func passphrase(at path: String, isNew: Bool = false) throws -> Secret {
         let bytes = try line(at: path, what: "passphrase")
         guard isNew, isSeveralLines(bytes) || TextFile.body(bytes) != bytes else { return Secret(bytes) }
         throw problem(
-            .refused, "passphrase", path, "the file has more than one line, or a byte order mark, which nobody could type",
-            "save it as plain UTF-8, with the passphrase alone")
+            .refused, "passphrase", path, "the file has more than one line, or a byte order mark, which can't be typed at a prompt",
+            "save it as plain UTF-8, containing only the passphrase")
     }
 
-    /// The same of a password, which may also be a JSON document: registries of clouds take such a key for one.
+    /// Reads a password file. It may also hold a JSON document, because cloud registries accept such keys as passwords.
     public static func password(at path: String) throws -> Secret {
         let bytes = try line(at: path, what: "password", isText: true)
         let isDocument = bytes.first == UInt8(ascii: "{") && bytes.last == UInt8(ascii: "}")
         guard isDocument || !isSeveralLines(bytes) else {
             throw problem(
-                .refused, "password", path, "the file has more than one line", "leave the password alone in it, for example by head -n 1")
+                .refused, "password", path, "the file has more than one line", "keep only the password in it, for example with head -n 1")
         }
         return Secret(bytes)
     }
@@ -32,10 +32,10 @@ public enum PrivateFile {
         bytes.contains { $0 == UInt8(ascii: "\n") || $0 == UInt8(ascii: "\r") }
     }
 
-    /// - Parameter isText: whether it is decoded first. In UTF-16, as PowerShell writes files, the end of a line has other bytes.
+    /// - Parameter isText: Whether to decode the text first. PowerShell writes UTF-16, in which line endings have different bytes.
     private static func line(at path: String, what: String, isText: Bool = false) throws -> [UInt8] {
         let found = try contents(at: path) { throw problem(.refused, what, path, $0, $1) }
-        guard var bytes = found else { throw problem(.notFound, what, path, "there is no such file", "name it with --\(what)-file") }
+        guard var bytes = found else { throw problem(.notFound, what, path, "there is no such file", "specify it with --\(what)-file") }
         if isText { bytes = TextFile.body(bytes) }
         while let last = bytes.last, [UInt8(ascii: "\n"), UInt8(ascii: "\r")].contains(last) { bytes.removeLast() }
         guard !TextFile.body(bytes).isEmpty else {
@@ -51,7 +51,7 @@ public enum PrivateFile {
 
     // MARK: Any private file
 
-    /// A pipe gives what it has only once, and a command may ask for its key several times.
+    /// The cached contents of pipes. A pipe can be read only once, and a command may need its key several times.
     private static let piped = Mutex<[FileIdentity: [UInt8]]>([:])
 
     private struct FileIdentity: Hashable {
@@ -59,8 +59,8 @@ public enum PrivateFile {
         var inode: UInt64
     }
 
-    /// All that is in a file, or in a pipe, which is nobody else's. Nil when there is none. Blocks.
-    /// - Parameter refuse: throws when others may read the file.
+    /// Reads a whole file or pipe, or returns nil if it doesn't exist. A pipe's permissions aren't checked. Blocks.
+    /// - Parameter refuse: Called to throw an error if other users can read the file.
     public static func contents(at path: String, refuse: (_ cause: String, _ hint: String) throws -> Void) throws -> [UInt8]? {
         try contents(at: path, .store, refuse: refuse)
     }
@@ -68,7 +68,7 @@ public enum PrivateFile {
     static func contents(
         at path: String, _ files: FileSystem, refuse: (_ cause: String, _ hint: String) throws -> Void
     ) throws -> [UInt8]? {
-        // To open a named pipe again would wait for a second writer. A file may have got the inode of a pipe that is gone.
+        // Reopening a named pipe would wait for another writer. Skip regular files, which may have reused a deleted pipe's inode.
         var found = stat()
         if stat(path, &found) == 0, found.st_mode & S_IFMT != S_IFREG,
             let known = piped.withLock({ $0[FileIdentity(device: UInt64(found.st_dev), inode: UInt64(found.st_ino))] })
@@ -77,7 +77,7 @@ public enum PrivateFile {
         }
         guard let file = try files.open(path, O_RDONLY) else { return nil }
         let status = try files.status(of: file)
-        if status.isFolder { try refuse("the path is a folder", "name a file") }
+        if status.isFolder { try refuse("the path is a folder", "specify a file") }
         guard status.kind != .file else {
             if !isReadOnly(file) { try check(status, path, refuse: refuse) }
             return try files.readAll(file)
@@ -89,17 +89,17 @@ public enum PrivateFile {
         return bytes
     }
 
-    /// Whether the file is on a file system that is mounted read-only, as containers get their secrets. Who mounts it decides who may read
-    /// it, and nobody here could change that.
+    /// Returns whether the file is on a read-only mount, such as a container's secrets. The mount's owner controls the permissions there,
+    /// and the user can't change them.
     private static func isReadOnly(_ file: Descriptor) -> Bool {
         var found = statvfs()
         return fstatvfs(file.number, &found) == 0 && found.f_flag & UInt(ST_RDONLY) != 0
     }
 
-    /// What is wrong with a file of this mode; nil when only its owner may read it.
+    /// Returns the problem with a file's mode, or nil if only its owner has access.
     static func exposure(mode: UInt16, of path: String) -> (cause: String, hint: String)? {
         guard mode & 0o077 != 0 else { return nil }
-        return ("others may read it (mode \(String(mode & 0o777, radix: 8)))", "if nobody did: chmod 600 \(path.shellWord)")
+        return ("others may read it (mode \(String(mode & 0o777, radix: 8)))", "if no one has read it: chmod 600 \(path.shellWord)")
     }
 
     private static func check(_ status: FileStatus, _ path: String, refuse: (_ cause: String, _ hint: String) throws -> Void) throws {

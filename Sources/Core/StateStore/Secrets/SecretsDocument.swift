@@ -2,19 +2,19 @@ import ClusterModel
 import Crypto
 import Foundation
 
-/// Secrets as they are stored: sealed under a key, bound to one cluster's lineage and to the format.
+/// The stored form of secrets: sealed with a key, and bound to a cluster's lineage and the format version.
 struct SecretsDocument: Codable, Sendable {
-    /// The newest. Documents without an envelope are written as version 1 knows them, so that it goes on reading them.
+    /// The newest version. Documents without an envelope are still written as version 1, so that older releases can read them.
     static let formatVersion = 2
     private static let versionWithoutEnvelope = 1
 
     var formatVersion: Int
-    /// In clear, so that the secrets can be opened when the state is lost.
+    /// The lineage, in plaintext so that the secrets can be opened when the state is lost.
     var lineage: String
     var keyID: String
-    /// How the key was made of a passphrase; nil for the key of a key file.
+    /// The passphrase's derivation parameters; nil for other kinds of key.
     var derivation: Derivation?
-    /// The key as a KMS key encrypted it; nil for the key of a key file or a passphrase. Since version 2.
+    /// The data key encrypted by KMS; nil for other kinds of key. Added in version 2.
     var envelope: Envelope?
     /// Base64 of nonce, ciphertext and tag of ChaCha20-Poly1305.
     var box: String
@@ -24,13 +24,13 @@ struct SecretsDocument: Codable, Sendable {
         return Data("slipway secrets \(formatVersion) \(lineage) \(envelope.kmsKey) \(envelope.dataKey)".utf8)
     }
 
-    /// Whether a key file has the key.
+    /// Whether the key comes from a key file.
     var isOfKeyFile: Bool { derivation == nil && envelope == nil }
 
     init(sealing secrets: [String: Secret], lineage: String, key: StoreKey, derivation: Derivation? = nil, envelope: Envelope? = nil) throws
     {
         let content = try StateCoding.encode(secrets.mapValues { Data($0.reveal()).base64EncodedString() })
-        // The nonce is random: 96 bits, and a key seals far fewer than 2^32 documents in its life.
+        // A random 96-bit nonce is safe, because a key seals far fewer than 2^32 documents.
         let sealed = try ChaChaPoly.seal(content, using: key.encryption, authenticating: Self.associatedData(lineage, envelope))
         formatVersion = envelope == nil ? Self.versionWithoutEnvelope : Self.formatVersion
         self.lineage = lineage
@@ -44,7 +44,7 @@ struct SecretsDocument: Codable, Sendable {
         try self.init(sealing: secrets, lineage: lineage, key: seal.key, derivation: seal.derivation, envelope: seal.envelope)
     }
 
-    /// Reads the document, not yet its secrets. Throws `.refused`.
+    /// Parses the document without decrypting it. Throws `.refused`.
     init(_ bytes: [UInt8], cluster: String) throws {
         struct Version: Decodable { var formatVersion: Int }
         if let version = try? StateCoding.decode(Version.self, bytes), version.formatVersion > Self.formatVersion {
@@ -63,7 +63,7 @@ struct SecretsDocument: Codable, Sendable {
 
     func bytes() throws -> [UInt8] { try StateCoding.encode(self) + [UInt8(ascii: "\n")] }
 
-    /// Throws `.refused` when `key` is not the one that sealed them, or they are damaged or of another cluster.
+    /// Decrypts the secrets. Throws `.refused` if the key is wrong, or if they are damaged or belong to another cluster.
     func open(with key: StoreKey, at path: String, cluster: String) throws -> [String: Secret] {
         guard key.id == keyID else { throw wrongKey(key, at: path, cluster: cluster) }
         guard let combined = Data(base64Encoded: box), let sealed = try? ChaChaPoly.SealedBox(combined: combined),
@@ -76,17 +76,17 @@ struct SecretsDocument: Codable, Sendable {
         }
     }
 
-    /// Says that another key is there than the one that sealed them.
+    /// Returns the error for a key that didn't seal these secrets.
     func wrongKey(_ key: StoreKey, at path: String, cluster: String) -> SlipwayError {
         Self.refusal(
             cluster, "the key in \(path) is \(key.id), but \(keyID) encrypted the secrets",
-            hint: "bring the key file of \(keyID) back, or name it with --key-file")
+            hint: "restore the key file of \(keyID), or specify it with --key-file")
     }
 
     func check(lineage: String, cluster: String) throws {
         guard lineage == self.lineage else {
             throw Self.refusal(
-                cluster, "the secrets are of lineage \(self.lineage), the state is of \(lineage)",
+                cluster, "the secrets have lineage \(self.lineage), but the state has \(lineage)",
                 hint: "state and secrets of two clusters were mixed: restore both from the same copy")
         }
     }
@@ -96,7 +96,7 @@ struct SecretsDocument: Codable, Sendable {
 
     static func damaged(_ cluster: String) -> SlipwayError { refusal(cluster, damage, hint: "restore it from a copy") }
 
-    /// Whether it says that the document is not as it was written.
+    /// Returns whether the error reports a corrupt document.
     static func isDamage(_ error: SlipwayError) -> Bool { error.code == .refused && error.cause == damage }
 
     private static func refusal(_ cluster: String, _ cause: String, hint: String) -> SlipwayError {

@@ -1,17 +1,16 @@
 import ClusterModel
 import HostFiles
 
-/// What opens and seals the secrets of a store: a key file, a passphrase, a key of KMS, or during a rotation one after
-/// the other.
+/// The keys that open and seal a store's secrets: a key file, a passphrase or a KMS key, plus a successor during rotation.
 public struct SecretsKey: Sendable {
     public var keyFile: KeyFile
-    /// Given, or asked for when there are secrets that need it. Nil where nobody can be asked.
+    /// A passphrase that is supplied, or prompted for on demand. Nil if neither is possible.
     public var passphrase: Passphrase?
-    /// Nil where none was named.
+    /// The KMS key, if the user specified one.
     public var kms: KMSKey?
-    /// What seals secrets of new clusters.
+    /// The kind of key that seals the secrets of new clusters.
     public var preferred: Kind
-    /// Set while the key is rotated: seals from now on, whatever opened.
+    /// The new key during a rotation. It seals everything, regardless of which key opened it.
     public var successor: Successor?
 
     public enum Kind: Sendable {
@@ -21,11 +20,11 @@ public struct SecretsKey: Sendable {
     }
 
     public enum Successor: Sendable {
-        /// The first key of the key file, for secrets that another of its keys sealed.
+        /// The key file's first key, for secrets that one of its other keys sealed.
         case sameKeyFile
         case keyFile(KeyFile)
         case passphrase(Passphrase)
-        /// A new data key of this one.
+        /// A new data key under this KMS key.
         case kms(KMSKey)
     }
 
@@ -39,12 +38,12 @@ public struct SecretsKey: Sendable {
         self.successor = successor
     }
 
-    /// What a document of secrets is sealed with.
+    /// The key and metadata used to seal a secrets document.
     struct Seal: Sendable {
         var key: StoreKey
-        /// With a passphrase: how the key was made of it.
+        /// The derivation parameters, if the key comes from a passphrase.
         var derivation: Derivation?
-        /// With a key of KMS: the key as it encrypted it.
+        /// The encrypted data key, if the key comes from KMS.
         var envelope: Envelope?
         var use: KeyUse
     }
@@ -63,10 +62,10 @@ public struct SecretsKey: Sendable {
         return (try SecretsDocument(sealing: secrets, lineage: document.lineage, with: seal).bytes(), seal.use)
     }
 
-    /// What seals the secrets of a cluster. Blocks.
+    /// Returns the key that seals a cluster's secrets. Blocks.
     /// - Parameters:
-    ///   - own: its secrets as they are; nil when it has none. Whoever cannot open those must not replace them.
-    ///   - neededElsewhere: the id of a key file's key that other clusters of the store need: then none is made.
+    ///   - own: The cluster's current secrets, if any. A caller that can't open them must not replace them.
+    ///   - neededElsewhere: Returns the ID of a key file's key that other clusters need. If there is one, no key is created.
     func seal(
         replacing own: SecretsDocument?, cluster: String, neededElsewhere: () throws -> String?, _ files: FileSystem = .store
     ) throws -> Seal {
@@ -76,7 +75,7 @@ public struct SecretsKey: Sendable {
                 throw SlipwayError(
                     .usage, at: Address(.secrets, cluster), doing: "re-encrypting the secrets",
                     cause: own.envelope == nil ? "a passphrase encrypts them" : "a KMS key encrypts them",
-                    hint: "say what comes next with --new-passphrase-file, --new-kms-key or --new-key-file")
+                    hint: "specify the new key with --new-passphrase-file, --new-kms-key or --new-key-file")
             }
             if successor == nil {
                 if own.isOfKeyFile { return try seal(with: keyFile, neededID: own.keyID, files) }
@@ -111,12 +110,12 @@ public struct SecretsKey: Sendable {
         return Seal(key: key, envelope: envelope, use: KeyUse(id: key.id, path: kms.place, created: false))
     }
 
-    /// The key that a document was sealed with, and where it was found.
+    /// Returns the key that sealed a document, and where it was found.
     private func opener(of document: SecretsDocument, cluster: String, _ files: FileSystem) throws -> (key: StoreKey, place: String) {
         if let derivation = document.derivation { return try opener(of: document, derivation, cluster: cluster) }
         if let envelope = document.envelope { return try opener(of: envelope, cluster: cluster) }
         var found = try keyFile.loadAll(files).map { (key: $0, place: keyFile.path) }
-        // A rotation that was interrupted has sealed some with what comes next.
+        // An interrupted rotation may have sealed some secrets with the successor.
         if case .keyFile(let next) = successor { found += try next.loadAll(files).map { (key: $0, place: next.path) } }
         if let key = found.first(where: { $0.key.id == document.keyID }) { return key }
         guard let other = found.first else { throw keyFile.missing(document.keyID).at(Address(.secrets, cluster)) }
@@ -126,7 +125,7 @@ public struct SecretsKey: Sendable {
     private func opener(of document: SecretsDocument, _ derivation: Derivation, cluster: String) throws -> (key: StoreKey, place: String) {
         var candidates = [passphrase].compactMap { $0 }
         if case .passphrase(let next) = successor { candidates.append(next) }
-        // Nobody is asked for one while another opens it.
+        // Try already derived keys first, to avoid an unnecessary prompt.
         candidates = candidates.filter { $0.knows(derivation) } + candidates.filter { !$0.knows(derivation) }
         var unanswered: (any Error)?
         for candidate in candidates {
@@ -142,7 +141,7 @@ public struct SecretsKey: Sendable {
             throw SlipwayError(
                 .notFound, at: Address(.secrets, cluster), doing: "opening the secrets",
                 cause: "a passphrase encrypted them, and none is given",
-                hint: "give it with --passphrase-file FILE or $SLIPWAY_PASSPHRASE, or run this on a terminal, which asks for it")
+                hint: "pass it with --passphrase-file FILE or $SLIPWAY_PASSPHRASE, or run this on a terminal to be prompted")
         }
         throw SlipwayError(
             .refused, at: Address(.secrets, cluster), doing: "opening the secrets", cause: "\(given.origin) does not open them",
@@ -155,10 +154,10 @@ public struct SecretsKey: Sendable {
         guard !candidates.isEmpty else {
             throw SlipwayError(
                 .notFound, at: Address(.secrets, cluster), doing: "opening the secrets",
-                cause: "the KMS key \(envelope.kmsKey) encrypted them, and none is named",
-                hint: "if you trust that key, name it with --kms-key or $SLIPWAY_KMS_KEY; the permission kms:Decrypt on it is needed")
+                cause: "the KMS key \(envelope.kmsKey) encrypted them, and none is specified",
+                hint: "if you trust that key, specify it with --kms-key or $SLIPWAY_KMS_KEY; the permission kms:Decrypt on it is needed")
         }
-        // A rotation that was interrupted has sealed some with what comes next. KMS is not asked while another one knows.
+        // An interrupted rotation may have sealed some secrets with the successor. Try cached data keys first, to avoid a KMS call.
         candidates = candidates.filter { $0.knows(envelope) } + candidates.filter { !$0.knows(envelope) }
         var refusal: (any Error)?
         for candidate in candidates {

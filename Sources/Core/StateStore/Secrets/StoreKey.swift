@@ -3,7 +3,7 @@ import Crypto
 
 import struct Foundation.Data
 
-/// The 32 bytes of a key file, as what is derived from them: one key that encrypts, and a name that gives nothing away.
+/// The values derived from 32 bytes of key material: an encryption key, and an ID that reveals nothing about it.
 struct StoreKey: Sendable {
     static let byteCount = 32
 
@@ -20,7 +20,7 @@ struct StoreKey: Sendable {
     }
 }
 
-/// No description and no reflection gives it away.
+/// Keeps the key out of descriptions and reflection.
 extension StoreKey: CustomStringConvertible, CustomDebugStringConvertible, CustomReflectable {
     var description: String { "<key \(id)>" }
     var debugDescription: String { description }

@@ -2,16 +2,16 @@ import ClusterModel
 
 import struct Foundation.Date
 
-/// A record on its way to the store.
+/// A record that is waiting to be written.
 struct PendingRecord {
     var record: JournalRecord
     var line: [UInt8]
     var mustBeDurable: Bool
-    /// Told when the record is written, and durable if it must be.
+    /// Resumed once the record is written, and durable if required.
     var done: CheckedContinuation<Void, any Error>?
 }
 
-/// Numbers of the last record that was handed over, durable or not.
+/// The sequence number and serial of the last submitted record, whether or not it is durable yet.
 struct JournalTail {
     private var sequence = 0
     private var serial = 0
@@ -23,7 +23,7 @@ struct JournalTail {
         serial = document.state.serial
     }
 
-    /// The next record.
+    /// Creates the next record and advances the tail.
     mutating func next(
         change: StateChange?, mark: JournalMark?, mustBeDurable: Bool, lineage: String, time: Date
     ) throws -> PendingRecord {

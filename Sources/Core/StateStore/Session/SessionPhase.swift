@@ -1,8 +1,8 @@
 import ClusterModel
 
-/// Where a session is in its life, with the document as far as it is durable.
+/// A session's lifecycle phase, with the document as far as it is durable.
 enum SessionPhase {
-    /// No state yet.
+    /// The cluster has no state yet.
     case empty
     case live(StateDocument)
     case removed
@@ -16,7 +16,7 @@ enum SessionPhase {
         if case .live(let document) = self { document.body.unfinishedSteps.sorted() } else { [] }
     }
 
-    /// The document with a state that was found out and follows its own: of the same cluster, with a higher serial. Nil for any other.
+    /// Returns the document updated to a recovered state, or nil unless that state is of the same cluster and has a higher serial.
     func followed(by state: ClusterState) -> StateDocument? {
         guard case .live(var document) = self, document.state.lineage == state.lineage, document.state.uid == state.uid,
             document.state.serial < state.serial
@@ -25,7 +25,7 @@ enum SessionPhase {
         return document
     }
 
-    /// Throws unless this state may begin: `.exists` when there is one.
+    /// Checks that the session can create this state. Throws `.exists` if it already has one.
     func checkMayBegin(_ state: ClusterState, cluster: String, doing: String) throws {
         switch self {
         case .empty: break

@@ -1,18 +1,18 @@
 import ClusterModel
 
 extension SlipwayError {
-    /// The document and its journal were never seen as they belong together.
+    /// Returns the error for repeatedly failing to read a matching document and journal.
     static func stateKeptChanging(_ cluster: String) -> SlipwayError {
         SlipwayError(
             .tryAgain, at: Address(.state, cluster), doing: "reading the state", cause: "the state changed faster than it could be read",
-            hint: "run the same again", retry: .transient)
+            hint: "run the same command again", retry: .transient)
     }
 
-    /// There is no state document, though there is more of the cluster.
+    /// Returns the error for a cluster that has files but no state document.
     /// - Parameters:
-    ///   - place: where the document would be.
-    ///   - traces: what is there.
-    ///   - backup: the newest good one.
+    ///   - place: The document's expected location.
+    ///   - traces: The files that exist.
+    ///   - backup: The newest intact backup.
     static func lostState(_ cluster: String, at place: String, traces: [String], backup: (place: String, serial: Int)?) -> SlipwayError {
         SlipwayError(
             .notFound, at: Address(.state, cluster), doing: "reading the state",
