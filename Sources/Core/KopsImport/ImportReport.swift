@@ -1,24 +1,24 @@
-/// What became of each field of a kops cluster. Every field is in exactly one of the four lists.
+/// The import outcome of each field of a kops cluster. Every field is in exactly one of the four lists.
 public struct ImportReport: Encodable, Sendable, Equatable {
-    /// From the mildest to the gravest.
+    /// A field's outcome, ordered from least to most severe.
     public enum Outcome: Sendable, CaseIterable, Comparable {
-        /// It only concerned kops itself, or switched nothing on.
+        /// The field only concerned kops itself, or enabled nothing.
         case ignored
-        /// The new cluster does the same.
+        /// The new cluster behaves the same.
         case carried
-        /// The new cluster does it in another way.
+        /// The new cluster provides the feature differently.
         case changed
-        /// The new cluster does not do it.
+        /// The new cluster lacks the feature.
         case lost
     }
 
-    /// A field. Its value is left out: scripts and URLs can hold secrets.
+    /// One field. Its value is omitted, because scripts and URLs can contain secrets.
     public struct Entry: Encodable, Sendable, Equatable {
-        /// As `InstanceGroup/nodes`.
+        /// The object's kind and name, for example `InstanceGroup/nodes`.
         public let object: String
-        /// As the file has it, for example `spec.subnets[0].cidr`. Empty for an object that is taken or left as a whole.
+        /// The path as written in the file, for example `spec.subnets[0].cidr`. Empty if the entry covers the whole object.
         public let field: String
-        /// Where it went, or what to do about it.
+        /// The field's destination in the spec, or the action to take.
         public let note: String
     }
 
@@ -30,7 +30,7 @@ public struct ImportReport: Encodable, Sendable, Equatable {
     public let changed: [Entry]
     public let lost: [Entry]
     public let ignored: [Entry]
-    /// What to know that no single field stands for.
+    /// Advice that isn't tied to a single field.
     public let notes: [String]
 
     public subscript(outcome: Outcome) -> [Entry] {

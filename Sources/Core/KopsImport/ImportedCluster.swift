@@ -1,17 +1,17 @@
 public import ClusterModel
 import SpecFormat
 
-/// The files of a kops cluster as a spec, with a report of what became of each of their fields.
+/// A spec converted from a kops cluster's files, with a report on each of their fields.
 public struct ImportedCluster: Sendable {
-    /// Passes the rules for specs.
+    /// The converted spec, which passes validation.
     public let cluster: Cluster
     public let report: ImportReport
 
     /// - Parameters:
-    ///   - source: what messages call the files together.
-    ///   - name: of the new cluster; nil for one that follows from the old name.
-    ///   - vpc: the id of the old cluster's VPC, which its files lack if kops created it.
-    /// - Throws: `.invalidSpec` for what is no kops spec, `.refused` for a cluster that cannot move, `.usage` for a wrong name or VPC.
+    ///   - source: The input's name in messages.
+    ///   - name: The new cluster's name, or nil to derive it from the old one.
+    ///   - vpc: The ID of the old cluster's VPC, which isn't in the files if kops created it.
+    /// - Throws: `.invalidSpec` if the input isn't a kops spec, `.refused` if it can't be converted, `.usage` for a bad name or VPC.
     public init(_ files: [KopsFile], source: String, name: String? = nil, vpc: String? = nil) throws {
         do {
             var conversion = Conversion(try KopsInput(files))
@@ -23,11 +23,11 @@ public struct ImportedCluster: Sendable {
         }
     }
 
-    /// The spec as a file.
+    /// The spec as YAML.
     public var yaml: String { SpecEncoder.yaml(cluster) }
 }
 
-/// Why there is no spec.
+/// An error that aborts the import.
 struct Stop: Error {
     let code: SlipwayError.Code
     let cause: String

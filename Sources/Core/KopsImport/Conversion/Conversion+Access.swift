@@ -1,9 +1,9 @@
 import ClusterModel
 import Foundation
 
-/// Who reaches the cluster, and under which name.
+/// Converts access rules, credentials and the API's DNS name.
 extension Conversion {
-    /// How many ranges of API and SSH together a security group has rules for.
+    /// The maximum number of API and SSH ranges that fit in a security group together.
     private static let mostRanges = 48
 
     mutating func convertAccess() {
@@ -14,7 +14,7 @@ extension Conversion {
         let ssh = convertSources(of: "sshAccess", to: "access.ssh", limit: Self.mostRanges - api.count, beside: aws.sshPrefixLists)
         cluster.spec.access = AccessSpec(api: api, ssh: ssh)
         if (api + ssh).contains(IPv4CIDR.everywhere) {
-            notes.append("access lets in 0.0.0.0/0, as the old cluster did: name your own ranges, or give create --open-to-world")
+            notes.append("access allows 0.0.0.0/0, as the old cluster did: list your own ranges, or run create with --open-to-world")
         }
         convertKeys()
         convertIssuer()
@@ -39,10 +39,10 @@ extension Conversion {
                 ledger.record(item, .changed("dropped: the cluster has no IPv6 addresses"))
             } else if let range = item.range {
                 if !ranges.contains(range), ranges.count < limit { ranges.append(range) }
-                let full = Verdict.lost("a security group has no room for more ranges: name fewer, wider ones in \(place)")
+                let full = Verdict.lost("a security group has no room for more ranges: list fewer, wider ones in \(place)")
                 ledger.record(item, ranges.contains(range) ? .carried(place) : full)
             } else {
-                ledger.record(item, .lost("this is neither an IPv4 range nor the id of a prefix list: name ranges in \(place)"))
+                ledger.record(item, .lost("this is neither an IPv4 range nor the id of a prefix list: list ranges in \(place)"))
             }
         }
         guard ranges.isEmpty, prefixLists == nil else { return ranges }
@@ -66,12 +66,12 @@ extension Conversion {
     private mutating func convertIssuer() {
         let server = old["kubeAPIServer"]
         guard let issuer = server["oidcIssuerURL"].text, let client = server["oidcClientID"].text else { return }
-        // The API server's default, which is not Slipway's.
+        // `sub` is the API server's default, which differs from Slipway's.
         var oidc = OIDCSpec(issuer: issuer, clientID: client, usernameClaim: server["oidcUsernameClaim"].text ?? "sub")
         if let claim = server["oidcGroupsClaim"].text { oidc.groupsClaim = claim }
         let fields = ["oidcIssuerURL", "oidcClientID", "oidcUsernameClaim", "oidcGroupsClaim"].map { server[$0] }
         guard Self.objection(to: { $0.spec.access.oidc = oidc }) == nil else {
-            // Not in the rule's words, which repeat a URL with its password.
+            // Don't use the validation message, which could repeat a URL that contains a password.
             for field in fields { ledger.record(field, .lost("the issuer, client or a claim is not valid: set access.oidc yourself")) }
             return
         }
@@ -81,15 +81,15 @@ extension Conversion {
             ledger.record(server[key], server[key].text == "oidc:" ? .carried("access.oidc") : .changed("the prefix is oidc:"))
         }
         ledger.record(server["oidcCAFile"], .lost("the file is not in the spec: put its text into access.oidc.certificateAuthority"))
-        notes.append("users and groups of the issuer have the prefix oidc: here. Change role bindings that name them otherwise")
+        notes.append("users and groups of the issuer have the prefix oidc: here. Change role bindings that use another prefix")
     }
 
-    /// Never `aws.dnsName`: the record is the old cluster's as long as that exists.
+    /// Never sets `aws.dnsName`, because the old cluster owns that record until it is deleted.
     private mutating func convertAPIName() {
         let field = old["masterPublicName"]
         guard let name = field.text else { return }
         var note = "the API has its load balancer's name, and port 6443 instead of 443"
-        // A name of gossip is in no zone.
+        // Gossip names aren't in any DNS zone.
         if !name.hasSuffix(".k8s.local") {
             note += ". Set aws.dnsName to \(TerminalText.clean(name)) only once the old cluster is gone: kops deletes that record"
         }

@@ -1,11 +1,12 @@
 import ClusterModel
 
-/// Policies, security groups and keys that the account has already. What only some groups had is not given to all machines.
+/// Converts references to the account's existing policies, security groups and keys. A setting that only some instance groups had isn't
+/// applied to all machines.
 extension Conversion {
     mutating func convertCompanyRules() {
         convertBoundary()
         convertRegistryAccess()
-        // v1alpha3 has another name for the role.
+        // v1alpha3 uses a different name for the role.
         let ofControlPlane = old["externalPolicies.master"].children + old["externalPolicies.control-plane"].children
         aws.controlPlanePolicies = convertPolicies(ofControlPlane, of: .controlPlane, to: "aws.controlPlanePolicies")
         aws.nodePolicies = convertPolicies(old["externalPolicies.node"].children, of: .node, to: "aws.nodePolicies")
@@ -33,19 +34,19 @@ extension Conversion {
     }
 
     private mutating func convertPolicies(_ items: [KopsValue], of role: KopsObject.Role, to place: String) -> [String]? {
-        // kops attaches nothing to the role of a profile that it did not create.
+        // kops doesn't attach policies to the role of an instance profile that it didn't create.
         let isOfAll = groups(role).allSatisfy { $0.spec["iam.profile"].text == nil }
         var arns: [String] = []
         for item in items {
             guard let arn = item.text else { continue }
             let all: [String] = arns.contains(arn) ? arns : arns + [arn]
             if !isOfAll {
-                ledger.record(item, .lost("groups with their own iam.profile did not have it: if all may, add it to \(place)"))
+                ledger.record(item, .lost("groups with their own iam.profile did not have it: to use it for all, add it to \(place)"))
             } else if let objection = Self.objection(to: { $0.spec.cloud.aws?.nodePolicies = all }) {
                 ledger.record(item, .lost(objection))
             } else {
                 arns = all
-                ledger.record(item, .changed("\(place): of the pods, only those on the host's network get its rights"))
+                ledger.record(item, .changed("\(place): only pods on the host network get its permissions"))
             }
         }
         return arns.isEmpty ? nil : arns
@@ -67,7 +68,7 @@ extension Conversion {
                 trial.spec.cloud.aws?.nodeSecurityGroups = all
             }
             if !isOfAll {
-                ledger.record(item, .lost("only some groups of this role are in it: if all may be, add it to \(place)"))
+                ledger.record(item, .lost("only some groups of this role use it: to use it for all of them, add it to \(place)"))
             } else if let objection {
                 ledger.record(item, .lost(objection))
             } else {
@@ -105,7 +106,7 @@ extension Conversion {
         group.spec["rootVolumeEncryption"].flag == true ? group.spec["rootVolumeEncryptionKey"].text : nil
     }
 
-    /// A key is valid only in its region, so the trial moves there.
+    /// Validates the key in the cluster's region, because a key is valid only in its own region.
     private func objection(toVolumeKey key: String) -> String? {
         let region = aws.region
         let zones = [region + "a"]

@@ -1,10 +1,10 @@
 import ClusterModel
 
-/// Instance groups: the control plane, the bastion, and what all machines have in common.
+/// Converts instance groups: the control plane, the bastion, and settings shared by all machines.
 extension Conversion {
     func groups(_ role: KopsObject.Role) -> [KopsObject] { input.all(.group).filter { $0.role == role } }
 
-    /// Those whose machines become nodes.
+    /// The groups whose machines become nodes.
     var nodeGroups: [KopsObject] { groups(.controlPlane) + groups(.node) }
 
     mutating func convertGroups() {
@@ -67,7 +67,7 @@ extension Conversion {
 
     // MARK: Instance types
 
-    /// In the order in which kops prefers them.
+    /// Returns the group's instance types in kops' order of preference.
     static func instanceTypes(of group: KopsObject) -> [String] {
         let mixed = group.spec["mixedInstancesPolicy.instances"].children.compactMap(\.text)
         return mixed.isEmpty ? machineTypes(of: group) : mixed
@@ -93,7 +93,7 @@ extension Conversion {
         }
     }
 
-    /// Orders types by the size in their names; what a family adds to that, only AWS knows.
+    /// Ranks a type by the size in its name. Differences between families are ignored, because only AWS knows them.
     private static func size(of type: String) -> Int {
         let name = String(type.split(separator: ".").last ?? "")
         let small = ["nano", "micro", "small", "medium", "large", "xlarge"]
@@ -102,7 +102,7 @@ extension Conversion {
         return small.count + Int(factor)
     }
 
-    // MARK: What Slipway has once for all machines
+    // MARK: Settings shared by all machines
 
     private mutating func convertImage() {
         let images = nodeGroups.map { $0.spec["image"] }
@@ -114,9 +114,9 @@ extension Conversion {
             if aws.image != nil {
                 ledger.record(image, .carried("aws.image: it needs apt, or all packages that Slipway installs"))
             } else if Self.stockImages.contains(where: { name.hasPrefix($0) }) {
-                ledger.record(image, .changed("machines run \(debian): name another image in aws.image"))
+                ledger.record(image, .changed("machines run \(debian): set aws.image to use another image"))
             } else {
-                ledger.record(image, .lost("all machines run \(debian): aws.image can name one image for all, of Debian or Ubuntu"))
+                ledger.record(image, .lost("all machines run \(debian): aws.image can set one Debian or Ubuntu image for all of them"))
             }
         }
         if aws.image == nil, AWSPartition(assumedFor: aws.region) != .standard {
@@ -124,14 +124,14 @@ extension Conversion {
         }
     }
 
-    /// Debian and Ubuntu as their makers and kops publish them. Any other image may hold something that people depend on.
+    /// Prefixes of the official and kops' Debian and Ubuntu images. Any other image may contain something that users depend on.
     private static let stockImages = [
         "099720109477/", "136693071363/", "ubuntu/", "debian10/", "debian11/", "kope.io/", "ssm:/aws/service/canonical/",
         "ssm:/aws/service/debian/",
     ]
 
     private mutating func convertVolumeSize() {
-        // kops' defaults are far above Slipway's, and the pods' images and files count on the room.
+        // Keep kops' defaults, which are far larger than Slipway's, because images and pods may rely on the space.
         let sizes: [Int] = nodeGroups.map { group in
             let given = group.spec["rootVolumeSize"].number ?? 0
             if given > 0 { return given }

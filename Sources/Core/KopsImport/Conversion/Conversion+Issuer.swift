@@ -1,7 +1,7 @@
 import ClusterModel
 
 extension Conversion {
-    /// The new cluster's documents go into a folder of its uid, so both clusters can share the bucket.
+    /// Converts the issuer's store. The new documents go in a folder named after the cluster's uid, so both clusters can share the bucket.
     mutating func convertTokenIssuer() {
         let field = old["serviceAccountIssuerDiscovery.discoveryStore"]
         guard let store = field.text else { return }

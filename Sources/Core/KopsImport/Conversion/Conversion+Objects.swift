@@ -2,9 +2,9 @@ import Addons
 import ClusterModel
 import Foundation
 
-/// What runs in the cluster, and where its images come from.
+/// Converts the cluster's Kubernetes objects and image registries.
 extension Conversion {
-    /// The entry of `manifests` for the objects that stood beside kops' own.
+    /// The name of the `manifests` entry for the non-kops objects in the input.
     private static let objectsName = "from-kops"
 
     mutating func add(_ manifest: ManifestSpec) {
@@ -13,7 +13,7 @@ extension Conversion {
     }
 
     mutating func convertManifests() {
-        // kops installs none for a cluster that brings its own.
+        // kops doesn't install cert-manager if the cluster manages its own.
         if old["certManager.enabled"].flag == true, old["certManager.managed"].flag != false {
             add(ManifestSpec(name: "cert-manager"))
             for key in ["certManager.enabled", "certManager.managed"] { ledger.record(old[key], .carried("the manifests cert-manager")) }
@@ -50,7 +50,7 @@ extension Conversion {
                 guard let mirror = item.text else { continue }
                 let entry = RegistrySpec(name: registry.key, mirrors: [mirror])
                 if Self.objection(to: { $0.spec.registries = [entry] }) != nil {
-                    // Not in the rule's words, which repeat a URL with a token in it.
+                    // Don't use the validation message, which could repeat a URL that contains a token.
                     ledger.record(item, .lost("registries takes a registry's host name, and URLs without login or query: add it there"))
                 } else {
                     mirrors.append(mirror)

@@ -1,19 +1,19 @@
 import ClusterModel
 
-/// The addresses of pods and Services, and who connects them.
+/// Converts the pod and Service ranges and the network provider.
 extension Conversion {
-    /// With a /24 for as many machines as a cluster can have.
+    /// Pod ranges with a /24 for every machine of the largest possible cluster.
     static let widePodRanges: [IPv4CIDR] = ["100.96.0.0/11", "10.224.0.0/11"].compactMap { IPv4CIDR($0) }
 
     mutating func convertRanges() {
         let taken = oldRanges + [aws.vpcCIDR]
-        // While all is rolled at once, with a new control plane node and two bastions.
+        // Count the peak: all pools surging at once, plus a new control plane node and two bastions.
         var machines = cluster.spec.controlPlane.count + 3
         for pool in cluster.spec.pools { machines += pool.largestSize + pool.update.maxSurge.count(of: pool.largestSize, roundingUp: true) }
         let room = 1 << (NetworkSpec.machinePodPrefix - SpecDefaults.podCIDR.prefix)
         let usual: [IPv4CIDR] = machines <= room ? [SpecDefaults.podCIDR] : []
         let candidates = usual + Self.widePodRanges
-        // Shared subnets have shared route tables, which may have routes to the old pods. The last range is kops' default.
+        // Shared subnets share route tables, which may have routes to the old pods. The final fallback is kops' default.
         let oldPods: IPv4CIDR = old["podCIDR"].range ?? old["nonMasqueradeCIDR"].range ?? Self.widePodRanges[0]
         let apart: [IPv4CIDR] = aws.subnets == nil ? [] : candidates.filter { !$0.overlaps(oldPods) }
         let pods = Self.first(of: apart + candidates, outside: taken)
@@ -28,7 +28,7 @@ extension Conversion {
     }
 
     private struct PodNetwork {
-        /// Its keys below kops' `networking`.
+        /// The network's keys under kops' `networking`.
         let keys: [String]
         var provider: PodNetworkProvider? = .other
         var manifests: String?
@@ -55,7 +55,7 @@ extension Conversion {
             cluster.spec.network.provider = network.provider
             if let name = network.manifests { add(ManifestSpec(name: name)) }
             ledger.record(chosen, network.verdict)
-            // With settings below it, no field stands for the choice itself.
+            // If the provider has nested settings, no field represents the choice itself, so add a note.
             if chosen.field == nil { notes.append("\(chosen.key): \(network.verdict.note)") }
             let backend = old["networking.flannel.backend"]
             if chosen.key == "flannel", backend.text == "vxlan" { ledger.record(backend, network.verdict) }

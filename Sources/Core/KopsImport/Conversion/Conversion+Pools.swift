@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// A pool for each group of nodes.
+/// Converts each node instance group to a pool.
 extension Conversion {
     mutating func convertPool(_ group: KopsObject) {
         let name = poolName(for: group)
@@ -24,7 +24,7 @@ extension Conversion {
         let least = group.spec["minSize"]
         let most = group.spec["maxSize"]
         let given: Int? = least.number.flatMap { number in Self.objection(to: { Self.fit(number, into: &$0) }) == nil ? number : nil }
-        // What kops takes without one.
+        // kops' default when `minSize` is missing.
         let count: Int = given ?? 2
         guard let maximum = most.number, maximum > count, isAutoscaled(group), hasRoom(for: maximum) else {
             if given != nil { ledger.record(least, .carried("pools[].count")) }
@@ -45,7 +45,8 @@ extension Conversion {
         return (count: count, maximum: maximum)
     }
 
-    /// Where all groups may be empty, the first one without taints keeps a machine, or else the first one.
+    /// Returns whether the group must keep a machine for add-ons. If all groups can scale to zero, the first untainted one does, or else
+    /// the first one.
     private func keepsAddons(_ group: KopsObject) -> Bool {
         let all: [KopsObject] = groups(.node)
         guard all.allSatisfy({ $0.spec["minSize"].number == 0 }), cluster.spec.pools.allSatisfy({ $0.count == 0 }) else { return false }
@@ -56,20 +57,20 @@ extension Conversion {
         return isOpen(group) || !all.contains { isOpen($0) }
     }
 
-    /// Whether kops gives the group to its cluster-autoscaler. Without that, a group stays at its size whatever its `maxSize`.
+    /// Returns whether kops' cluster-autoscaler manages the group. If not, the group keeps its size regardless of `maxSize`.
     private func isAutoscaled(_ group: KopsObject) -> Bool {
         let isManaged: Bool = group.spec["manager"].text == "Karpenter"
         return old["clusterAutoscaler.enabled"].flag == true && group.spec["autoscale"].flag != false && !isManaged
     }
 
-    /// Beside the pools that there are so far, each at its largest.
+    /// Returns whether this many machines fit alongside the pools converted so far, at their maximum sizes.
     private func hasRoom(for machines: Int) -> Bool {
         let others: Int = cluster.spec.pools.reduce(cluster.spec.controlPlane.count) { $0 + $1.largestSize }
         let (all, overflows) = others.addingReportingOverflow(machines)
         return !overflows && Self.objection(to: { Self.fit(all, into: &$0) }) == nil
     }
 
-    /// Gives the trial's pool a count, and its pods room for any.
+    /// Sets the trial pool's count, with a pod range large enough for any count.
     private static func fit(_ count: Int, into trial: inout Cluster) {
         trial.spec.pools[0].count = count
         trial.spec.network.podCIDR = widePodRanges[0]
@@ -79,7 +80,7 @@ extension Conversion {
         let policy = group.spec["mixedInstancesPolicy"]
         let price = group.spec["maxPrice"]
         let shares = [policy["onDemandBase"], policy["onDemandAboveBase"]]
-        // AWS's defaults: no base, and all above it on demand.
+        // AWS's defaults: a base of zero, and 100% on-demand above it.
         let base = shares[0].number ?? 0
         let percent = shares[1].number ?? 100
         let isSpot = policy.exists ? base == 0 && percent == 0 : price.text != nil
@@ -93,7 +94,7 @@ extension Conversion {
         return isSpot
     }
 
-    /// Nil where there are none.
+    /// Returns the group's other valid instance types, or nil if there are none.
     private mutating func convertOtherTypes(of group: KopsObject, besides first: String) -> [String]? {
         var others: [String] = []
         for type in Self.instanceTypes(of: group) where type != first && !others.contains(type) {
@@ -123,7 +124,7 @@ extension Conversion {
         var taints: [Taint] = []
         for item in group.spec["taints"].children {
             guard let taint = Self.taint(item.text ?? "") else {
-                ledger.lose(all: item, "this is not KEY=VALUE:EFFECT with an effect of Kubernetes: add it to the pool's taints")
+                ledger.lose(all: item, "this is not KEY=VALUE:EFFECT with a valid effect: add it to the pool's taints")
                 continue
             }
             let all = taints + [taint]
@@ -146,16 +147,16 @@ extension Conversion {
     }
 
     private mutating func convertUpdate(of group: KopsObject, count: Int) -> UpdateSpec {
-        // The cluster's values are the defaults of its groups.
+        // The cluster's values are the defaults for its groups.
         let sections = [group.spec["rollingUpdate"], old["rollingUpdate"]]
         let surges = sections.map { $0["maxSurge"] }.filter { Self.amount($0) != nil }
         let gaps = sections.map { $0["maxUnavailable"] }.filter { Self.amount($0) != nil }
         var update = UpdateSpec()
         if let surge = surges.first.flatMap(Self.amount) { update.maxSurge = surge }
-        // As in kops, one machine may be missing where none may be added.
+        // As in kops, allow one unavailable machine if no surge is allowed.
         if update.maxSurge.count(of: 1, roundingUp: true) == 0 { update.maxUnavailable = .count(1) }
         if let gap = gaps.first.flatMap(Self.amount) { update.maxUnavailable = gap }
-        // kops rounds a share down, too, but never below one machine.
+        // kops also rounds a percentage down, but never below one machine.
         if case .percent = update.maxUnavailable, update.maxUnavailable.count(of: count, roundingUp: false) == 0 {
             update.maxUnavailable = .count(1)
         }

@@ -1,8 +1,8 @@
 import ClusterModel
 
-/// kops' `cloudLabels`. Slipway has one set of tags for all that it creates.
+/// Converts kops' `cloudLabels`. Slipway applies one set of tags to everything it creates.
 extension Conversion {
-    /// With their subdomains. By tags under these, kops and the controllers in its clusters find what they manage and delete.
+    /// Tag domains, including subdomains, that kops and its controllers use to find the resources they manage and delete.
     private static let claimingDomains = [
         "k8s.io", "kubernetes.io", "k8s.aws", "k8s.amazonaws.com", "karpenter.sh", "aws-node-termination-handler",
     ]
@@ -16,9 +16,9 @@ extension Conversion {
                 let isOfAll = ofNodes.allSatisfy { tags in tags.contains { $0.key == tag.key && $0.text == tag.text } }
                 let known: String? = aws.tags?[tag.key]
                 if known == value || (known == nil && isOfAll) {
-                    convertTag(tag, as: .changed("aws.tags: it is on all that is created for the cluster, not only on this group"))
+                    convertTag(tag, as: .changed("aws.tags: it applies to all of the cluster's resources, not only to this group"))
                 } else {
-                    let alone = "groups have no tags of their own: aws.tags has one value for all that is created for the cluster"
+                    let alone = "groups have no tags of their own: aws.tags has one value for all of the cluster's resources"
                     ledger.record(tag, .lost(claim(by: tag) ?? alone))
                 }
             }
@@ -38,14 +38,14 @@ extension Conversion {
         }
     }
 
-    /// Why a tag would make the new cluster's resources pass for the old one's; nil if it would not.
+    /// Returns why a tag would make the new cluster's resources look like the old one's, or nil if it is safe.
     private func claim(by tag: KopsValue) -> String? {
         let domain = String(tag.key.lowercased().prefix { $0 != "/" })
         let isClaiming = Self.claimingDomains.contains { domain == $0 || domain.hasSuffix(".\($0)") }
         if isClaiming || tag.key == "KubernetesCluster" || tag.key == old["nodeTerminationHandler.managedASGTag"].text {
-            return "by this tag, kops or a controller of the old cluster could take the new one's resources for its own: leave it out"
+            return "this tag could make kops or the old cluster's controllers claim the new cluster's resources: leave it out"
         }
-        // A name without dots, as prod, may as well be that of an environment.
+        // A name without dots, such as "prod", could just as well be an environment's name.
         let name = input.cluster.name
         guard name.contains("."), tag.key == name || tag.text == name else { return nil }
         return "the tag names the old cluster: add it to aws.tags with the new name, if you need it"
@@ -53,12 +53,12 @@ extension Conversion {
 
     private func objection(toTags tags: [String: String]) -> String? {
         guard tags.count + cluster.spec.pools.count <= AWSCloudSpec.spareTags else {
-            return "tags and pools together can be \(AWSCloudSpec.spareTags): choose which to keep in aws.tags"
+            return "the number of tags and pools together is limited to \(AWSCloudSpec.spareTags): choose which to keep in aws.tags"
         }
         let keys: [String: String] = tags.mapValues { _ in "" }
         if let reason = Self.objection(to: { $0.spec.cloud.aws?.tags = keys }) { return reason }
         guard Self.objection(to: { $0.spec.cloud.aws?.tags = tags }) != nil else { return nil }
-        // Not in the rule's words, which repeat the value.
-        return "the value is too long, or has characters that IAM refuses: add the tag to aws.tags with another one"
+        // Don't use the validation message, which would repeat the value.
+        return "the value is too long, or has characters that IAM refuses: add the tag to aws.tags with another value"
     }
 }

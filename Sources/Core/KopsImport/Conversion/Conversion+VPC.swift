@@ -8,21 +8,21 @@ private struct Subnet {
     var zone: String? { fields["zone"].text }
     var range: IPv4CIDR? { fields["cidr"].range }
     var isPrivate: Bool { fields["type"].text == "Private" || fields["type"].text == "DualStack" }
-    /// Of one that kops did not create, and so does not delete.
+    /// The ID of a pre-existing subnet, which kops didn't create and won't delete.
     var id: String? { fields["id"].text.flatMap { AWSID.isSubnet($0) ? $0 : nil } }
 }
 
-/// Where the new cluster's machines are: in the old subnets, beside them, or in a new VPC.
+/// Chooses where the new machines go: in the old subnets, in new subnets of the old VPC, or in a new VPC.
 extension Conversion {
     private var allSubnets: [Subnet] { old["subnets"].children.map { Subnet(fields: $0) } }
 
-    /// The ranges of the old VPC, as far as the file has them.
+    /// The old VPC's ranges that appear in the input.
     var oldRanges: [IPv4CIDR] { vpcRanges + allSubnets.compactMap(\.range) }
 
     private var vpcRangeFields: [KopsValue] { ([old["networkCIDR"]] + old["additionalNetworkCIDRs"].children).filter { $0.range != nil } }
     private var vpcRanges: [IPv4CIDR] { vpcRangeFields.compactMap(\.range) }
 
-    /// A group that names none is in all subnets for machines, or in those of its zones.
+    /// Returns a group's subnets. A group that lists none uses all non-utility subnets, limited to its zones if it has any.
     private func subnets(of group: KopsObject) -> [Subnet] {
         let names = group.spec["subnets"].children.compactMap(\.text)
         guard names.isEmpty else { return allSubnets.filter { names.contains($0.name ?? "") } }
@@ -42,7 +42,7 @@ extension Conversion {
         return zones.sorted()
     }
 
-    /// Of a mixture, private is the side that exposes nothing.
+    /// Converts the topology. A mix of public and private subnets becomes private, which exposes nothing new.
     mutating func convertTopology() {
         let isPrivate = nodeGroups.contains { subnets(of: $0).contains(where: \.isPrivate) }
         if isPrivate { aws.topology = .private }
@@ -87,7 +87,7 @@ extension Conversion {
             }
         } else {
             takeNewVPC()
-            notes.append("the cluster gets a new VPC. To put it beside the old one and its databases, give that VPC's id with --vpc")
+            notes.append("the cluster gets a new VPC. To put it beside the old one and its databases, pass that VPC's id with --vpc")
         }
         recordSubnets()
     }
@@ -99,7 +99,7 @@ extension Conversion {
                 + "on the VPC, its internet gateway and its DHCP options")
     }
 
-    /// Only where each zone has the subnets that the new cluster needs, and none of them is kops' own.
+    /// Reuses the old subnets if every zone has the ones that the new cluster needs and kops owns none of them. Returns whether it did.
     private mutating func shareSubnets() -> Bool {
         let isPrivate = aws.isPrivate
         let used = nodeGroups.flatMap { subnets(of: $0) }
@@ -122,7 +122,7 @@ extension Conversion {
         aws.vpcCIDR = range
         aws.subnets = machines.compactMapValues(\.id)
         if needsEdge { aws.publicSubnets = edge.compactMapValues(\.id) }
-        // The cloud controller passes over subnets that have only another cluster's tag, and kops tags those that it shares.
+        // The cloud controller skips subnets that have only another cluster's tag, and kops tags the subnets that it shares.
         notes.append("tag the subnets kubernetes.io/cluster/\(cluster.name)=shared, or Services' load balancers may not find them")
         return true
     }
@@ -137,14 +137,14 @@ extension Conversion {
         return found
     }
 
-    /// The largest part of the VPC that no subnet of the old cluster uses.
+    /// Picks the largest range in the VPC that the old cluster's subnets don't use. Returns false if there is none.
     private mutating func takeFreePart() -> Bool {
         let used = allSubnets.compactMap(\.range)
         // A subnet without a range could be anywhere.
         guard used.count == allSubnets.count else { return false }
         let smallest = aws.isPrivate ? AWSNetworkDesign.smallestPrivateVPC : Self.vpcPrefixes.upperBound
         for prefix in Self.vpcPrefixes.lowerBound...smallest {
-            // No VPC is wider than a /8, and the search in one would take long.
+            // Skip ranges wider than a /8: no VPC is that wide, and the search would be slow.
             for whole in vpcRanges where (8...prefix).contains(whole.prefix) {
                 for index in 0..<(1 << (prefix - whole.prefix)) {
                     guard let part = whole.subrange(prefix: prefix, at: index), !used.contains(where: { $0.overlaps(part) }) else {
@@ -159,13 +159,13 @@ extension Conversion {
         return false
     }
 
-    /// With a range that lets it be peered with the old one.
+    /// Picks a range for a new VPC that can be peered with the old one.
     private mutating func takeNewVPC() {
         let others = ["172.21.0.0/16", "10.20.0.0/16", "192.168.0.0/16"].compactMap { IPv4CIDR($0) }
         aws.vpcCIDR = Self.first(of: [SpecDefaults.vpcCIDR] + others, outside: oldRanges)
     }
 
-    /// The first that overlaps nothing, or else the very first.
+    /// Returns the first candidate that overlaps nothing, or else the first candidate.
     static func first(of candidates: [IPv4CIDR], outside taken: [IPv4CIDR]) -> IPv4CIDR {
         candidates.first { range in !taken.contains { $0.overlaps(range) } } ?? candidates[0]
     }
@@ -190,7 +190,7 @@ extension Conversion {
                 ledger.record(subnet.fields["id"], .lost("existing subnets are used only if all zones have them: see aws.subnets"))
             }
             for key in ["egress", "publicIP"] where subnet.fields[key].text != nil {
-                ledger.record(subnet.fields[key], .lost("traffic to the internet comes from new addresses: have partners let them in"))
+                ledger.record(subnet.fields[key], .lost("traffic to the internet comes from new addresses: have partners allow them"))
             }
         }
     }

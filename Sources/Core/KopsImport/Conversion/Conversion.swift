@@ -1,7 +1,7 @@
 import ClusterModel
 import SpecFormat
 
-/// Fills a spec from a kops cluster, and records each field that it uses. Each topic has its own file.
+/// Builds a spec from a kops cluster, and records each field that it uses. Each topic has its own file.
 struct Conversion {
     let input: KopsInput
     var cluster = Conversion.smallest
@@ -38,9 +38,9 @@ struct Conversion {
             lost: lists[.lost] ?? [], ignored: lists[.ignored] ?? [], notes: notes)
     }
 
-    // MARK: The rules for specs
+    // MARK: Validation
 
-    /// A valid spec to begin with, and to try values in.
+    /// A minimal valid spec, used as the starting point and to validate single values.
     private static let smallest = Cluster(
         name: "a",
         spec: ClusterSpec(
@@ -53,7 +53,7 @@ struct Conversion {
 
     static let defaultType: String = CloudProvider.aws.traits.defaultInstanceType
 
-    /// What the rules for specs have against a value, nil when they take it. Asking them keeps them in one place.
+    /// Returns the validation error that a change would cause, or nil if it is valid. This avoids duplicating the validation rules.
     static func objection(to change: (inout Cluster) -> Void) -> String? {
         var trial = smallest
         change(&trial)
@@ -85,9 +85,9 @@ struct Conversion {
 
     private mutating func convertVersion() {
         let field = old["kubernetesVersion"]
-        // kops also takes a release candidate, and the URL of a build.
+        // kops also accepts release candidates and build URLs.
         guard let text = field.text, let match = text.firstMatch(of: /(?:^|v)1\.([0-9]+)/), let minor = Int(match.1) else {
-            notes.append("the spec names no release of Kubernetes: create takes the newest")
+            notes.append("the spec has no Kubernetes version: create uses the newest")
             return
         }
         if minor >= Self.oldestMinor, let version = KubernetesVersion(text), SupportedVersions.release(of: version) != nil {

@@ -1,10 +1,10 @@
 import ClusterModel
 
-/// What becomes of fields that put nothing into the spec. The first row that fits counts, and a field that no row has is lost.
+/// Verdicts for fields that don't contribute to the spec. The first matching row wins, and a field that matches none is lost.
 enum FieldTable {
     struct Row {
         let verdict: Verdict
-        /// With one, the row is only for fields at these very places that have it. Without, it is also for all below them.
+        /// If set, the row matches only fields at exactly these paths with this value. If nil, it also matches nested fields.
         let value: JSONValue?
         let places: [FieldPattern]
 
@@ -22,9 +22,9 @@ enum FieldTable {
 
     static func verdict(on field: KopsField, of kind: KopsObject.Kind) -> Verdict {
         guard let row = rows(of: kind).first(where: { $0.fits(field) }) else { return unknown }
-        // An empty mapping is not among them: that is how kops switches things on.
+        // An empty mapping doesn't count as empty, because kops uses it to enable features.
         let nothing: [JSONValue] = [.null, .string(""), .array([])]
-        // Below a row's place, an empty text says something: it is a tag, a label, or a flag that replaces its default.
+        // Below a row's path an empty string is meaningful: it is a tag, a label, or a flag that overrides its default.
         let isAtPlace = row.places.contains { $0.isPlace(of: field.path) }
         return isAtPlace && nothing.contains(field.value) ? empty : row.verdict
     }
@@ -41,9 +41,9 @@ enum FieldTable {
     static let scaling = Verdict.lost(
         "Slipway installs no autoscaler: run cluster-autoscaler beside slipway serve, for the pools that have min and max")
     private static let unread = Verdict.lost("the value cannot be used: check what the spec has in its place")
-    private static let flags = Verdict.lost("Kubernetes' components have Slipway's settings: check whether you depend on this one")
+    private static let flags = Verdict.lost("Kubernetes components use Slipway's settings: check whether you depend on this one")
     private static let policies = Verdict.lost(
-        "machines have Slipway's IAM roles: name managed policies for them in aws.nodePolicies and aws.controlPlanePolicies")
+        "machines have Slipway's IAM roles: list managed policies for them in aws.nodePolicies and aws.controlPlanePolicies")
     private static let own = Verdict.ignored("it only concerns kops")
     private static let empty = Verdict.ignored("it is empty")
     private static let off = Verdict.ignored("it is switched off")
@@ -57,15 +57,15 @@ enum FieldTable {
             ]),
         Row(own, [FieldPattern(keys: ["metadata", "labels", KopsInput.ownerLabel])]),
         Row(empty, when: .object([:]), ["metadata.labels", "spec.kubelet", "spec.containerd", "spec.rollingUpdate", "spec.cloudLabels"]),
-        Row(.lost("labels of kops' objects are not taken over: check whether a tool of yours reads this one"), ["metadata.labels"]),
+        Row(.lost("labels on kops objects are not imported: check whether any of your tools reads this one"), ["metadata.labels"]),
         Row(
             .carried("kubelets refuse anonymous requests"), when: .bool(false),
             ["spec.kubelet.anonymousAuth", "spec.masterKubelet.anonymousAuth"]),
-        Row(.carried("kubelets ask the API who may use them"), when: .bool(true), ["spec.kubelet.authenticationTokenWebhook"]),
-        Row(.carried("kubelets ask the API who may use them"), when: .string("Webhook"), ["spec.kubelet.authorizationMode"]),
+        Row(.carried("kubelets check access with the API server"), when: .bool(true), ["spec.kubelet.authenticationTokenWebhook"]),
+        Row(.carried("kubelets check access with the API server"), when: .string("Webhook"), ["spec.kubelet.authorizationMode"]),
         Row(flags, ["spec.kubelet"]),
         Row(
-            .lost("machines get no files, units or packages of yours: put them into an image of your own, or use a DaemonSet"),
+            .lost("custom files, units and packages are not installed: put them in your own image, or use a DaemonSet"),
             ["spec.fileAssets", "spec.hooks", "spec.packages", "spec.additionalUserData", "spec.sysctlParameters", "spec.ntp"]),
         Row(unread, ["spec.cloudLabels"]),
         Row(.lost("pools have no warm instances: give them a count with room to spare"), ["spec.warmPool"]),
@@ -89,10 +89,10 @@ enum FieldTable {
                 "spec.etcdClusters.*.etcdMembers.*.name", "spec.etcdClusters.*.manager.logLevel",
             ]),
         Row(
-            .lost("Docker's registries are not taken over: name them in registries"),
+            .lost("Docker's registries are not imported: list them in registries"),
             ["spec.docker.registryMirrors", "spec.docker.insecureRegistry", "spec.docker.insecureRegistries"]),
         Row(
-            .ignored("it is of older releases of kops"),
+            .ignored("it only applies to older kops releases"),
             [
                 "spec.docker.version", "spec.docker.skipInstall", "spec.topology.masters", "spec.topology.nodes",
                 "spec.etcdClusters.*.provider", "spec.etcdClusters.*.enableEtcdTLS", "spec.etcdClusters.*.enableTLSAuth",
@@ -121,7 +121,7 @@ enum FieldTable {
                 "spec.awsLoadBalancerController.enabled", "spec.podIdentityWebhook.enabled", "spec.nodeProblemDetector.enabled",
                 "spec.kubeDNS.nodeLocalDNS.enabled",
             ]),
-        // What Slipway does anyway.
+        // Behavior that Slipway has by default.
         Row(.carried("cloud.provider"), when: .string("aws"), ["spec.cloudProvider", "spec.cloudControllerManager.cloudProvider"]),
         Row(.carried("cloud.provider"), when: .object([:]), ["spec.cloudProvider.aws"]),
         Row(.carried("the API authorizes by RBAC"), when: .object([:]), ["spec.authorization.rbac"]),
@@ -133,7 +133,7 @@ enum FieldTable {
         Row(.carried("the add-on metrics, which create installs"), when: .bool(true), ["spec.metricsServer.enabled"]),
         Row(.carried("the add-on snapshots, which create installs"), when: .bool(true), ["spec.snapshotController.enabled"]),
         Row(.carried("the add-on storage, which create installs"), when: .bool(true), ["spec.cloudConfig.awsEBSCSIDriver.enabled"]),
-        // What it does in another way.
+        // Behavior that differs in Slipway.
         Row(.changed("Secrets are encrypted in etcd with the new cluster's key, not yours"), when: .bool(true), ["spec.encryptionConfig"]),
         Row(
             .changed("create installs this add-on anyway: to do without it, list the others in addons"), when: .bool(false),
@@ -165,7 +165,7 @@ enum FieldTable {
                 "spec.etcdClusters.*.backups", "spec.etcdClusters.*.manager.backupInterval",
                 "spec.etcdClusters.*.manager.backupRetentionDays",
             ]),
-        // What it lacks.
+        // Features that Slipway lacks.
         Row(.lost("the runtime is containerd, without Docker's settings: check whether you depend on this one"), ["spec.docker"]),
         Row(.lost("the control plane can reach the pods: check whether you depend on its isolation"), ["spec.isolateMasters"]),
         Row(
@@ -181,39 +181,39 @@ enum FieldTable {
         Row(.lost("only the roles of the control plane and of nodes take policies: check whether you need it"), ["spec.externalPolicies"]),
         Row(scaling, ["spec.clusterAutoscaler", "spec.karpenter"]),
         Row(
-            .lost("nothing drains nodes that AWS takes back: run the handler yourself, on the host's network"),
+            .lost("nothing drains nodes that AWS reclaims: run the handler yourself, on the host's network"),
             ["spec.nodeTerminationHandler"]),
         Row(
-            .lost("it needs rights in AWS: install it with credentials in a Secret. Services of type LoadBalancer work without it"),
+            .lost("it needs AWS permissions: install it with credentials in a Secret. Services of type LoadBalancer work without it"),
             ["spec.awsLoadBalancerController", "spec.externalDns"]),
         Row(.lost("it is not installed: add its objects to manifests"), ["spec.nodeProblemDetector", "spec.kubeDNS.nodeLocalDNS"]),
-        Row(.lost("a channel of kops cannot be applied: add the files that it lists to manifests"), ["spec.addons"]),
+        Row(.lost("a kops channel cannot be applied: add the files that it lists to manifests"), ["spec.addons"]),
         Row(
-            .lost("add-ons and built-in manifests have no settings: for other ones, add your own copy to manifests"),
+            .lost("add-ons and built-in manifests have no settings: to customize one, add your own copy to manifests"),
             ["spec.metricsServer", "spec.snapshotController", "spec.certManager", "spec.kubeDNS", "spec.cloudConfig.awsEBSCSIDriver"]),
         Row(
-            .lost("the network's settings are not taken over: for other ones, add your own copy of it to manifests"),
+            .lost("the network's settings are not imported: to customize it, add your own copy of it to manifests"),
             [
                 "spec.networking.calico", "spec.networking.canal", "spec.networking.flannel", "spec.networking.cilium",
                 "spec.networking.amazonvpc", "spec.networking.kuberouter", "spec.networking.weave", "spec.networking.kindnet",
                 "spec.networking.kopeio",
             ]),
         Row(
-            .lost("the API's load balancer has no certificate, log, fixed addresses or security groups of yours: use access.api"),
+            .lost("the API's load balancer has no custom certificate, log, fixed addresses or security groups: use access.api"),
             [
                 "spec.api.loadBalancer.sslCertificate", "spec.api.loadBalancer.sslPolicy", "spec.api.loadBalancer.accessLog",
                 "spec.api.loadBalancer.additionalSecurityGroups", "spec.api.loadBalancer.securityGroupOverride",
                 "spec.api.loadBalancer.subnets",
             ]),
-        Row(.lost("the API's certificate can have one name of yours: aws.dnsName"), ["spec.additionalSans"]),
+        Row(.lost("the API's certificate can have one custom name: aws.dnsName"), ["spec.additionalSans"]),
         Row(.lost("the bastion has no load balancer and no name: slipway ssh finds it"), ["spec.topology.bastion"]),
         Row(.lost("the API always authorizes by RBAC: write roles for what your pods do"), ["spec.authorization.alwaysAllow"]),
         Row(.lost("users log in with certificates or OIDC: list them in access.people, or set access.oidc"), ["spec.authentication"]),
-        Row(.lost("key pairs of EC2 are not used: add the public key to access.sshPublicKeys"), ["spec.sshKeyName"]),
-        Row(.lost("no range is let in to node ports: use a Service of type LoadBalancer"), ["spec.nodePortAccess"]),
+        Row(.lost("EC2 key pairs are not used: add the public key to access.sshPublicKeys"), ["spec.sshKeyName"]),
+        Row(.lost("node ports are not opened to any range: use a Service of type LoadBalancer"), ["spec.nodePortAccess"]),
         Row(.lost("machines and pods have only IPv4: clients must use that"), ["spec.subnets.*.ipv6CIDR"]),
-        Row(.lost("routes of yours are not created: add them to the new route tables"), ["spec.subnets.*.additionalRoutes"]),
-        Row(.lost("machines use no proxy: name mirrors in registries and assets.source"), ["spec.egressProxy", "spec.assets"]),
+        Row(.lost("custom routes are not created: add them to the new route tables"), ["spec.subnets.*.additionalRoutes"]),
+        Row(.lost("machines use no proxy: set mirrors in registries and assets.source"), ["spec.egressProxy", "spec.assets"]),
         Row(.lost("the Service domain is cluster.local: change names that use another one"), ["spec.clusterDNSDomain"]),
         Row(.lost("etcd has no settings: check whether you need them"), ["spec.etcdClusters.*.manager.env"]),
         Row(
@@ -257,10 +257,10 @@ enum FieldTable {
         Row(policies, ["spec.iam"]),
         Row(scaling, ["spec.autoscale", "spec.autoscalePriority", "spec.manager"]),
         Row(
-            .lost("machines are in Slipway's security groups, and only nodes can be in further ones: see aws.nodeSecurityGroups"),
+            .lost("machines are in Slipway's security groups, and only nodes can have extra ones: see aws.nodeSecurityGroups"),
             ["spec.additionalSecurityGroups", "spec.securityGroupOverride"]),
         Row(
-            .lost("machines are not registered with load balancers of yours: use a Service of type LoadBalancer"),
+            .lost("machines are not registered with external load balancers: use a Service of type LoadBalancer"),
             ["spec.externalLoadBalancers"]),
         Row(
             .lost("a pool is all spot, with types tried in their order, or all on demand, of one type: split it into several pools"),

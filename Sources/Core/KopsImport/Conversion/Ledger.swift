@@ -1,4 +1,4 @@
-/// What became of a field.
+/// The import outcome of a field, with an explanation.
 struct Verdict {
     let outcome: ImportReport.Outcome
     let note: String
@@ -9,16 +9,16 @@ struct Verdict {
     static func lost(_ note: String) -> Verdict { Verdict(outcome: .lost, note: note) }
 }
 
-/// Keeps one verdict for each field. Of several the gravest counts, so a field that one pool cannot use is not called carried.
+/// Keeps one verdict per field. The most severe one wins, so a field that one pool can't use isn't reported as carried.
 struct Ledger {
     private var verdicts: [KopsField.ID: Verdict] = [:]
 
-    /// For the field at this very place. What is below it is not known for that.
+    /// Records a verdict for the field at exactly this path. Nested fields aren't affected.
     mutating func record(_ value: KopsValue, _ verdict: Verdict) {
         if let field = value.field { record(field.id, verdict) }
     }
 
-    /// For all fields at a place and below it.
+    /// Marks all fields at and below a path as lost.
     mutating func lose(all value: KopsValue, _ note: String) {
         for field in value.fields { record(field.id, .lost(note)) }
     }
@@ -28,7 +28,8 @@ struct Ledger {
         verdicts[id] = verdict
     }
 
-    /// Walks the input, not the verdicts: no field can be missed or listed twice. The table has those that no conversion took.
+    /// Returns the report's entries. Iterates over the input, so that no field is missed or listed twice. Fields without a recorded verdict
+    /// get one from `FieldTable`.
     func entries(of objects: [KopsObject]) -> [ImportReport.Outcome: [ImportReport.Entry]] {
         var lists: [ImportReport.Outcome: [ImportReport.Entry]] = [:]
         for object in objects {

@@ -1,28 +1,28 @@
 import Addons
 import ClusterModel
 
-/// A file that kops printed, or one of its state store.
+/// A file printed by kops or taken from its state store.
 public struct KopsFile: Sendable {
     let name: String
     let bytes: [UInt8]
     private let isPublicKey: Bool
 
-    /// - Parameter isPublicKey: whether it is a line for authorized_keys, as a state store has them, and no YAML.
+    /// - Parameter isPublicKey: Whether the file is an authorized_keys line from a state store, instead of YAML.
     public init(name: String, bytes: [UInt8], isPublicKey: Bool = false) {
         self.name = name
         self.bytes = bytes
         self.isPublicKey = isPublicKey
     }
 
-    /// Whether it begins with kops' API and not Slipway's, however broken it is otherwise.
+    /// Whether the start of the file has kops' API version and not Slipway's, even if the file is otherwise invalid.
     public var looksLikeKops: Bool {
-        // Every spec is asked, and the beginning of a large one is enough.
+        // This runs for every spec, and the start of a large one is enough.
         let text = String(decoding: TextFile.body(bytes).prefix(1 << 16), as: UTF8.self)
         guard text.contains("kops"), !text.contains("slipway.dev") else { return false }
         return text.contains(/apiVersion"?: *["']?kops(\.k8s\.io)?\/v1/)
     }
 
-    /// Its objects, those of arrays and lists one by one.
+    /// Returns the file's objects, with arrays and lists flattened.
     func objects() throws -> [JSONValue] {
         guard let text = TextFile.text(bytes) else { throw Stop(.invalidSpec, "\(name) is not text", hint: "save it as UTF-8") }
         if isPublicKey {
@@ -31,14 +31,14 @@ public struct KopsFile: Sendable {
             return [.object(["apiVersion": "kops.k8s.io/v1alpha2", "kind": "SSHCredential", "metadata": metadata, "spec": spec])]
         }
         let start = text.drop(while: \.isWhitespace)
-        // The warning that kops puts before all defaults.
+        // kops prints this warning before a spec that includes all defaults.
         if start.hasPrefix("//") { throw KopsInput.completed }
         do {
             return try JSONValue.documents(yaml: text).flatMap(Self.items)
         } catch let problem as YAMLProblem {
-            // A dry run of kops prints JSON objects with commas between them and no brackets around them.
+            // A kops dry run prints comma-separated JSON objects without enclosing brackets.
             if start.hasPrefix("{"), let list = try? JSONValue.documents(yaml: "[\(text)]") { return list.flatMap(Self.items) }
-            // The parser may notice a line or two later. Marks elsewhere can be those of a script.
+            // The parser may fail a line or two after a template marker. Markers elsewhere may belong to a script.
             let marked = lines(where: Self.isTemplate)
             let failed: Int = problem.line ?? marked.first ?? 0
             if let line = marked.last(where: { $0 <= failed }), failed - line <= 2 { throw template(at: line) }
@@ -54,10 +54,10 @@ public struct KopsFile: Sendable {
 
     // MARK: Templates
 
-    /// Whether a text has the marks of Go's, Jinja's or Terraform's templates.
+    /// Returns whether the text contains Go, Jinja or Terraform template markers.
     static func isTemplate(_ text: String) -> Bool { ["{{", "${", "%{", "{%"].contains { text.contains($0) } }
 
-    /// The refusal for a placeholder that YAML read as a text.
+    /// Returns the error for a template placeholder that YAML parsed as a string.
     func template(with text: String) -> Stop { template(at: lines { $0.contains(text) }.first) }
 
     private func template(at line: Int?) -> Stop {
@@ -66,7 +66,7 @@ public struct KopsFile: Sendable {
 
     private func place(_ line: Int?) -> String { line.map { "\(name):\($0)" } ?? name }
 
-    /// Numbers from 1.
+    /// Returns the one-based numbers of the matching lines.
     private func lines(where isWanted: (String) -> Bool) -> [Int] {
         let all = (TextFile.text(bytes) ?? "").split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
         return all.indices.filter { isWanted(String(all[$0])) }.map { $0 + 1 }

@@ -1,17 +1,17 @@
 import ClusterModel
 
-/// The objects of one kops cluster that can move.
+/// The objects of one kops cluster, checked to be importable.
 struct KopsInput {
-    /// In the order of the files.
+    /// All objects, in file order.
     let objects: [KopsObject]
     let cluster: KopsObject
 
-    /// Says which cluster a group or a key is of.
+    /// The label that names the cluster a group or key belongs to.
     static let ownerLabel = "kops.k8s.io/cluster"
     static let getAll = "import what this prints: kops get all NAME -o yaml"
     static let completed = Stop(.refused, "the spec has all of kops' defaults, which hide what you chose", hint: getAll)
 
-    /// Fields with scripts, policies and the like, in which `${NAME}` and `{{Name}}` are meant as they stand.
+    /// Fields with scripts, policies and similar text, in which `${NAME}` and `{{Name}}` are literal.
     private static let freeText: [FieldPattern] = [
         "metadata.annotations", "spec.hooks", "spec.fileAssets", "spec.additionalUserData", "spec.additionalPolicies",
         "spec.authentication", "spec.iam.serviceAccountExternalPermissions", "spec.containerd.configOverride",
@@ -29,7 +29,7 @@ struct KopsInput {
             }
         }
         guard objects.contains(where: { $0.version != nil }) else {
-            throw Stop(.invalidSpec, "there is no object of kops in it", hint: Self.getAll)
+            throw Stop(.invalidSpec, "it contains no kops objects", hint: Self.getAll)
         }
         let clusters = objects.filter { $0.kind == .cluster }
         guard let cluster = clusters.first else { throw Stop(.refused, "there is no Cluster in it", hint: Self.getAll) }
@@ -57,10 +57,10 @@ struct KopsInput {
         var seen: Set<String> = []
         for object in objects where object.kind == .cluster || object.kind == .group {
             guard object.version == "v1alpha2" || object.version == "v1alpha3" else {
-                throw Stop(.refused, "\(object.title) is neither of kops' API v1alpha2 nor of v1alpha3", hint: Self.getAll)
+                throw Stop(.refused, "\(object.title) does not use kops' API v1alpha2 or v1alpha3", hint: Self.getAll)
             }
             guard !object.name.isEmpty else { throw Stop(.invalidSpec, "\(object.title) has no metadata.name", hint: Self.getAll) }
-            guard seen.insert(object.title).inserted else { throw Stop(.refused, "\(object.title) is there twice", hint: Self.getAll) }
+            guard seen.insert(object.title).inserted else { throw Stop(.refused, "\(object.title) appears twice", hint: Self.getAll) }
         }
     }
 
@@ -69,7 +69,7 @@ struct KopsInput {
             let label = object.root["metadata.labels"].children.first { $0.key == Self.ownerLabel }
             guard let owner = label?.text, owner != cluster.name else { continue }
             throw Stop(
-                .refused, "\(object.title) is of the cluster \(TerminalText.quoted(owner)), not of \(TerminalText.quoted(cluster.name))",
+                .refused, "\(object.title) belongs to cluster \(TerminalText.quoted(owner)), not \(TerminalText.quoted(cluster.name))",
                 hint: "leave it out, or correct its label \(Self.ownerLabel)")
         }
     }
@@ -87,10 +87,10 @@ struct KopsInput {
                 .refused, "the cluster's pods have IPv6 addresses, and Slipway has only IPv4",
                 hint: "if your applications work with IPv4, import a copy without nonMasqueradeCIDR")
         }
-        // kops derives both for its components; people set them on the cluster.
+        // kops derives both fields for its components; users set them at the cluster level.
         if spec["kubeControllerManager.clusterName"].exists, spec["kubeAPIServer.serviceClusterIPRange"].exists { throw Self.completed }
         guard all(.group).contains(where: { $0.role == .controlPlane }) else {
-            throw Stop(.refused, "there is no instance group of the control plane in it", hint: Self.getAll)
+            throw Stop(.refused, "it contains no control plane instance group", hint: Self.getAll)
         }
     }
 }

@@ -1,12 +1,12 @@
 import ClusterModel
 
-/// One document of the input, taken apart into its fields.
+/// One input document, split into its fields.
 struct KopsObject {
     enum Kind: String {
         case cluster = "Cluster"
         case group = "InstanceGroup"
         case sshKey = "SSHCredential"
-        /// Taken or left as a whole: it has one field.
+        /// Any other object. It has a single field, and is imported or dropped as a whole.
         case other
     }
 
@@ -17,13 +17,13 @@ struct KopsObject {
     let value: JSONValue
     let kind: Kind
     let name: String
-    /// As `InstanceGroup/nodes`.
+    /// The kind and name, for example `InstanceGroup/nodes`.
     let title: String
-    /// Of kops' API; nil for an object of another one.
+    /// The kops API version; nil for objects of other APIs.
     let version: String?
     let root: KopsValue
 
-    /// - Parameter number: tells it from the other objects of the input.
+    /// - Parameter number: The object's unique index in the input.
     init(_ value: JSONValue, number: Int) {
         let api = (value["apiVersion"]?.text ?? "").split(separator: "/").map { String($0) }
         let version: String? = api.count == 2 && ["kops", "kops.k8s.io"].contains(api[0]) ? api[1] : nil
@@ -47,7 +47,7 @@ struct KopsObject {
 
     var spec: KopsValue { root["spec"] }
 
-    /// Of an instance group; nil for a role that Slipway lacks.
+    /// An instance group's role; nil if Slipway doesn't support it.
     var role: Role? {
         switch spec["role"].text?.lowercased() ?? "" {
         case "master", "controlplane", "control-plane": .controlPlane

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// What the report accounts for: a scalar, or an empty list or mapping.
+/// A leaf value that the report accounts for: a scalar, or an empty list or mapping.
 struct KopsField {
     struct ID: Hashable {
         let object: Int
@@ -8,19 +8,19 @@ struct KopsField {
     }
 
     let id: ID
-    /// Where v1alpha2 has it. Items of lists are `[0]`, `[1]` and so on.
+    /// The field's path in v1alpha2. List items are `[0]`, `[1]` and so on.
     let path: [String]
-    /// Where the file has it.
+    /// The path as written in the file.
     let written: String
     let value: JSONValue
 }
 
-/// A place in an object, with the fields at it and below it. There are none where the file says nothing.
+/// A path in an object, with the fields at and below it. A path that isn't in the file has no fields.
 struct KopsValue {
     let path: [String]
     let fields: [KopsField]
 
-    /// - Parameter keys: with dots between them.
+    /// - Parameter keys: A dot-separated path.
     subscript(keys: String) -> KopsValue {
         let place = path + keys.split(separator: ".").map { String($0) }
         return KopsValue(path: place, fields: fields.filter { $0.path.starts(with: place) })
@@ -40,12 +40,12 @@ struct KopsValue {
 
     var exists: Bool { fields.contains { $0.value != .null } }
     var key: String { path.last ?? "" }
-    /// The field at this very place.
+    /// The field at exactly this path.
     var field: KopsField? { fields.first { $0.path.count == path.count } }
     var number: Int? { field?.value.number }
     var flag: Bool? { field?.value.flag }
 
-    /// Also of a number or a truth value without quotes. Nil for an empty one.
+    /// The value as a string, including unquoted numbers and Booleans. Nil if it is empty or not a scalar.
     var text: String? {
         switch field?.value ?? JSONValue.null {
         case .string(let text): return text.isEmpty ? nil : text
@@ -59,16 +59,16 @@ struct KopsValue {
     var range: IPv4CIDR? { text.flatMap { IPv4CIDR($0) } }
 }
 
-/// A place of fields, as `spec.subnets.*.cidr`. A `*` stands for any key or item.
+/// A field path such as `spec.subnets.*.cidr`, where `*` matches any key or item.
 struct FieldPattern: ExpressibleByStringLiteral {
     let keys: [String]
 
-    /// For keys with dots in them.
+    /// Creates a pattern from keys that may contain dots.
     init(keys: [String]) { self.keys = keys }
 
     init(stringLiteral text: String) { keys = text.split(separator: ".").map { String($0) } }
 
-    /// Whether a path is at this place or below it.
+    /// Returns whether a path is at or below this pattern.
     func covers(_ path: [String]) -> Bool { path.count >= keys.count && zip(keys, path).allSatisfy { $0 == "*" || $0 == $1 } }
 
     func isPlace(of path: [String]) -> Bool { path.count == keys.count && covers(path) }

@@ -1,6 +1,6 @@
-/// Fields that kops' API v1alpha3 has in another place than v1alpha2, so that one conversion serves both.
+/// Maps fields that moved in kops' v1alpha3 API to their v1alpha2 paths, so that one conversion handles both.
 enum MovedFields {
-    /// Below `spec`. The first that fits counts.
+    /// Paths relative to `spec`. The first match wins.
     private static let moves: [(new: FieldPattern, old: FieldPattern)] = [
         ("api.access", "kubernetesApiAccess"),
         ("api.publicName", "masterPublicName"),
