@@ -1,26 +1,26 @@
 public import ClusterModel
 
-/// Objects in the cluster that its own parts need, and a note of what was applied.
+/// The objects that the cluster's own components need, and a ConfigMap that records what was applied.
 public enum ClusterManifests {
-    /// The user that the API server is towards kubelets.
+    /// The user that the API server authenticates as to kubelets.
     public static let kubeletClientUser = "slipway:apiserver-kubelet-client"
     /// API path of the ConfigMap that `digest(in:)` reads.
     public static let notePath = "/api/v1/namespaces/kube-system/configmaps/slipway"
 
-    /// To be applied in this order; the note comes last, so it speaks of what is there.
+    /// Returns the objects in apply order. The record comes last, so that it describes only objects that exist.
     public static func objects(cluster: ClusterIdentity, version: KubernetesVersion) -> [JSONValue] {
         bindings + [note(cluster: cluster, version: version, digest: digest(cluster: cluster, version: version))]
     }
 
-    /// SHA-256 in lower-case hex over all objects, the note's own digest left out.
+    /// Returns the hex SHA-256 digest of all objects, excluding the record's own digest field.
     public static func digest(cluster: ClusterIdentity, version: KubernetesVersion) -> String {
         CanonicalJSON.digest(bindings + [note(cluster: cluster, version: version, digest: "")])
     }
 
-    /// SHA-256 in lower-case hex over objects of an add-on.
+    /// Returns the hex SHA-256 digest of an add-on's objects.
     public static func digest(of objects: [JSONValue]) -> String { CanonicalJSON.digest(objects) }
 
-    /// The digest in the ConfigMap at `notePath`. Nil when there is none, or when the note is another cluster's.
+    /// Returns the digest from the ConfigMap at `notePath`, or nil if it is missing or belongs to another cluster.
     public static func digest(in note: JSONValue?, cluster: ClusterIdentity) -> String? {
         guard note?["data"]?["clusterUID"]?.text == cluster.uid else { return nil }
         return note?["data"]?["manifestsDigest"]?.text

@@ -1,28 +1,28 @@
 public import ClusterModel
 import Crypto
 
-/// What a machine keeps about the content it was given whole. Written last: a machine without it has not got everything.
+/// A machine's record of the content delivered to it. It is written last, so a machine without it has an incomplete delivery.
 public struct ContentManifest: Codable, Sendable, Equatable {
     public static let path = "/etc/slipway/content.json"
     public static let checksumsPath = "/etc/slipway/content.sha256"
-    /// Files changed by deliveries that are not finished.
+    /// The file that lists the paths changed by unfinished deliveries.
     static let pendingPath = "/etc/slipway/changed"
 
-    /// `NodeContent.specDigest`.
+    /// The content's `NodeContent.specDigest`.
     public var specDigest: String
-    /// SHA-256 in lower-case hex over the checksums of what was delivered.
+    /// The hex SHA-256 digest of `checksums`.
     public var contentDigest: String
-    /// What `sha256sum --check` reads.
+    /// The checksums of the delivered files, in the format of `sha256sum --check`.
     public var checksums: String
-    /// When the first of the certificates that were delivered expires, in seconds since 1970. Nil when there are none.
+    /// The earliest expiry of the delivered certificates as a Unix time, or nil if there are none.
     public var certificatesUntil: Int?
-    /// Of the secrets that it was made with.
+    /// The mark of the secrets that the content was rendered with.
     public var secrets: SecretsMark?
 
     /// - Parameters:
-    ///   - delivered: all files of `content`, but for those of the certificates that were kept.
-    ///   - keeping: the certificates that were kept.
-    ///   - certificatesUntil: when the first of all certificates expires, in seconds since 1970.
+    ///   - delivered: All files of `content`, except those of the kept certificates.
+    ///   - keeping: The existing certificates that were kept.
+    ///   - certificatesUntil: The earliest expiry of any certificate, as a Unix time.
     public init(
         _ content: NodeContent, delivered: [DeliveredFile], keeping: [PresentCertificate] = [], certificatesUntil: Int? = nil,
         secrets: SecretsMark? = nil
@@ -46,7 +46,7 @@ public struct ContentManifest: Codable, Sendable, Equatable {
         return CanonicalJSON.text(fields) + "\n"
     }
 
-    /// Writes both files and forgets what was changed: the last act of a delivery, after every effect was applied.
+    /// A script that writes both files and clears the list of pending changes. It ends a delivery, after every effect has been applied.
     public var finishScript: String {
         """
         set -eu

@@ -1,13 +1,13 @@
 public import ClusterModel
 
-/// What kubelet does as its disk fills, in percent.
+/// Kubelet's disk usage thresholds, in percent.
 public struct DiskLimits: Sendable {
-    /// Used: then it removes images that no pod uses.
+    /// The used space at which kubelet removes unused images.
     public var removesImagesFrom: Int
-    /// Free: then it evicts pods.
+    /// The free space below which kubelet evicts pods.
     public var evictsBelow: Int
 
-    /// Images go before pods do. A disk that machines share with their host is fuller than a node's.
+    /// Returns limits that remove images before evicting pods. They are looser on a disk shared with the host, which is usually fuller.
     public static func of(_ provider: CloudProvider) -> DiskLimits {
         provider.traits.sharesHost ? DiskLimits(removesImagesFrom: 95, evictsBelow: 5) : DiskLimits(removesImagesFrom: 85, evictsBelow: 10)
     }

@@ -1,18 +1,18 @@
 public import ClusterModel
 import Templates
 
-/// Copies of etcd's data on a control plane machine: how they are made, listed and put in the place of the data.
+/// Scripts that create, list and restore etcd backups on a control plane machine.
 ///
-/// A copy is called after its time and the revision that it has, for example `20261218T184000Z-5231`. Revisions only rise, and the
-/// machines' clocks may be wrong: the highest revision is the newest copy.
+/// A backup is named after its time and revision, for example `20261218T184000Z-5231`. The highest revision identifies the newest backup,
+/// because revisions only increase while machine clocks may be wrong.
 public enum EtcdBackup {
     static let folder = "/var/lib/slipway/etcd-backups"
     private static let suffix = ".db.gz"
 
     public static func path(_ name: String) -> String { "\(folder)/\(name)\(suffix)" }
 
-    /// Makes one now and prints its name, whichever release has prepared the machine.
-    /// - Parameter atRest: whether to copy also the file of a member that answers nobody, as one without a quorum after its start.
+    /// Returns a script that creates a backup and prints its name. It works whichever Slipway release set up the machine.
+    /// - Parameter atRest: Whether to copy the database file if the member doesn't respond, as when it started without a quorum.
     public static func snapshotScript(keep: Int, atRest: Bool = false) -> String {
         "set -- \(keep)\nAT_REST=\(atRest ? "yes" : "")\n\(script)"
     }
@@ -23,10 +23,10 @@ public enum EtcdBackup {
 
     // MARK: Reading
 
-    /// Prints name and size of each.
+    /// A script that prints each backup's name and size.
     public static let listScript = "find \(folder) -name '*\(suffix)' -printf '%f %s\\n' 2>/dev/null || true\n"
 
-    /// What `listScript` printed, sorted by name.
+    /// Parses the output of `listScript`, sorted by name.
     public static func list(from output: String) -> [(name: String, size: Int)] {
         output.split(separator: "\n").compactMap { line in
             let words = line.split(separator: " ")
@@ -37,29 +37,29 @@ public enum EtcdBackup {
 
     public static func digestScript(_ name: String) -> String { "sha256sum \(path(name).shellWord)\n" }
 
-    /// Prints a part, numbered from 0.
+    /// Returns a script that prints one part of a backup. Parts are numbered from 0.
     public static func readScript(_ name: String, part: Int, size: Int) -> String {
         "dd if=\(path(name).shellWord) bs=\(size) skip=\(part) count=1 status=none\n"
     }
 
     // MARK: Restoring
 
-    /// Lies within the data that a restore has put in place, and came there with it.
+    /// Returns the path of a restore's marker file, which is inside the restored data and moves into place with it.
     private static func mark(_ restore: String) -> String { "\(NodePaths.etcdData)/member/restored-\(restore.shellWord)" }
 
-    /// Exits with 0 where that restore has put its data in place.
+    /// Returns a script that exits with 0 if this restore's data is in place.
     public static func isInPlaceScript(_ restore: String) -> String { "test -e \(mark(restore))\n" }
 
-    /// The member's revision in a file, as JSON.
+    /// Returns a command that prints a database file's status, including its revision, as JSON.
     private static func status(of file: String, _ version: KubernetesVersion) -> String {
         "\(raisesRevisions(version) ? "etcdutl" : "ETCDCTL_API=3 etcdctl") --write-out=json snapshot status \(file)"
     }
 
     private static let revision = #"sed -n 's/.*"revision":\([0-9]*\).*/\1/p'"#
 
-    /// Prints the highest revision that the machine knows of: its member's, that of the data put aside last, and those of copies.
+    /// Returns a script that prints the highest revision among the running member, the data that was last set aside and the backups.
     ///
-    /// Etcd locks the file that it uses, and whoever asks for its status would wait.
+    /// The script skips a file that etcd has locked, because reading its status would block.
     public static func highestRevisionScript(_ version: KubernetesVersion) -> String {
         """
         cd \(NodePaths.etcdData) 2>/dev/null && {
@@ -73,17 +73,17 @@ public enum EtcdBackup {
         """
     }
 
-    /// How an unpacking ends that has not enough room.
+    /// The exit status of `unpackScript` when the disk has too little space.
     public static let hasNoRoom: Int32 = 28
 
-    /// Unpacks a copy into the data of a cluster whose only member is on this machine. Touches nothing else. Fails when the copy is not
-    /// as etcd wrote it.
+    /// Returns a script that unpacks a backup into the data of a single-member cluster on this machine. It changes nothing else, and fails
+    /// if the backup is corrupt.
     ///
-    /// Revisions go on above `floor`: whoever watches the API would take a lower one for old news. Etcd of the releases before companions
-    /// cannot do that; there the names of copies alone go on above it.
+    /// Revisions continue above `floor`, because API watchers would ignore lower ones as stale. The distribution's etcd, which legacy
+    /// releases use, can't raise revisions, so there only the backup names continue above it.
     /// - Parameters:
-    ///   - restore: which one it is.
-    ///   - floor: higher than any revision that a client can have seen.
+    ///   - restore: The ID of the restore.
+    ///   - floor: A revision higher than any that a client can have seen.
     public static func unpackScript(
         _ name: String, for restore: String, member: EtcdFormation.Member, token: String, version: KubernetesVersion, above floor: Int
     ) -> String {
@@ -120,28 +120,28 @@ public enum EtcdBackup {
             """
     }
 
-    /// More than anybody writes between the last look at a member and its end.
+    /// A revision margin that exceeds the number of writes between the last check of a member and its shutdown.
     public static let margin = 1_000_000
 
-    /// Whether watches of the API go on after a restore. Else those who hold one are to be started again.
+    /// Returns whether API watches survive a restore. If not, the clients that hold them must be restarted.
     public static func raisesRevisions(_ version: KubernetesVersion) -> Bool { !version.usesSystemPackages }
 
-    /// Ends the control plane of a machine at once: without a quorum it would wait for one, and what it holds is replaced.
+    /// A script that kills a machine's control plane. A graceful stop would wait for a quorum, and the data is being replaced anyway.
     public static let stopScript = {
         let units = [NodeService.apiserver, .controllerManager, .scheduler, .etcd].map(\.unit).joined(separator: " ")
         return "systemctl stop --no-block \(units)\nsystemctl kill --signal=KILL \(units) 2>/dev/null\nsystemctl stop \(units)\n"
     }()
 
-    /// Puts the data that a member has aside, into a folder of this restore's own. Nothing ever removes it: it may be the only copy of what
-    /// was written last.
+    /// Returns a script that moves a member's data into a folder named after this restore. The folder is never removed, because it may be
+    /// the only copy of the latest writes.
     public static func setAsideScript(_ restore: String) -> String { inData(restore, "") }
 
-    /// Puts what was unpacked in the place of the data, once for each restore.
+    /// Returns a script that moves the unpacked data into place, at most once per restore.
     public static func takeScript(_ restore: String) -> String {
         inData(restore, "mv restored/member member\nsync .\n") + "rm -rf restored\n"
     }
 
-    /// Moves the data aside and goes on, unless this restore has put its own there.
+    /// Returns a script that moves the data aside and then runs `next`, unless this restore's data is already in place.
     private static func inData(_ restore: String, _ next: String) -> String {
         """
         set -eu
@@ -160,8 +160,8 @@ public enum EtcdBackup {
         """
     }
 
-    /// Once etcd serves the data: forgets which API servers there were, as those of the copy's time may be gone. Where revisions start
-    /// again, etcd keeps by how much names of copies are raised.
+    /// Returns a script to run once etcd serves the restored data. It deletes the API server leases, whose servers may no longer exist. If
+    /// revisions can't be raised, it also stores the offset for backup names in etcd.
     public static func settleScript(_ restore: String, _ version: KubernetesVersion) -> String {
         let forget = "\(Etcdctl.command) del --prefix /registry/masterleases/"
         return raisesRevisions(version) ? "\(forget)\n" : "\(forget) && \(Etcdctl.command) put slipway/raised \"$(cat \(mark(restore)))\"\n"

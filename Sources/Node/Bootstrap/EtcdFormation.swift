@@ -1,11 +1,11 @@
 public import ClusterModel
 
-/// The first start of an etcd member: of the initial members together, the only one with a new cluster state, or of one
-/// that joins later.
+/// The formation file for an etcd member's first start, either as an initial member (the only start with cluster state `new`) or when
+/// joining later.
 ///
-/// The unit of a member refuses to start without data unless this file is there. The etcd driver writes it on each of the
-/// initial members, starts them, waits until all are healthy and removes it everywhere before the cluster is marked as
-/// initialised; from then on nothing on a host can start an etcd with a new cluster state.
+/// Without data, a member's unit refuses to start unless this file exists. The etcd driver writes it on each initial member, starts them,
+/// waits until all are healthy and removes it everywhere before marking the cluster as initialised. After that, nothing on a host can start
+/// etcd as a new cluster.
 public enum EtcdFormation {
     public static let path = "/etc/slipway/etcd-formation.env"
 
@@ -20,12 +20,12 @@ public enum EtcdFormation {
         }
     }
 
-    /// The formation file of a new cluster, the same on every member.
+    /// Returns the formation file of a new cluster, which is the same on every member.
     public static func environment(token: String, members: [Member]) -> NodeFile {
         file(state: "new", token: token, members: members)
     }
 
-    /// The file with which one more member joins a cluster that is there: it names all of its members and the new one.
+    /// Returns the formation file for joining an existing cluster. `members` must list all current members and the new one.
     public static func joining(token: String, members: [Member]) -> NodeFile {
         file(state: "existing", token: token, members: members)
     }
@@ -41,7 +41,7 @@ public enum EtcdFormation {
         return NodeFile(path, mode: 0o600, owner: "etcd", content: .text(text), effect: .nothing, part: .machine, inDigest: false)
     }
 
-    /// Removes what an earlier formation that broke off left behind: allowed between the two marks only. Stops etcd first.
+    /// A script that stops etcd and removes its data, such as that of an interrupted formation. Never run it on an active member.
     public static let wipeScript = """
         set -eu
         systemctl stop \(NodeService.etcd.unit) 2>/dev/null || true
@@ -49,50 +49,50 @@ public enum EtcdFormation {
 
         """
 
-    /// Ends the formation on a member: from here on its etcd starts with the data it has, or not at all.
+    /// A script that ends a member's formation. Afterwards its etcd starts only with existing data.
     public static let finishScript = "rm -f \(path)\n"
 
     public static func peerURL(_ address: String) -> String { "https://\(address):\(NodePorts.etcdPeer)" }
 }
 
-/// The user that etcd runs as. The distribution's package makes it; etcd's own release does not.
+/// The user that etcd runs as. The distribution's package creates it, but etcd's own release doesn't.
 public enum EtcdUser {
     public static let script =
         "getent passwd etcd >/dev/null || useradd --system --user-group --home-dir \(NodePaths.etcdData) --no-create-home "
         + "--shell /usr/sbin/nologin etcd\n"
 }
 
-/// etcdctl as root calls it on a control plane node.
+/// The etcdctl commands that root runs on a control plane node.
 public enum Etcdctl {
-    /// The command with everything it needs to reach the member of the same machine, without a subcommand.
+    /// The base command, with the flags to reach the local member and no subcommand.
     public static let command = """
         ETCDCTL_API=3 etcdctl --endpoints=https://127.0.0.1:\(NodePorts.etcdClient) \
         --cacert=\(NodePaths.authority(.etcd)) --cert=\(NodePaths.etcdClientCertificate).crt \
         --key=\(NodePaths.etcdClientCertificate).key
         """
 
-    /// A script of a node that finds this command in `ETCDCTL`.
+    /// Returns a node script with `ETCDCTL` set to the base command.
     static func calling(_ script: String) -> String { "#!/bin/sh\nETCDCTL=\(command.shellWord)\n" + script }
-    /// Gives back the room that etcd's data no longer needs.
+    /// The script that reclaims unused space in etcd's database.
     static let defragmentScriptName = "slipway-etcd-defragment"
     public static let defragmentScript = NodePaths.script(defragmentScriptName)
 
-    /// Exits with 0 when this member is healthy: it serves reads that need a quorum.
+    /// A script that exits with 0 if this member is healthy, meaning that it serves quorum reads.
     public static let healthScript = "\(command) --command-timeout=5s endpoint health\n"
     public static let membersScript = "\(command) --command-timeout=5s --write-out=json member list\n"
-    /// A new member without a vote.
+    /// Returns a script that adds a non-voting member.
     public static func addLearner(_ name: String, peerURL: String) -> String {
         "\(command) --command-timeout=10s member add \(name.shellWord) --learner --peer-urls=\(peerURL)\n"
     }
     public static func promote(_ id: UInt64) -> String { "\(command) --command-timeout=10s member promote \(hex(id))\n" }
     public static func remove(_ id: UInt64) -> String { "\(command) --command-timeout=10s member remove \(hex(id))\n" }
-    /// To be run on the leader itself.
+    /// Returns a script that transfers leadership. It must run on the current leader.
     public static func moveLeader(to id: UInt64) -> String { "\(command) --command-timeout=10s move-leader \(hex(id))\n" }
-    /// Exits with 0 when the member of this machine runs and answers, with a vote or without.
+    /// A script that exits with 0 if the local member responds, whether or not it is a voter.
     public static let runsScript = "\(command) --command-timeout=5s endpoint status >/dev/null\n"
 
     private static func hex(_ id: UInt64) -> String { String(id, radix: 16) }
 
-    /// For observation: answers soon or not at all, in JSON.
+    /// The base command for observations, with a short timeout and JSON output.
     static let observing = "\(command) --command-timeout=3s --write-out=json"
 }

@@ -1,10 +1,10 @@
 public import ClusterModel
 
-/// A certificate as it was issued for a `CertificateRequest`.
+/// A certificate that was issued for a `CertificateRequest`.
 public struct IssuedCertificate: Sendable, Equatable {
-    /// PEM.
+    /// The certificate in PEM format.
     public var certificate: String
-    /// PEM.
+    /// The private key in PEM format.
     public var key: Secret
 
     public init(certificate: String, key: Secret) {
@@ -14,10 +14,10 @@ public struct IssuedCertificate: Sendable, Equatable {
 }
 
 extension FileContent {
-    /// The bytes to be written, with secrets filled in. Handle as a secret whatever the case.
+    /// Returns the bytes to write, with secrets filled in. The result is always treated as a secret.
     /// - Parameters:
-    ///   - secret: the text of a secret of the cluster.
-    ///   - certificate: what was issued for the request of this name.
+    ///   - secret: Returns the value of a cluster secret.
+    ///   - certificate: Returns the certificate that was issued for the named request.
     public func bytes(
         secret: (SecretReference) throws -> Secret, certificate: (String) throws -> IssuedCertificate
     ) rethrows -> Secret {

@@ -1,7 +1,7 @@
 public import ClusterModel
 
-/// What is known only once machine and network exist. Digests are taken with symbolic values in their place, so that
-/// the desired content can be compared before there is a machine.
+/// Values that are known only once the machine and network exist. Digests use placeholders instead, so that the desired content can be
+/// compared before the machine is created.
 public struct LateValues: Sendable, Hashable {
     /// The machine's own address.
     public var address: String
@@ -9,10 +9,10 @@ public struct LateValues: Sendable, Hashable {
     public var providerID: String
     /// The stable address of the cluster's API, or its DNS name.
     public var apiAddress: String
-    /// Where those outside of the network reach it; nil when at `apiAddress` as well. A network has one or has none for its whole
-    /// life, so it needs no symbol in digests.
+    /// The API's address from outside the network, or nil if that is also `apiAddress`. Whether a network has one never changes, so it
+    /// needs no placeholder in digests.
     public var accessAddress: String?
-    /// The range that the machines' addresses are from.
+    /// The range of the machines' addresses.
     public var networkCIDR: String
 
     public init(machine: MachineRecord, network: NetworkRecord) {
@@ -36,20 +36,20 @@ public struct LateValues: Sendable, Hashable {
         self.networkCIDR = networkCIDR
     }
 
-    /// References instead of values: content rendered with them can be digested but not delivered.
+    /// Placeholder values. Content rendered with them can be digested but not delivered.
     public static let symbolic = LateValues(
         address: "@machine.address@", providerID: "@machine.providerID@", apiAddress: "@network.apiAddress@",
         networkCIDR: "@network.cidr@")
 
-    /// Under which local machines reach their host.
+    /// The address at which local machines reach their host.
     var hostAddress: String { IPv4CIDR(networkCIDR).flatMap(LocalCloudSpec.hostAddress)?.description ?? "@network.host@" }
 
     public var isSymbolic: Bool { self == .symbolic }
 
-    /// All under which the API is reached.
+    /// All addresses of the API.
     var apiAddresses: [String] { [apiAddress] + [accessAddress].compactMap { $0 == apiAddress ? nil : $0 } }
 
-    /// Checks that these are true values: addresses, names and a range that parse.
+    /// Checks that the addresses, names and range are well formed, unless they are placeholders.
     /// - Throws: `SlipwayError` with code `bug`.
     func validate() throws {
         if isSymbolic { return }

@@ -1,6 +1,6 @@
 extension NodeBinaries {
-    /// Removes the other versions of the companions that the note names. One that a process still names stays until the next time: the shim
-    /// of a pod that was not drained finds runc by the `PATH` that it started with.
+    /// A script that removes the component versions that the version file doesn't list. A version that a process still refers to is kept
+    /// until the next run, because the shim of an undrained pod finds runc through its original `PATH`.
     public static let cleanupScript = """
         tail -n +2 \(NodePaths.binariesVersion) | while read -r upstream version; do
             current="/opt/slipway/$upstream/$version"

@@ -1,8 +1,8 @@
 public import ClusterModel
 
-/// The binaries that Slipway brings to a node.
+/// The binaries that Slipway installs on a node.
 public struct NodeBinaries: Sendable {
-    /// Those of one upstream stand together.
+    /// All binaries, grouped by upstream.
     public let all: [NodeBinary]
     private let version: KubernetesVersion
 
@@ -35,26 +35,26 @@ public struct NodeBinaries: Sendable {
             }
     }
 
-    /// What kubelet needs to pull from ECR: nothing where it has a provider built in.
+    /// Returns the binaries that kubelet needs to pull from ECR, which is none if it has a built-in provider.
     public static func forECR(_ version: KubernetesVersion) -> [NodeBinary] {
         VersionGates(version).isLegacy ? [] : [ReleaseTable.ecrCredentialProvider]
     }
 
-    /// Each other upstream with its version, as `HostFacts.companions` has them.
+    /// The non-Kubernetes upstreams with their versions, in the format of `HostFacts.companions`.
     public var companions: [String] {
         Set(all.filter { $0.upstream != .kubernetes }.map { "\($0.upstream.rawValue) \($0.version)" }).sorted()
     }
 
-    /// What `NodePaths.binariesVersion` holds once all binaries are there: the release on its first line, then the companions.
+    /// The content of `NodePaths.binariesVersion`: the Kubernetes version on the first line, then the other components.
     public var note: String { (["\(version)"] + companions).map { $0 + "\n" }.joined() }
 
-    /// The version of etcd in `companions`, or in the lines of a note.
+    /// Returns etcd's version from `companions` or from the lines of the version file.
     public static func etcdVersion(in lines: [some StringProtocol]) -> ComponentVersion? {
         let prefix = "\(Upstream.etcd.rawValue) "
         return lines.first { $0.hasPrefix(prefix) }.flatMap { ComponentVersion($0.dropFirst(prefix.count)) }
     }
 
-    /// Fails if the next release wouldn't fit beside the running one. It passes once the upload has begun.
+    /// A script that fails if the next release wouldn't fit beside the running one. It passes once the upload has begun.
     public static let diskCheckScript = """
         free=$(df -Pm \(NodePaths.binaries) | awk 'NR == 2 { print $4 }')
         staged=$(du -cm \(NodePaths.binaries)/*\(NodeBinary.stagedSuffix) 2>/dev/null | awk 'END { print $1 + 0 }')
@@ -64,35 +64,34 @@ public struct NodeBinaries: Sendable {
         fi
         """
 
-    /// Moves staged binaries into place.
+    /// Returns a script that moves staged binaries into place.
     public static func activationScript(for staged: [NodeBinary]) -> String {
         staged.map { "mv -fT \($0.stagedPath) \($0.path)" }.joined(separator: " && ")
     }
 
-    /// Runs before the binaries of another release take the place of Kubernetes' own. Until their units are started again, not even a
-    /// reboot runs a mixture of two releases, and no note says that one of them is whole.
+    /// Returns a script to run before the Kubernetes binaries are replaced. It disables their units and removes the version file, so that
+    /// not even a reboot runs a mix of two releases and neither appears fully installed.
     public static func retirementScript(for role: MachineRole) -> String {
         let services: [NodeService] = (role == .controlPlane ? [.apiserver, .controllerManager, .scheduler] : []) + [.proxy, .kubelet]
         let units = services.map(\.unit).joined(separator: " ")
-        // A unit that ends badly would count as sick and not as stopped, and its new files would wait for it.
+        // A failed unit would count as unhealthy rather than stopped, and the delivery of its new files would wait for it.
         return """
             systemctl disable --now --quiet \(units) && { systemctl reset-failed \(units) 2>/dev/null || true; } &&
                 rm -f \(NodePaths.binariesVersion) && sync
             """
     }
 
-    /// For a second copy of all binaries.
+    /// The space needed for a second copy of all binaries.
     private static let megabytesForUpgrade = 500
 }
 
 extension NodeBinary {
-    /// Where it is on a node. Companions have their version in the path, so that a unit that names it is another one for another
-    /// version.
+    /// The binary's path on a node. Non-Kubernetes components have the version in their path, so a version change also changes the unit.
     public var path: String {
         upstream == .kubernetes ? "\(NodePaths.binaries)/\(name)" : "\(Self.folder(upstream, version))/\(name)"
     }
 
-    /// Where it waits while the previous release still runs.
+    /// The path that the binary is uploaded to while the previous release still runs.
     public var stagedPath: String { upstream == .kubernetes ? path + Self.stagedSuffix : path }
 
     static let stagedSuffix = ".next"

@@ -1,23 +1,23 @@
 public import ClusterModel
 
-/// A certificate that a node needs, and where the files that hold it are.
+/// A certificate that a node needs, and the paths of its files.
 public struct NodeCertificate: Codable, Sendable, Equatable {
-    /// With late addresses and names only when the content was rendered with true values (`symbolicAddresses` is empty then).
+    /// The request. It includes late addresses and names only if the content was rendered with real values.
     public var request: CertificateRequest
-    /// Late addresses that were not known when the content was rendered.
+    /// The placeholders for addresses that were unknown at rendering time. Empty if rendered with real values.
     public var symbolicAddresses: [String]
-    /// Sorted.
+    /// The paths of the certificate's files, sorted.
     public var paths: [String]
-    /// The file that holds the certificate as it is used now: kubelet renews its own elsewhere.
+    /// The file with the certificate currently in use. It differs from `paths` for kubelet, which renews its own.
     public var inUse: String
-    /// What has to start again when it was renewed.
+    /// The services to restart after a renewal.
     public var users: [NodeService]
 
     public var name: String { request.name }
-    /// Kubelet exchanges the one that it was given for its successors while it runs.
+    /// Whether the certificate is rotated by its user at run time, as kubelet does.
     public var renewsItself: Bool { !paths.contains(inUse) }
 
-    /// - Parameter addresses: IPv4 addresses, DNS names and symbols of late ones.
+    /// - Parameter addresses: IPv4 addresses, DNS names and placeholders for late addresses.
     init(_ request: CertificateRequest, addresses: [String], paths: [String], inUse: String, users: [NodeService]) throws {
         self.request = request
         self.paths = paths

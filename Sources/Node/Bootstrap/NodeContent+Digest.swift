@@ -3,7 +3,7 @@ import Crypto
 import Foundation
 
 extension NodeContent {
-    /// What the digest is over: no effects (they say how to change, not what is wanted) and nothing outside `inDigest`.
+    /// The input of the digest. It omits effects, which describe how to apply a change, and files that aren't `inDigest`.
     private struct Digested: Encodable {
         struct File: Encodable {
             var path: String
@@ -22,7 +22,7 @@ extension NodeContent {
 
     func digest(secretsVersion: String) -> String { CanonicalJSON.sha256(digestText(secretsVersion: secretsVersion)) }
 
-    /// What the digest of a machine is over.
+    /// Returns the text that a machine's digest is computed from.
     static func digestText(of input: NodeContentInput) throws -> String {
         try NodeRenderer(input.symbolic).content().digestText(secretsVersion: input.secretsVersion)
     }
@@ -35,18 +35,18 @@ extension NodeContent {
     }
 }
 
-/// JSON with sorted keys: the same value always gives the same bytes.
+/// JSON with sorted keys, so that equal values produce identical bytes.
 enum CanonicalJSON {
     static func text(_ value: some Encodable, pretty: Bool = false) -> String {
         let encoder = JSONEncoder()
         encoder.outputFormatting =
             pretty ? [.sortedKeys, .withoutEscapingSlashes, .prettyPrinted] : [.sortedKeys, .withoutEscapingSlashes]
-        // Only values without floating point numbers come here, and only those can fail to encode.
+        // Only floating-point numbers can fail to encode, and no caller passes any.
         guard let data = try? encoder.encode(value) else { preconditionFailure("\(type(of: value)) cannot be encoded") }
         return String(decoding: data, as: UTF8.self)
     }
 
-    /// SHA-256 in lower-case hex.
+    /// Returns the SHA-256 digest of the canonical JSON in lower-case hex.
     static func digest(_ value: some Encodable) -> String { sha256(text(value)) }
     static func sha256(_ text: String) -> String { SHA256.hash(data: Array(text.utf8)).hexadecimal }
 }

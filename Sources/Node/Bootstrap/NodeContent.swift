@@ -1,23 +1,23 @@
 public import ClusterModel
 
-/// Everything that a machine needs on disk to be a node of the cluster, but for the binaries and the etcd formation.
+/// Everything that a machine needs on disk to be a node, except for the binaries and the etcd formation file.
 ///
-/// Rendered twice: with symbolic late values by whoever plans, for `specDigest`, and with the true ones by the driver that
-/// delivers it. `specDigest` is the same in both, as it is always taken over the symbolic content.
+/// The planner renders it with placeholder late values to get `specDigest`, and the driver renders it again with real values to deliver it.
+/// `specDigest` is the same both times, because it is always computed with placeholders.
 public struct NodeContent: Codable, Sendable, Equatable {
-    /// Sorted by path; paths are unique.
+    /// The files, sorted by their unique paths.
     public var files: [NodeFile]
-    /// Sorted by path, so that a folder comes before those inside.
+    /// The folders, sorted by path so that parents come first.
     public var folders: [NodeFolder]
-    /// Sorted by name.
+    /// The certificates, sorted by name.
     public var certificates: [NodeCertificate]
-    /// What runs on the node, in the order of starting. Each has a unit file of exactly its unit's name.
+    /// The node's services in start order. Each has a unit file named exactly after its unit.
     public var services: [NodeService]
-    /// SHA-256 in lower-case hex over the desired content with late values symbolic and secrets as a version.
+    /// The hex SHA-256 digest of the desired content, with placeholders for late values and a version in place of the secrets.
     public var specDigest: String
 
-    /// - Parameter digests: what knows the digest of this machine already, or keeps it.
-    /// - Throws: `SlipwayError` (`bug`) when a late value is neither symbolic nor well formed.
+    /// - Parameter digests: A cache of digests, which is consulted and updated.
+    /// - Throws: `SlipwayError` (`bug`) if a late value is neither a placeholder nor well formed.
     public static func render(_ input: NodeContentInput, digests: NodeDigests = NodeDigests()) throws -> NodeContent {
         var content = try digests.content(of: input)
         content.specDigest =
@@ -26,7 +26,7 @@ public struct NodeContent: Codable, Sendable, Equatable {
         return content
     }
 
-    /// The digest that `render` puts into `specDigest`, whatever the late values are.
+    /// Returns the digest that `render` stores in `specDigest`. It doesn't depend on the late values.
     public static func specDigest(of input: NodeContentInput) throws -> String {
         try NodeRenderer(input.symbolic).content().digest(secretsVersion: input.secretsVersion)
     }

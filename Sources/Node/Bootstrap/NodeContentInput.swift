@@ -1,46 +1,45 @@
 public import ClusterModel
 
-/// All that decides what is on a node's disk. Nothing in it speaks of other machines: changing how many there are
-/// changes no node's content.
+/// Everything that determines a node's content. It never refers to other machines, so scaling doesn't change any node's content.
 public struct NodeContentInput: Sendable, Hashable {
     public var cluster: ClusterIdentity
     public var provider: CloudProvider
-    /// Whether this machine shares the API's address with the others of the control plane; otherwise its cloud leads to them.
+    /// Whether the control plane machines share a virtual API address. Otherwise the cloud routes API traffic to them.
     public var sharesAPIAddress: Bool
     public var version: KubernetesVersion
-    /// Nil where the machine's own packages serve.
+    /// The component versions, or nil if the machine uses its distribution's packages.
     public var companions: Companions?
-    /// The machine's name; the node, its etcd member and its certificates carry it.
+    /// The machine's name, which is also used for its node, etcd member and certificates.
     public var machine: String
     public var pool: String
     public var zone: String
     public var role: MachineRole
-    /// The part of the pod range that is this machine's.
+    /// This machine's share of the pod range.
     public var podCIDR: IPv4CIDR
     /// Taints that the node registers with besides the startup taint (`NodeDesign.taints`).
     public var taints: [Taint]
     public var network: NetworkSpec
-    /// Who else may log in as root, in `authorized_keys` form.
+    /// Additional keys that may log in as root, in `authorized_keys` format.
     public var sshPublicKeys: [String]
-    /// Where pods ask for names; nil without a name service.
+    /// The DNS server for pods, or nil if the cluster has none.
     public var dnsAddress: IPv4Address?
     public var registries: [RegistrySpec] = []
     public var pullsFromECR = false
     public var backups = BackupSpec()
     public var keeper: KeeperSpec?
-    /// Of the cluster's cloud; nil where it has none.
+    /// The cloud region, or nil if the cloud has none.
     public var region: String?
-    /// Whose tokens the API takes besides certificates.
+    /// The OIDC provider whose tokens the API accepts in addition to certificates.
     public var oidc: OIDCSpec?
-    /// Of the tokens of service accounts; the first one signs (`ClusterState.apiIssuers`).
+    /// The issuers of service account tokens. The first one signs (`ClusterState.apiIssuers`).
     public var issuers: [String] = [TokenIssuer.inCluster]
-    /// A name of the API that the spec chose, besides those that its network has.
+    /// A DNS name for the API from the spec, in addition to the network's addresses.
     public var apiName: String?
-    /// The largest packet of a pod; nil: as the machine's links.
+    /// The MTU for pods, or nil to use that of the machine's links.
     public var podMTU: Int?
-    /// Whether its cloud can take the machine back.
+    /// Whether the cloud can reclaim the machine.
     public var isSpot = false
-    /// Changes when the cluster's secrets do.
+    /// A value that changes whenever the cluster's secrets do.
     public var secretsVersion: String
     public var late: LateValues
 
@@ -66,8 +65,8 @@ public struct NodeContentInput: Sendable, Hashable {
         self.late = late
     }
 
-    /// The input for a machine of a spec whose Kubernetes version is resolved.
-    /// - Throws: `SlipwayError` (`bug`) when the spec has no version.
+    /// Creates the input for a machine of a spec whose Kubernetes version is resolved.
+    /// - Throws: `SlipwayError` (`bug`) if the spec has no version.
     public init(
         cluster: ClusterIdentity, spec: ClusterSpec, machine: MachineDesign, secretsVersion: String, late: LateValues = .symbolic
     ) throws {
@@ -94,15 +93,15 @@ public struct NodeContentInput: Sendable, Hashable {
         isSpot = machine.market == .spot
     }
 
-    /// The same with symbolic late values, for digests.
+    /// A copy with placeholder late values, for digests.
     public var symbolic: NodeContentInput {
         var copy = self
         copy.late = .symbolic
         return copy
     }
 
-    /// The first address of the machine's pod range: the pod bridge.
+    /// The pod bridge's address, which is the first of the machine's pod range.
     var bridgeAddress: IPv4Address { IPv4Address(rawValue: podCIDR.base.rawValue + 1) }
-    /// The address at which the components of this machine find the API: a control plane node's own, or the cluster's.
+    /// The API address for this machine's components: loopback on the control plane, and the cluster's address elsewhere.
     var apiHost: String { role == .controlPlane ? "127.0.0.1" : late.apiAddress }
 }

@@ -17,16 +17,16 @@ public struct DeliveredFile: Sendable, Equatable {
     }
 }
 
-/// Brings many files to a machine in one round trip: `script` with `archive` on its standard input.
+/// Delivers many files to a machine in one round trip, by running `script` with `archive` as its standard input.
 ///
-/// The script prints, one a line, the path of every file changed since the last finished delivery, interrupted ones included.
-/// The caller applies `NodeContent.effects(ofChanged:)` and then runs `ContentManifest.finishScript`.
+/// The script prints one line for each file changed since the last finished delivery, including changes by interrupted ones. The caller
+/// applies `NodeContent.effects(ofChanged:)` and then runs `ContentManifest.finishScript`.
 public enum NodeDelivery {
     public static func script() -> String { NodeTemplates.installScript }
 
-    /// The standard input of `script`.
-    /// - Parameter whole: the paths of the machine's whole content, so that what earlier content had more is removed. Nil for single files.
-    /// - Throws: `.failed` when a path is longer than the archive format allows.
+    /// Returns the standard input for `script`.
+    /// - Parameter whole: All paths of the machine's content, so that obsolete files are removed. Nil when delivering individual files.
+    /// - Throws: `.failed` if a path is too long for the archive format.
     public static func archive(_ files: [DeliveredFile], folders: [NodeFolder] = [], whole: [String]? = nil) throws -> [UInt8] {
         var archive = TarArchive()
         if let whole {
@@ -42,14 +42,14 @@ public enum NodeDelivery {
         return archive.finished
     }
 
-    /// The paths that `script` printed.
+    /// Parses the paths that `script` printed.
     public static func changedFiles(in output: String) -> [String] { output.split(separator: "\n").map(String.init).sorted() }
 }
 
 extension NodeContent {
-    /// The content's files with their bytes.
-    /// - Parameter keeping: certificates that the machine has already and that still serve (`PresentCertificates`): their
-    ///   files stay as they are, for their keys are nowhere else.
+    /// Returns the content's files with their bytes.
+    /// - Parameter keeping: Existing certificates that are still valid (`PresentCertificates`). Their files are left out, because their
+    ///   keys exist only on the machine.
     public func delivered(
         keeping: [PresentCertificate] = [], secret: (SecretReference) throws -> Secret,
         certificate: (String) throws -> IssuedCertificate
@@ -62,7 +62,7 @@ extension NodeContent {
         }
     }
 
-    /// What has to happen after these files changed.
+    /// Returns the actions needed after these files changed.
     public func effects(ofChanged paths: [String]) -> ContentEffects {
         var effects = ContentEffects()
         var restarted: Set<NodeService> = []
@@ -95,18 +95,18 @@ extension NodeContent {
     }
 }
 
-/// The effects of several changed files, taken together. Services are in the order of starting. On a machine where a
-/// service does not run yet there is nothing to restart (`systemctl try-restart`).
+/// The combined effects of several changed files, with services in start order. A service that isn't running yet isn't restarted
+/// (`systemctl try-restart`).
 public struct ContentEffects: Sendable, Equatable {
-    /// Scripts that take away what the content no longer has. They come first, while systemd still knows the units.
+    /// Scripts that remove services that are no longer in the content. They run first, while systemd still knows the units.
     public var removals: [String] = []
-    /// `systemctl daemon-reload` is due before all that follows.
+    /// Whether `systemctl daemon-reload` must run before the remaining effects.
     public var reloadsUnits = false
     public var reload: [NodeService] = []
     public var restart: [NodeService] = []
-    /// Units that no step of a plan starts. They start anew, whether they run or not.
+    /// Units that no plan step starts. They are restarted whether or not they are running.
     public var starts: [String] = []
-    /// Changed files that ask for another machine. On a machine that never ran with the old ones they mean nothing.
+    /// Changed files that require replacing the machine. They don't matter on a machine that never ran with the old ones.
     public var replaces: [String] = []
 
     public init() {}

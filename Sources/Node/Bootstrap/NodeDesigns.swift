@@ -1,16 +1,16 @@
 public import ClusterModel
 
-/// What a machine's node is to look like in the API.
+/// Computes the desired Node object for a machine.
 public enum NodeDesigns {
     public static let poolLabel = "slipway.dev/pool"
     public static let zoneLabel = "topology.kubernetes.io/zone"
     public static let regionLabel = "topology.kubernetes.io/region"
     public static let instanceTypeLabel = "node.kubernetes.io/instance-type"
 
-    /// Labels and taints that do not depend on the user come last and win.
+    /// Returns the desired node. Slipway's own labels and taints are applied last and override the user's.
     /// - Parameters:
-    ///   - pool: the spec's pool of this machine; nil for the control plane.
-    ///   - region: nil where the cloud has none.
+    ///   - pool: The machine's pool, or nil for the control plane.
+    ///   - region: The region, or nil if the cloud has none.
     public static func node(
         for machine: MachineDesign, pool: PoolSpec?, version: KubernetesVersion, region: String? = nil
     ) -> NodeDesign {
@@ -31,7 +31,7 @@ public enum NodeDesigns {
         return NodeDesign(podCIDR: machine.podCIDR, labels: labels, taints: taints)
     }
 
-    /// The same with the pool looked up in the spec.
+    /// Returns the desired node, looking up the machine's pool in the spec.
     public static func node(
         for machine: MachineDesign, of spec: ClusterSpec, version: KubernetesVersion, region: String? = nil
     ) -> NodeDesign {

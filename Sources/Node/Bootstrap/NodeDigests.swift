@@ -2,39 +2,39 @@ import ClusterModel
 import Crypto
 import Synchronization
 
-/// The digests of many machines, each worked out once. What machines of a pool have in common is rendered once: rendering each one
-/// whole takes milliseconds, which is seconds for thousands.
+/// A cache of content digests that renders the shared content of a pool only once. A full render takes milliseconds, which adds up to
+/// seconds for thousands of machines.
 ///
-/// The text that a digest is over is rendered for a made-up machine and cut where its name and its pod range are in it;
-/// each machine's own go there. That is the same text as long as nothing else depends on the two: two more made-up machines
-/// are rendered both ways, and where the results differ every machine is rendered whole. So is every one of a few.
+/// The digest text is rendered for a dummy machine and split wherever its name or pod range appears, and each real machine's values are
+/// then substituted. This is valid only if nothing else depends on those two values, so two more dummy machines are rendered both ways as a
+/// check. If the results differ, or if there are only a few machines, each machine is rendered in full.
 public final class NodeDigests: Sendable {
-    /// Of machines that differ in name and range only.
+    /// The cache entry for machines that differ only in name and pod range.
     private struct Alike {
-        /// Of those that were rendered whole.
+        /// The digests of the machines that were rendered in full.
         var whole: [NodeContentInput: String] = [:]
-        /// Nil before it is tried; nil inside when there is more to them than the two.
+        /// The shared pattern: nil if it hasn't been tried, and `.some(nil)` if substitution doesn't work for these machines.
         var pattern: Pattern??
     }
 
-    /// A pattern costs as much as this many machines.
+    /// The number of full renders before switching to a pattern, which costs about as much to build.
     static let renderedWhole = 3
 
     private let known = Mutex<[NodeContentInput: Alike]>([:])
-    /// Contents name their secrets and hold none.
+    /// Rendered content. It is safe to cache, because it only refers to secrets and contains none.
     private let contents = Memo<NodeContentInput, NodeContent>(limit: 128)
 
     public init() {}
 
-    /// What `NodeRenderer` renders, without a digest.
+    /// Returns the output of `NodeRenderer`, without a digest.
     func content(of input: NodeContentInput) throws -> NodeContent {
-        // Only the digest depends on it.
+        // Only the digest depends on the secrets version.
         var key = input
         key.secretsVersion = ""
         return try contents.value(for: key) { try NodeRenderer(key).content() }
     }
 
-    /// The same as `NodeContent.specDigest(of:)`.
+    /// Returns the same result as `NodeContent.specDigest(of:)`, using the cache.
     public func specDigest(of input: NodeContentInput) throws -> String {
         let input = input.symbolic
         var key = input
@@ -52,7 +52,7 @@ public final class NodeDigests: Sendable {
         return digest
     }
 
-    /// Nothing that any format would quote or take for something else than a text.
+    /// Returns whether no output format would quote the name or read it as anything but a string.
     private static func isPlain(_ name: String) -> Bool {
         guard let first = name.utf8.first, (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(first), name.contains("-") else { return false }
         return name.utf8.allSatisfy {
@@ -62,29 +62,29 @@ public final class NodeDigests: Sendable {
     }
 }
 
-/// The text of a digest with places for a machine's name and the first three numbers of its pod range.
+/// A digest text with slots for a machine's name and the first three octets of its pod range.
 private struct Pattern: Sendable {
     static let prefix = 24
-    /// In no spec: it is longer than a machine's name may be.
+    /// The dummy name. It can't occur in a spec, because it is longer than a valid machine name.
     static let name = "slipway-pattern-" + String(repeating: "x", count: 64)
-    /// Of the ranges that are only for documentation (RFC 5737).
+    /// The dummy pod range, which is reserved for documentation (RFC 5737).
     static let range: IPv4CIDR = {
         guard let range = IPv4CIDR("203.0.113.0/24") else { preconditionFailure("this literal is a range") }
         return range
     }()
     private static let numbers = "203.0.113."
-    /// The same in the hardware address of the pod bridge.
+    /// The same octets as they appear in the pod bridge's MAC address.
     private static let hexadecimal = "cb:00:71:"
 
     private enum Place {
         case name, range, hardware
     }
 
-    /// Over all before the first place.
+    /// The hash of the text before the first slot.
     private var begun = SHA256()
     private var rest: [(place: Place, text: [UInt8])] = []
 
-    /// Nil when there is more to it than the two.
+    /// Returns nil if substituting the name and pod range doesn't reproduce a full render.
     init?(_ input: NodeContentInput) throws {
         let text = Array(try NodeContent.digestText(of: input).utf8)
         let signs: [(place: Place, bytes: [UInt8])] = [

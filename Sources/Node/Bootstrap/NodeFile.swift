@@ -9,13 +9,13 @@ public struct NodeFile: Codable, Sendable, Equatable {
 
     public var path: String
     public var mode: UInt16
-    /// User and group.
+    /// The name of the owning user and group.
     public var owner: String
     public var content: FileContent
-    /// What has to happen when it changed.
+    /// The action needed when the file changes.
     public var effect: Effect
     public var part: Part
-    /// False for what is written for the first boot only and for what the node itself rewrites: in no digest.
+    /// Whether digests cover the file. False for first-boot files and files that the node rewrites itself.
     public var inDigest: Bool
 
     public init(
@@ -31,32 +31,32 @@ public struct NodeFile: Codable, Sendable, Equatable {
     }
 }
 
-/// What is in a file. Secrets are referred to; only the driver that delivers the file sees their bytes.
+/// A file's content. Secrets are references, and only the driver that delivers the file sees their bytes.
 public enum FileContent: Codable, Sendable, Equatable {
     case text(String)
     case secret(SecretReference)
-    /// Text in which each placeholder is replaced by a secret's own text, without newlines at its end.
+    /// Text in which each placeholder is replaced by a secret, without its trailing newlines.
     case template(String, placeholders: [String: SecretReference])
-    /// PEM of the certificate that was issued for the request of this name.
+    /// The PEM certificate issued for the named request.
     case certificate(String)
-    /// PEM of its private key.
+    /// The PEM private key for the named request.
     case key(String)
-    /// PEM of both, certificate first.
+    /// The PEM certificate followed by its private key.
     case certificateWithKey(String)
 }
 
-/// What has to happen on a node when a file changed. Unit files need `systemctl daemon-reload` besides.
+/// The action needed on a node when a file changes. Unit files also need `systemctl daemon-reload`.
 public enum Effect: Codable, Sendable, Equatable {
     case nothing
     case reload([NodeService])
     case restart([NodeService])
-    /// Apiserver, controller manager and scheduler start again, one machine after the other.
+    /// Restart the API server, controller manager and scheduler, one machine at a time.
     case restartControlPlane
-    /// The machine cannot be changed so: it is to be replaced.
+    /// The change can't be applied in place, so the machine must be replaced.
     case replace
 }
 
-/// A folder whose mode matters. All others on the way to a file are made with mode 755.
+/// A folder whose mode matters. Other parent folders are created with mode 755.
 public struct NodeFolder: Codable, Sendable, Equatable {
     public var path: String
     public var mode: UInt16

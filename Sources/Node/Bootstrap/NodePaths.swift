@@ -1,10 +1,10 @@
 public import ClusterModel
 
-/// Where things are on a node. One place, so that drivers, scripts and units agree.
+/// Paths on a node, defined in one place so that drivers, scripts and units agree.
 public enum NodePaths {
-    /// Kubernetes' own programs, for example `/opt/slipway/bin/kubelet`.
+    /// The folder of the Kubernetes binaries, such as `/opt/slipway/bin/kubelet`.
     public static let binaries = "/opt/slipway/bin"
-    /// Says which programs are there (`NodeBinaries.note`). Written last: it says that all of them are.
+    /// The file that lists the installed versions (`NodeBinaries.note`). It is written last, so it also marks a complete installation.
     public static let binariesVersion = "/opt/slipway/bin/.version"
     public static let scripts = "/opt/slipway/libexec"
     public static let slipway = "/etc/slipway"
@@ -12,16 +12,16 @@ public enum NodePaths {
     public static let kubernetes = "/etc/kubernetes"
     public static let pki = "/etc/kubernetes/pki"
     public static let etcdPKI = "/etc/kubernetes/pki/etcd"
-    /// Holds etcd's `member` folder.
+    /// The parent of etcd's `member` folder.
     public static let etcdData = "/var/lib/etcd"
     public static let kubeletPKI = "/var/lib/kubelet/pki"
     public static let auditLog = "/var/log/kubernetes/audit.log"
     public static let containerdSocket = "/run/containerd/containerd.sock"
-    /// What differs between machines and only the machine's own setup knows (`MachineFact`), as lines `NAME=value` that
-    /// systemd reads. Absent on a machine that needs nothing special.
+    /// Machine-specific values (`MachineFact`) that the machine's own setup writes as `NAME=value` lines for systemd. The file is absent if
+    /// the machine needs none.
     public static let machineFacts = "/run/slipway/machine.env"
 
-    /// The certificate of an authority.
+    /// Returns the path of a CA's certificate.
     public static func authority(_ name: CAName) -> String {
         switch name {
         case .kubernetes: "\(pki)/ca.crt"
@@ -36,16 +36,15 @@ public enum NodePaths {
 
 /// Names of the values in `NodePaths.machineFacts`.
 public enum MachineFact: String, CaseIterable, Sendable {
-    /// The cgroup under which kubelet puts its pods, as `/demo-nodes-a-1`. Empty: the root.
+    /// The parent cgroup of kubelet's pods, such as `/demo-nodes-a-1`. Empty means the root.
     case cgroupRoot = "CGROUP_ROOT"
-    /// `systemd` or `cgroupfs`. Absent: systemd.
+    /// The cgroup driver, `systemd` (the default) or `cgroupfs`.
     case cgroupDriver = "CGROUP_DRIVER"
-    /// What kubelet is to leave out of what it offers, as `cpu=2,memory=14Gi`: the rest of a host that is larger than
-    /// the machine's instance type.
+    /// Resources that kubelet must not offer, such as `cpu=2,memory=14Gi`: the part of the host beyond the machine's instance type.
     case systemReserved = "SYSTEM_RESERVED"
 }
 
-/// Images that nodes need but no registry serves: the driver imports them from tar archives.
+/// Images that nodes need but no registry serves. The driver imports them from tar archives.
 public enum NodeImages {
     /// The container that holds a pod's namespaces.
     public static let pause = "slipway.dev/pause:1"

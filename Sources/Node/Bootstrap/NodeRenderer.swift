@@ -1,14 +1,14 @@
 import ClusterModel
 import Templates
 
-/// Puts a node's content together. Each component adds its own in an extension under `Components/`.
+/// Renders a node's content. Each component adds its files in an extension under `Components/`.
 struct NodeRenderer {
     let input: NodeContentInput
     let gates: VersionGates
     var files: [NodeFile] = []
     var folders: [NodeFolder] = []
     var certificates: [NodeCertificate] = []
-    /// The command line of each of Kubernetes' programs and of etcd.
+    /// The command lines of the Kubernetes components and etcd.
     var commands: [CommandText] = []
 
     init(_ input: NodeContentInput) throws {
@@ -29,7 +29,7 @@ struct NodeRenderer {
         return (isControlPlane ? controlPlaneNode : []) + NodeService.node
     }
 
-    /// Renders all; the digest is left empty.
+    /// Renders the content, leaving the digest empty.
     func content() throws -> NodeContent {
         var copy = self
         guard input.role.isOfNodes else {
@@ -37,7 +37,7 @@ struct NodeRenderer {
             return NodeContent(files: copy.files, folders: copy.folders, certificates: [], services: [], specDigest: "")
         }
         try copy.addComponents()
-        // Who may log in to a host is for its owner to say.
+        // On user-provided hosts, the owner controls who may log in.
         if !input.provider.traits.borrowsHosts { copy.addLogins() }
         return NodeContent(
             files: copy.files.sorted { $0.path < $1.path }, folders: copy.folders.sorted { $0.path < $1.path },
@@ -62,7 +62,7 @@ struct NodeRenderer {
         addCAs()
     }
 
-    // MARK: What the components add
+    // MARK: Helpers for components
 
     mutating func add(_ file: NodeFile) { files.append(file) }
 
@@ -70,7 +70,7 @@ struct NodeRenderer {
         add(NodeFile(NodePaths.unit(service.unit), mode: 0o600, content: .text(text), effect: effect ?? .restart([service]), part: part))
     }
 
-    /// Lets people and scripts call a program of an upstream's release by its name.
+    /// Adds a wrapper so that users and scripts can call a component's binary by name.
     mutating func addShortcut(_ program: String, to path: String) {
         add(
             NodeFile(
@@ -82,17 +82,17 @@ struct NodeRenderer {
         add(NodeFile(NodePaths.script(name), mode: 0o755, content: .text(text), effect: effect, part: .pool))
     }
 
-    /// A configuration file, readable by its owner alone.
+    /// Adds a configuration file that only its owner can read.
     mutating func addConfiguration(_ path: String, _ text: String, part: NodeFile.Part, effect: Effect) {
         add(NodeFile(path, mode: 0o600, content: .text(text), effect: effect, part: part))
     }
 
-    /// The certificate of an authority that the spec names, in PEM.
+    /// Adds a PEM CA certificate from the spec.
     mutating func addAuthority(_ path: String, _ text: String, effect: Effect) {
         add(NodeFile(path, mode: 0o644, content: .text(text.hasSuffix("\n") ? text : "\(text)\n"), effect: effect, part: .pool))
     }
 
-    /// A certificate in two files, `PATH.crt` (644) and `PATH.key` (600).
+    /// Adds a certificate as two files, `PATH.crt` (644) and `PATH.key` (600).
     mutating func addCertificate(
         _ path: String, owner: String = "root", _ request: CertificateRequest, addresses: [String] = [], users: [NodeService]
     ) throws {
@@ -103,7 +103,7 @@ struct NodeRenderer {
             try NodeCertificate(request, addresses: addresses, paths: [path + ".crt", path + ".key"], inUse: path + ".crt", users: users))
     }
 
-    /// A kubeconfig that refers to files of this machine, so it holds no secret itself.
+    /// Adds a kubeconfig that refers to local files, so that it contains no secret itself.
     mutating func addKubeconfig(_ path: String, server: String, certificate: String, key: String, part: NodeFile.Part, effect: Effect)
         throws
     {
@@ -112,7 +112,7 @@ struct NodeRenderer {
             part: part, effect: effect)
     }
 
-    /// The certificates of the authorities that this node trusts.
+    /// Adds the certificates of the CAs that this node trusts.
     private mutating func addCAs() {
         folders += [NodeFolder(NodePaths.kubernetes, mode: 0o755), NodeFolder(NodePaths.pki, mode: 0o755)]
         let all: Effect =
@@ -136,14 +136,14 @@ struct NodeRenderer {
             flags: ["controlPlane": isControlPlane, "companions": !gates.isLegacy])
     }
 
-    /// `Environment=` lines of a unit.
+    /// Returns a unit's `Environment=` lines.
     func environment(_ values: [(String, String)]) -> String {
         values.map { "Environment=" + UnitQuoting.assignment($0, $1) }.joined(separator: "\n")
     }
 }
 
 extension String {
-    /// Without newlines at its end, which a template's own line brings.
+    /// The string without trailing newlines, for insertion into a template line that has its own.
     var trimmedEnd: String {
         var copy = self[...]
         while copy.hasSuffix("\n") { copy.removeLast() }

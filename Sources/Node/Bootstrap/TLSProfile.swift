@@ -1,4 +1,4 @@
-/// What every TLS server of a node speaks. All keys are elliptic curve keys; TLS 1.3 has no choice of suites.
+/// The TLS settings of every server on a node. All keys are elliptic curve keys, and TLS 1.3 suites aren't configurable.
 enum TLSProfile {
     static let minimumVersion = "VersionTLS12"
     static let cipherSuites = [
@@ -6,6 +6,6 @@ enum TLSProfile {
         "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384",
         "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256",
     ]
-    /// The same suites, the last by the older of its two names: the only one that the security benchmark knows for kubelets.
+    /// The same suites, with the last one under its older name, which is the only one that the security benchmark accepts for kubelet.
     static let kubeletCipherSuites = cipherSuites.dropLast() + ["TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305"]
 }

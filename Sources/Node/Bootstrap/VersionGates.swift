@@ -1,10 +1,10 @@
 import ClusterModel
 
-/// Everything that differs between releases of Kubernetes and of its companions. Nothing else asks for a version. `FactsTests` checks
-/// the rendered files against what each release accepts. A release that is newer than Slipway is rendered like the newest known one.
+/// All differences between versions of Kubernetes and its components. No other rendering code checks a version. `FactsTests` checks the
+/// rendered files against what each release accepts. A release newer than Slipway is rendered like the newest known one.
 struct VersionGates: Sendable {
     let version: KubernetesVersion
-    /// Nil where the machine's own packages serve.
+    /// The component versions, or nil if the machine uses its distribution's packages.
     let companions: Companions?
 
     init(_ version: KubernetesVersion, companions: Companions? = nil) {
@@ -15,7 +15,7 @@ struct VersionGates: Sendable {
     /// Kubernetes 1.20, the only supported release before 1.33. It needs flags for insecure ports, the CRI runtime and taints, uses the
     /// `master` role, has registry credentials for clouds built in, and lacks several settings of kubelet and the API server.
     var isLegacy: Bool { version.usesSystemPackages }
-    /// Keeps kubelet's image garbage collection from the pause image; later releases ask the runtime.
+    /// Whether kubelet needs a flag to protect the pause image from garbage collection. Later releases query the runtime.
     var namesPauseImage: Bool { !version.isAtLeast(1, 35) }
 
     /// Etcd 3.6 has feature gates for what earlier ones call experimental.

@@ -1,13 +1,13 @@
 import ClusterModel
 
-/// What an object passes before it is stored, besides the plugins that Kubernetes has on by default.
+/// The admission plugins that are enabled in addition to Kubernetes' defaults.
 enum Admission {
     static func plugins(_ gates: VersionGates) -> [String] {
         ["EventRateLimit", "NodeRestriction"] + (gates.isLegacy ? [] : ["DenyServiceExternalIPs"])
     }
 
-    /// A namespace may have a burst of 1000 events and 50 a second after it: far more than a healthy one makes, and far
-    /// less than what would fill etcd. Clients do without an event that is refused.
+    /// Limits each namespace to a burst of 1000 events and then 50 per second. That is far more than a healthy namespace produces and far
+    /// less than would fill etcd. Clients tolerate rejected events.
     static let configuration: JSONValue = [
         "apiVersion": "apiserver.config.k8s.io/v1",
         "kind": "AdmissionConfiguration",

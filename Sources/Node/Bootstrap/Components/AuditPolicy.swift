@@ -1,8 +1,7 @@
 import ClusterModel
 
-/// Who did what. Left out is what the cluster's parts do all the time (probes, leases, status, events); bodies are
-/// written down for writes to kinds of Kubernetes' own that hold no secrets, and for nothing else: what an extension's
-/// objects hold nobody knows here.
+/// The API server's audit policy. It omits routine component traffic (probes, leases, status and events). Bodies are logged only for writes
+/// to built-in kinds that hold no secrets, because extension objects could contain anything.
 enum AuditPolicy {
     static func object(_ gates: VersionGates) -> JSONValue {
         var object: [String: JSONValue] = [
@@ -41,7 +40,7 @@ enum AuditPolicy {
     ]
 
     private static let recorded: [JSONValue] = [
-        // Their bodies hold secrets, or may.
+        // These bodies may contain secrets.
         [
             "level": "Metadata",
             "resources": [
@@ -49,7 +48,7 @@ enum AuditPolicy {
                 ["group": "authentication.k8s.io", "resources": ["tokenreviews"]],
             ],
         ],
-        // What is done in pods and through them has no body that says more than its address.
+        // The bodies of exec, attach and proxy requests add nothing to their URLs.
         [
             "level": "Metadata",
             "resources": [
@@ -59,10 +58,10 @@ enum AuditPolicy {
                 ]
             ],
         ],
-        // The cluster's own parts only apply what others wrote.
+        // System components only act on what others wrote.
         ["level": "Metadata", "userGroups": ["system:nodes", "system:serviceaccounts:kube-system"]],
         ["level": "Metadata", "users": ["system:kube-controller-manager", "system:kube-scheduler", "system:apiserver"]],
-        // Who may do what, and who stands between: with what came of it.
+        // Also log the responses for changes to permissions, webhooks, API services and certificates.
         [
             "level": "RequestResponse", "verbs": writes,
             "resources": [

@@ -1,7 +1,7 @@
 import ClusterModel
 
 enum Kubeconfig {
-    /// A kubeconfig with one cluster and one user, by paths of files on the same machine.
+    /// Returns a kubeconfig with one cluster and one user, which refers to credential files on the same machine.
     static func object(cluster: String, server: String, certificate: String, key: String) -> JSONValue {
         [
             "apiVersion": "v1",

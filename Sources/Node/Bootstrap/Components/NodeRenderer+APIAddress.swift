@@ -2,7 +2,7 @@ import ClusterModel
 import Templates
 
 extension NodeRenderer {
-    /// The stable address of the API. Every control plane node has the same unit; VRRP decides which of them holds the address.
+    /// Adds the unit for the API's virtual address. It runs on every control plane node, and VRRP decides which one holds the address.
     mutating func addAPIAddress() throws {
         addScript("slipway-api-address", NodeTemplates.apiAddressScript, effect: .restart([.apiAddress]))
         addScript("slipway-api-probe", NodeTemplates.apiProbeScript, effect: .restart([.apiAddress]))
@@ -24,6 +24,6 @@ extension NodeRenderer {
                 ]))
     }
 
-    /// 1 to 255, the same on all control plane nodes of a cluster. Clusters that share a network mostly differ.
+    /// The VRRP router ID (1 to 255). It is derived from the cluster UID, so clusters that share a network usually differ.
     private var virtualRouter: Int { (Int(input.cluster.uid.prefix(4), radix: 16) ?? 0) % 255 + 1 }
 }

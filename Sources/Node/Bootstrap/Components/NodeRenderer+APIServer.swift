@@ -8,7 +8,7 @@ extension NodeRenderer {
     private var issuerAuthority: String { "\(NodePaths.pki)/oidc-ca.crt" }
     private var serviceAccountPublicKey: String { "\(NodePaths.pki)/sa.pub" }
 
-    /// The API server. It talks to this machine's etcd only, so a change of etcd's membership touches no other control plane node.
+    /// Adds the API server. It uses only the local etcd, so a membership change doesn't affect the other control plane nodes.
     mutating func addAPIServer() throws {
         try addAPIServerCertificates()
         try addAPIWatch()
@@ -31,13 +31,13 @@ extension NodeRenderer {
         )
     }
 
-    /// The API server's unit starts it.
+    /// Adds the API watchdog, which the API server's unit starts.
     private mutating func addAPIWatch() throws {
         let name = "slipway-api-watch"
         let client = "\(NodePaths.pki)/apiserver-kubelet-client"
         let script = "RESTARTS=/run/slipway/api-restarts\n" + NodeTemplates.apiWatchScript
         addScript(name, Etcdctl.calling(script), effect: .nothing)
-        // What it misses of its etcd is another question.
+        // Exclude the etcd check, because etcd's health is a separate matter.
         let command = CommandText(
             NodePaths.script(name), NodePaths.authority(.kubernetes), client + ".crt", client + ".key",
             "https://127.0.0.1:\(NodePorts.api)/livez?exclude=etcd")
@@ -53,7 +53,7 @@ extension NodeRenderer {
         command.flag("advertise-address", input.late.address)
         command.flag("allow-privileged", true)
         command.flag("anonymous-auth", false)
-        // By default the issuers are the audiences, so those of tokens would change with them.
+        // The audiences default to the issuers, so pin them to keep tokens valid when the issuers change.
         if input.issuers != [TokenIssuer.inCluster] { command.flag("api-audiences", TokenIssuer.inCluster) }
         command.flag("audit-log-maxage", 30)
         command.flag("audit-log-maxbackup", 10)
@@ -140,16 +140,15 @@ extension NodeRenderer {
 extension NodePaths {
     static let serviceAccountKey = "\(pki)/sa.key"
     static let authorityKey = "\(pki)/ca.key"
-    /// The certificate that belongs to it.
+    /// The certificate that matches `authorityKey`.
     static let issuer = "\(pki)/issuer.crt"
     /// The DNS domain of Services.
     static let clusterDomain = "cluster.local"
 }
 
-/// Secrets are encrypted in etcd from the first write on, so nothing there is ever to be read unencrypted: there is no
-/// `identity` provider to fall back to.
+/// The encryption configuration. Secrets are encrypted from the first write, so there is no `identity` provider to fall back to.
 enum EncryptionAtRest {
-    /// Stands for the items of a list, and is a comment without them.
+    /// The placeholder for the list of keys. Until it is replaced, it is a YAML comment.
     static let placeholder = "# @ENCRYPTION_KEYS@"
 
     static let text = """

@@ -33,7 +33,7 @@ extension NodeRenderer {
 }
 
 extension NodeRenderer {
-    /// Kubelet hands the login over to containerd with a pull. It keeps what it has read for five minutes, unless it starts again.
+    /// Adds the registry credentials, which kubelet passes to containerd on a pull. Kubelet caches them for five minutes unless restarted.
     private mutating func addRegistryLogins() {
         var placeholders: [String: SecretReference] = [:]
         var logins: [String: JSONValue] = [:]
@@ -41,7 +41,7 @@ extension NodeRenderer {
             guard let login = registry.login, login != RegistrySpec.noLogin else { continue }
             let placeholder = "@LOGIN_\(login)@"
             placeholders[placeholder] = .registryLogin(login)
-            // What docker calls its own registry.
+            // Docker's configuration uses this key for Docker Hub.
             logins[registry.name == "docker.io" ? "https://index.docker.io/v1/" : registry.name] = ["auth": .string(placeholder)]
         }
         guard !logins.isEmpty else { return }
@@ -52,19 +52,19 @@ extension NodeRenderer {
                 effect: .restart([.kubelet]), part: .pool))
     }
 
-    /// containerd reads these at every pull, so nothing has to start again.
+    /// Adds a registry's mirrors and CA. containerd reads them on every pull, so no restart is needed.
     private mutating func addRegistry(_ registry: RegistrySpec) {
         var mirrors = registry.mirrors
         if input.provider.traits.sharesHost {
             if let port = registry.portOnHost { mirrors.append("http://localhost:\(port)") }
-            // To a machine that would be the machine itself.
+            // Inside a machine, a loopback address would refer to the machine instead of its host.
             mirrors = mirrors.map { text in
                 guard var mirror = RegistryMirror(text), mirror.isOnAsker else { return text }
                 mirror.host = "\(input.late.hostAddress)"
                 return mirror.text
             }
         }
-        // containerd reads none of them when one is there twice.
+        // containerd ignores all mirrors if one is listed twice.
         var seen: Set<RegistryMirror> = []
         mirrors = mirrors.filter { text in RegistryMirror(text).map { seen.insert($0).inserted } ?? true }
         guard !mirrors.isEmpty || registry.certificateAuthority != nil else { return }
@@ -81,7 +81,7 @@ extension NodeRenderer {
                 "\(folder)/hosts.toml", mode: 0o644, content: .text(trust + hosts.joined()), effect: .nothing, part: .pool))
     }
 
-    /// The folders of the release's own runtime come before the system's, which may have another.
+    /// The unit's `PATH`. The release's own runtime comes first, because the system may have another version installed.
     private var searchPath: String {
         let own = companions.map { [NodeBinary.folder(.containerd, $0.containerd), NodeBinary.folder(.runc, $0.runc)] } ?? []
         return (own + ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"]).joined(separator: ":")
@@ -89,15 +89,15 @@ extension NodeRenderer {
 }
 
 enum Containerd {
-    /// What containerd calls the folder of a registry: `registry.example_5000_` for `registry.example:5000`.
+    /// Returns containerd's folder name for a registry, such as `registry.example_5000_` for `registry.example:5000`.
     static func folder(of registry: String) -> String {
         if registry == RegistrySpec.others { return "_default" }
         return registry.contains(":") ? registry.replacing(":", with: "_") + "_" : registry
     }
 
-    /// Version 2 of the format, which containerd 1.6 to 2.3 read. Valid as it is; `slipway-containerd-config` adjusts the
-    /// two values that depend on the machine.
-    /// - Parameter plugins: the setting that says where those for networks are.
+    /// Returns the configuration in format version 2, which containerd 1.6 to 2.3 can read. It is valid as is, and
+    /// `slipway-containerd-config` adjusts the two machine-dependent values.
+    /// - Parameter plugins: The setting for the CNI plugin folder.
     static func configuration(plugins: String) -> String {
         """
         version = 2
@@ -139,10 +139,10 @@ enum Containerd {
 }
 
 extension NodePaths {
-    /// What containerd is told of registries, a folder for each.
+    /// containerd's registry configuration, with one folder per registry.
     public static let registries = "/etc/containerd/certs.d"
-    /// Where Debian's containernetworking-plugins puts them.
+    /// The folder of Debian's containernetworking-plugins package.
     static let cniPlugins = "/usr/lib/cni"
-    /// Where networks that users install put theirs.
+    /// The folder where user-installed networks put their plugins.
     static let sharedCNIBinaries = "/opt/cni/bin"
 }

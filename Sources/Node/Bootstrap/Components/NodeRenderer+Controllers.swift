@@ -2,7 +2,7 @@ import ClusterModel
 import Templates
 
 extension NodeRenderer {
-    /// The controller manager. Waiting times for lost nodes stay as Kubernetes has them.
+    /// Adds the controller manager. The timeouts for lost nodes keep their Kubernetes defaults.
     mutating func addControllerManager() throws {
         let kubeconfig = "\(NodePaths.kubernetes)/controller-manager.kubeconfig"
         var command = CommandText("\(NodePaths.binaries)/kube-controller-manager")
@@ -15,7 +15,7 @@ extension NodeRenderer {
         command.flag("cluster-name", input.cluster.name)
         command.flag("cluster-signing-cert-file", NodePaths.issuer)
         command.flag("cluster-signing-key-file", NodePaths.authorityKey)
-        // It gets an account and a token for each controller. At the usual 20 requests a second, new nodes wait seconds for that.
+        // It requests an account and a token per controller at startup. At the default 20 QPS, that delays new nodes by seconds.
         command.flag("kube-api-burst", 150)
         command.flag("kube-api-qps", 100)
         command.flag("kubeconfig", kubeconfig)
@@ -31,7 +31,7 @@ extension NodeRenderer {
         command.flag("tls-min-version", TLSProfile.minimumVersion)
         command.flag("use-service-account-credentials", true)
 
-        // It takes no file with more than one certificate for this, and those that are trusted may be two.
+        // The signing certificate file must contain exactly one certificate, but the trust bundle may have two.
         add(
             NodeFile(
                 NodePaths.issuer, mode: 0o644, content: .secret(.issuerCertificate(.kubernetes)), effect: .restart([.controllerManager]),

@@ -1,8 +1,8 @@
 import ClusterModel
 
 extension NodeRenderer {
-    /// The program that kubelet asks for a login to ECR. Kubelet does not start without it, so it is among the machine's binaries, which
-    /// come before its content.
+    /// The binary that kubelet calls for ECR credentials. Kubelet doesn't start without it, so it is installed with the machine's binaries,
+    /// before the content.
     var credentialProvider: NodeBinary? { input.pullsFromECR ? NodeBinaries.forECR(input.version).first : nil }
 
     mutating func addCredentialProvider() throws {
@@ -10,7 +10,7 @@ extension NodeRenderer {
         let provider: JSONValue = [
             "name": .string(program.name), "apiVersion": "credentialprovider.kubelet.k8s.io/v1", "args": ["get-credentials"],
             "defaultCacheDuration": "12h",
-            // A star stands for one label of a host's name.
+            // A wildcard matches a single label of a host name.
             "matchImages": ["*.dkr.ecr.*.amazonaws.com", "*.dkr.ecr.*.amazonaws.com.cn", "*.dkr.ecr-fips.*.amazonaws.com"],
         ]
         let configuration: JSONValue = [

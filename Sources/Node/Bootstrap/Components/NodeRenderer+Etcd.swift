@@ -2,7 +2,7 @@ import ClusterModel
 import Templates
 
 extension NodeRenderer {
-    /// This machine's etcd member. Flags are those that 3.4 to 3.7 have in common, but for one.
+    /// Adds this machine's etcd member. All flags but one are common to etcd 3.4 through 3.7.
     mutating func addEtcd() throws {
         let server = "\(NodePaths.etcdPKI)/server"
         let peer = "\(NodePaths.etcdPKI)/peer"
@@ -27,8 +27,7 @@ extension NodeRenderer {
         command.flag("peer-trusted-ca-file", NodePaths.authority(.etcd))
         command.flag("peer-client-cert-auth", true)
         command.flag("cipher-suites", TLSProfile.cipherSuites)
-        // One that has other data than the others, as after a power failure, does not start. Etcd of Debian 12 sees differences where there
-        // are none.
+        // Don't start a member whose data differs from its peers', as after a power failure. Debian 12's etcd reports false positives.
         if gates.hasEtcdFeatureGates {
             command.flag("feature-gates", "InitialCorruptCheck=true")
         } else if !gates.isLegacy {
@@ -43,7 +42,7 @@ extension NodeRenderer {
 
         folders.append(NodeFolder(NodePaths.etcdPKI, mode: 0o755))
         let names = ["localhost", input.machine]
-        // Etcd's own gateway presents the server's certificate as a client.
+        // etcd's gRPC gateway uses the server certificate as a client certificate.
         try addCertificate(
             server, owner: "etcd",
             CertificateRequest(
@@ -54,13 +53,13 @@ extension NodeRenderer {
             CertificateRequest(
                 name: "etcd-peer", authority: .etcd, commonName: input.machine, dnsNames: names, usages: [.server, .client]),
             addresses: ["127.0.0.1", address], users: [.etcd])
-        // For etcdctl, by root.
+        // Root uses this certificate for etcdctl.
         try addCertificate(
             NodePaths.etcdClientCertificate,
             CertificateRequest(name: "etcd-client", authority: .etcd, commonName: "slipway:etcdctl", usages: [.client]), users: [])
     }
 
-    /// Copies of the member's data, made by a timer.
+    /// Adds the timer and scripts that back up the member's data.
     mutating func addEtcdBackup() throws {
         addScript(EtcdBackup.scriptName, EtcdBackup.script, effect: .nothing)
         addScript(Etcdctl.defragmentScriptName, Etcdctl.calling(NodeTemplates.etcdDefragmentScript), effect: .nothing)
@@ -87,7 +86,7 @@ extension NodeRenderer {
         folders.append(NodeFolder(EtcdBackup.folder, mode: 0o700))
     }
 
-    /// Follows from the machine's name, and differs between machines.
+    /// A stable number derived from the machine's name, which staggers backups across machines.
     private var machineNumber: Int { Int(CanonicalJSON.sha256(input.machine).prefix(8), radix: 16) ?? 0 }
 }
 

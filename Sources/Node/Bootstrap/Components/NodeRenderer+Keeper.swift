@@ -5,15 +5,15 @@ import Templates
 enum NodeKeeper {
     static let name = "slipway-keeper"
     static let unit = "\(name).service"
-    /// What it fetches.
+    /// The folder for the keeper's downloads.
     static let folder = "/opt/slipway/keeper"
-    /// Its `$HOME`, where the operator of hosts puts keys and credentials.
+    /// The keeper's `$HOME`, where the operator of the hosts puts keys and credentials.
     static let home = "/etc/slipway-keeper"
     static let dropIn = NodePaths.unit("\(NodeService.kubelet.unit).d/\(name).conf")
-    /// Those that it runs from.
+    /// The files that the service runs from.
     static let paths: Set<String> = [NodePaths.script(name), NodePaths.unit(unit)]
 
-    /// For a machine whose content no longer has it. Status 5 says that systemd does not know the unit.
+    /// Removes the keeper from a machine that no longer needs it. Exit status 5 means that systemd doesn't know the unit.
     static let removalScript = """
         systemctl stop \(unit) 2>/dev/null || [ $? = 5 ]
         systemctl reset-failed \(unit) 2>/dev/null || true
@@ -41,7 +41,7 @@ extension NodeRenderer {
         ]
         let unit = try unitText(NodeTemplates.keeperUnit, values: values)
         addConfiguration(NodePaths.unit(NodeKeeper.unit), unit, part: .pool, effect: .nothing)
-        // Kubelet starts it after a reboot, and on hosts after a `stop`.
+        // Kubelet's unit starts the keeper after a reboot, and on hosts after a `stop`.
         addConfiguration(NodeKeeper.dropIn, "[Unit]\nWants=\(NodeKeeper.unit)\n", part: .pool, effect: .nothing)
     }
 }

@@ -8,7 +8,7 @@ extension NodeRenderer {
 
     mutating func addKubelet() throws {
         try addKubeletCertificates()
-        // One file holds certificate and key; kubelet moves the link when it rotates them.
+        // One file contains the certificate and key. Kubelet repoints the symlink when it rotates them.
         let current = NodePaths.kubeletClientInUse
         try addKubeconfig(
             kubeconfig, server: "https://\(input.apiHost):\(NodePorts.api)", certificate: current, key: current, part: .pool,
@@ -33,10 +33,10 @@ extension NodeRenderer {
                 ]))
     }
 
-    /// Where the gate tries the API from the pod range.
+    /// The API address that the network gate probes from the pod range.
     private var gateTarget: (host: String, port: Int) {
         if isControlPlane { return (input.late.address, NodePorts.api) }
-        // A worker on a host has the API on its loopback address, which no packet of the pod range reaches: only the Service tells.
+        // A worker on a host reaches the API over loopback, which packets from the pod range can't, so probe the Service instead.
         if input.provider.traits.borrowsHosts { return (input.network.apiServiceAddress.description, 443) }
         return (input.late.apiAddress, NodePorts.api)
     }
@@ -59,7 +59,7 @@ extension NodeRenderer {
             values.append(("OWN_KERNEL", "yes"))
             if !isControlPlane { values += [("MEMORY", "/proc/meminfo"), ("RESERVED", NodePaths.reserved)] }
         }
-        // There is no metadata service to answer, and waiting for it holds every start of kubelet up by four seconds.
+        // There is no metadata service, and waiting for one delays every kubelet start by four seconds.
         if input.provider.traits.sharesHost, gates.isLegacy { values.append(("AWS_EC2_METADATA_DISABLED", "true")) }
         return values
     }
@@ -67,7 +67,7 @@ extension NodeRenderer {
     private var kubeletCommand: CommandText {
         var command = CommandText("\(NodePaths.binaries)/kubelet")
         command.flag("cert-dir", NodePaths.kubeletPKI)
-        // Flags win over the configuration file, and these depend on the machine. Later releases deprecate them and read a drop-in.
+        // These values depend on the machine, and flags override the configuration file. Later releases use a drop-in instead.
         if !gates.runtimeReportsCgroupDriver { command.flag("cgroup-driver", variable: MachineFact.cgroupDriver.rawValue) }
         if gates.isLegacy { command.flag("cgroup-root", variable: MachineFact.cgroupRoot.rawValue) }
         command.flag("config", configuration)
@@ -84,7 +84,7 @@ extension NodeRenderer {
         }
         command.flag("kubeconfig", kubeconfig)
         command.flag("node-ip", input.late.address)
-        // NodeRestriction allows a node few labels on itself; all others come through the API.
+        // NodeRestriction lets a node set only a few of its own labels. The rest are set through the API.
         command.flag(
             "node-labels", ["\(NodeDesigns.poolLabel)=\(input.pool)", "\(NodeDesigns.zoneLabel)=\(input.zone)"])
         if gates.namesPauseImage { command.flag("pod-infra-container-image", NodeImages.pause) }
@@ -119,12 +119,12 @@ extension NodeRenderer {
             "failSwapOn": false,
             "imageGCHighThresholdPercent": .int(disk.removesImagesFrom),
             "imageGCLowThresholdPercent": .int(disk.removesImagesFrom - 5),
-            // For the system, too. What the machine's host has beyond the machine is `systemReserved`.
+            // This also covers the system. `systemReserved` holds the part of the host that lies outside the machine.
             "kubeReserved": ["cpu": .string(reserved.cpuQuantity), "memory": .string(reserved.memoryQuantity)],
             "makeIPTablesUtilChains": true,
             "maxPods": 110,
             "podPidsLimit": 4096,
-            // They are set before it starts, on a machine that shares its kernel in files of the machine's own.
+            // The kernel settings are applied before kubelet starts. A machine that shares its kernel has its own copies of those files.
             "protectKernelDefaults": true,
             "providerID": .string(input.late.providerID),
             "readOnlyPort": 0,
@@ -146,7 +146,7 @@ extension NodeRenderer {
             // Otherwise kubelet refuses hosts with cgroup v1.
             object["failCgroupV1"] = false
         }
-        // Volumes are given back only so. Where machines share a host it has no time for that.
+        // Volumes are released only on a graceful shutdown. Machines that share a host have no time for one.
         if !input.provider.traits.sharesHost, !gates.isLegacy {
             object["shutdownGracePeriod"] = "45s"
             object["shutdownGracePeriodCriticalPods"] = "15s"
@@ -165,7 +165,7 @@ extension NodeRenderer {
                 dnsNames: [input.machine], usages: [.server]),
             addresses: [input.late.address], users: [.kubelet])
         let path = "\(NodePaths.kubeletPKI)/kubelet-client-initial.pem"
-        // Kubelet takes its own certificate from here on, so neither this file nor its successors are in a digest.
+        // Kubelet rotates this certificate itself, so neither this file nor its successors are part of a digest.
         add(
             NodeFile(
                 path, mode: 0o600, content: .certificateWithKey("kubelet-client"), effect: .restart([.kubelet]), part: .machine,
@@ -184,19 +184,19 @@ extension NodePaths {
     /// Kubelet's folder of drop-ins, written each time it starts.
     static let kubeletSettings = "/run/slipway/kubelet.d"
     static let kubeletClientInUse = "\(kubeletPKI)/kubelet-client-current.pem"
-    /// There once kubelet was let go since the machine started.
+    /// A marker that exists once the network gate has let kubelet start since boot.
     static let gatePassed = "/run/slipway/network-gate-passed"
-    /// There once kubelet was let go at all. A machine without it is new.
+    /// A marker that exists once the network gate has ever let kubelet start. A machine without it is new.
     static let gateKnown = "/var/lib/kubelet/.slipway-known"
-    /// What a machine of its own has reckoned that kubelet is to leave out, as `machineFacts` says it of others.
+    /// The resource reservation that a standalone machine computed for kubelet. Other machines get theirs from `machineFacts`.
     static let reserved = "/var/lib/kubelet/.slipway-reserved"
 }
 
 extension Taint {
-    /// As kubelet's flag has it.
+    /// The taint in the format of kubelet's flag.
     var flagText: String { "\(key)=\(value ?? ""):\(effect.rawValue)" }
 
-    /// As the API has it.
+    /// The taint as an API object.
     var object: JSONValue {
         var members: [String: JSONValue] = ["key": .string(key), "effect": .string(effect.rawValue)]
         if let value { members["value"] = .string(value) }

@@ -1,14 +1,14 @@
 import ClusterModel
 
 extension NodePaths {
-    /// Who may log in as root: Slipway itself first, then the keys of the spec. Nobody else's: the file is delivered whole.
+    /// Root's authorized keys: Slipway's key, then the spec's. The whole file is replaced, so no other keys survive.
     public static let authorizedKeys = "/root/.ssh/authorized_keys"
 }
 
 extension NodeRenderer {
     private static let ownKey = "@CLUSTER_SSH_KEY@"
 
-    /// sshd reads the file at each login, so that nothing has to be restarted for another key.
+    /// Adds root's authorized keys. sshd reads them on every login, so a change needs no restart.
     mutating func addLogins() {
         folders.append(NodeFolder("/root/.ssh", mode: 0o700))
         let lines = ["\(Self.ownKey) slipway-\(input.cluster.name)"] + input.sshPublicKeys

@@ -1,11 +1,11 @@
 import ClusterModel
 import Templates
 
-/// The bridge that a machine's pods hang on.
+/// The bridge that a machine's pods are attached to.
 enum PodBridge {
     static let name = "cni0"
 
-    /// A hardware address that follows from the bridge's address.
+    /// Returns a MAC address derived from the bridge's IP address.
     static func hardwareAddress(_ address: IPv4Address) -> String {
         "0a:58:"
             + [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: address.rawValue >> $0) }.hexadecimal
@@ -14,7 +14,7 @@ enum PodBridge {
 }
 
 extension NodeRenderer {
-    /// Where containerd looks for the programs that connect pods.
+    /// The folder in which containerd looks for CNI plugins.
     var cniBinaries: String { input.network.connectsPods ? ownCNIBinaries : NodePaths.sharedCNIBinaries }
 
     private var ownCNIBinaries: String { companions.map { NodeBinary.folder(.cniPlugins, $0.cniPlugins) } ?? NodePaths.cniPlugins }
@@ -37,12 +37,12 @@ extension NodeRenderer {
                 ]))
         folders.append(NodeFolder("/etc/cni/net.d", mode: 0o755))
         guard isOwn else { return }
-        // Pods keep the addresses they got, so a machine whose pod range changed is replaced.
+        // Pods keep their addresses, so a change of the pod range replaces the machine.
         addConfiguration(
             "/etc/cni/net.d/10-slipway.conflist", CanonicalJSON.text(conflist, pretty: true) + "\n", part: .machine, effect: .replace)
     }
 
-    /// The runtime sets up the loopback link by itself.
+    /// The CNI configuration. It has no loopback plugin, because the runtime sets up loopback itself.
     private var conflist: JSONValue {
         var bridge: [String: JSONValue] = [
             "type": "bridge", "bridge": .string(PodBridge.name), "isGateway": true, "hairpinMode": true, "ipMasq": false,

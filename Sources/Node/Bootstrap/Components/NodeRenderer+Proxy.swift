@@ -24,7 +24,7 @@ extension NodeRenderer {
         var members: [String: JSONValue] = [
             "apiVersion": "kubeproxy.config.k8s.io/v1alpha1",
             "kind": "KubeProxyConfiguration",
-            // Given, the proxy need not wait for the node to tell it, which waits for the proxy.
+            // Without this, kube-proxy would wait for the Node's address, while the node waits for kube-proxy.
             "bindAddress": .string(input.late.address),
             "clientConnection": ["kubeconfig": .string(kubeconfig)],
             "clusterCIDR": .string(input.network.podCIDR.description),
@@ -34,7 +34,7 @@ extension NodeRenderer {
             "mode": "iptables",
         ]
         if input.provider.traits.sharesHost {
-            // Zero leaves them alone: these are settings of the whole kernel.
+            // Zero leaves these settings unchanged, because they affect the host's whole kernel.
             members["conntrack"] = ["maxPerCore": 0, "min": 0, "tcpCloseWaitTimeout": "0s", "tcpEstablishedTimeout": "0s"]
         }
         return .object(members)

@@ -1,11 +1,11 @@
 import ClusterModel
 import Templates
 
-/// What moves the pods of a spot instance when AWS gives notice.
+/// The service that moves pods off a spot instance when AWS announces an interruption.
 enum SpotNotice {
     static let name = "slipway-spot-notice"
     static let unit = "\(name).service"
-    /// Those that it runs from.
+    /// The files that the service runs from.
     static let paths: Set<String> = [NodePaths.script(name), NodePaths.unit(unit)]
 }
 
@@ -17,7 +17,7 @@ extension NodeRenderer {
             "https://\(input.apiHost):\(NodePorts.api)", input.machine)
         let unit = try unitText(NodeTemplates.spotNoticeUnit, values: ["command": command.text])
         addConfiguration(NodePaths.unit(SpotNotice.unit), unit, part: .machine, effect: .nothing)
-        // Kubelet starts it after a reboot. A line in kubelet's own unit would restart the kubelets that run.
+        // Kubelet's unit starts the service after a reboot. A drop-in is used because editing that unit would restart running kubelets.
         addConfiguration(
             NodePaths.unit("\(NodeService.kubelet.unit).d/\(SpotNotice.name).conf"), "[Unit]\nWants=\(SpotNotice.unit)\n", part: .pool,
             effect: .nothing)

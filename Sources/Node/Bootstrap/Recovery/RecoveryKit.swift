@@ -2,24 +2,24 @@ public import ClusterModel
 import Crypto
 import Foundation
 
-/// What each control plane machine keeps, readable by root alone, for the day on which the state store is lost: the spec and
-/// all secrets. Who has a key that the machines let in rebuilds the store from it.
+/// The spec and all secrets, stored on each control plane machine in case the state store is lost. Only root can read it. Anyone with an
+/// authorized SSH key can rebuild the store from it.
 ///
-/// It is in no content digest, as the spec says how many other machines there are: that must not touch what a machine runs.
+/// The bundle is excluded from content digests, because the spec includes machine counts, which must not affect what a machine runs.
 public struct RecoveryKit: Sendable, Equatable {
     public static let path = "\(NodePaths.slipway)/recovery.json"
-    /// The digest of the kit, and the checksum of its file. Written last.
+    /// The file with the bundle's digest and the checksum of its file. It is written last.
     public static let checksumPath = "\(NodePaths.slipway)/recovery.sha256"
     public static let formatVersion = 1
-    /// What errors of `init(_:)` say was being done.
-    public static let reading = "reading the recovery kit"
+    /// The `doing` text of errors from `init(_:)`.
+    public static let reading = "reading the recovery bundle"
 
     public var cluster: ClusterIdentity
     public var lineage: String
-    /// The state's, when the kit was written: of two kits the one with the higher serial is the newer.
+    /// The state's serial when the bundle was written. A higher serial means a newer bundle.
     public var serial: Int
     public var desired: Cluster
-    /// As the state store keeps them, by name.
+    /// The secrets by name, in the state store's format.
     public var secrets: [String: Secret]
 
     public init(cluster: ClusterIdentity, lineage: String, serial: Int, desired: Cluster, secrets: [String: Secret]) {
@@ -30,8 +30,8 @@ public struct RecoveryKit: Sendable, Equatable {
         self.secrets = secrets
     }
 
-    /// What decides whether a kit is up to date: spec and secrets, these as their version.
-    /// Serial and lineage follow them.
+    /// Returns the digest that determines whether a bundle is current. It covers the spec and the secrets version, not the serial or
+    /// lineage.
     public static func digest(cluster: ClusterIdentity, desired: Cluster, secretsVersion: String) -> String {
         struct Digested: Encodable {
             var format = RecoveryKit.formatVersion
@@ -50,7 +50,7 @@ public struct RecoveryKit: Sendable, Equatable {
         var lineage: String
         var serial: Int
         var desired: Cluster
-        /// Base64.
+        /// The secrets in Base64.
         var secrets: [String: String]
     }
 
@@ -63,7 +63,7 @@ public struct RecoveryKit: Sendable, Equatable {
                     secrets: secrets.mapValues { Data($0.reveal()).base64EncodedString() })) + "\n")
     }
 
-    /// - Throws: `SlipwayError` that quotes nothing of the content.
+    /// - Throws: A `SlipwayError` that never quotes the content.
     public init(_ bytes: Secret) throws {
         struct Version: Decodable { var formatVersion: Int }
         func failure(_ cause: String, _ hint: String? = nil) -> SlipwayError {
@@ -71,16 +71,16 @@ public struct RecoveryKit: Sendable, Equatable {
         }
         let data = Data(bytes.reveal())
         guard let version = try? JSONDecoder().decode(Version.self, from: data).formatVersion else {
-            throw failure("the recovery kit is damaged")
+            throw failure("the recovery bundle is damaged")
         }
         guard version <= Self.formatVersion else {
             throw failure(
                 "its format version is \(version), this version of Slipway reads up to \(Self.formatVersion)",
                 "use the version of Slipway that wrote it, or a newer one")
         }
-        guard let file = try? JSONDecoder().decode(File.self, from: data) else { throw failure("the recovery kit is damaged") }
+        guard let file = try? JSONDecoder().decode(File.self, from: data) else { throw failure("the recovery bundle is damaged") }
         let secrets = try file.secrets.mapValues { text in
-            guard let bytes = Data(base64Encoded: text) else { throw failure("the recovery kit is damaged") }
+            guard let bytes = Data(base64Encoded: text) else { throw failure("the recovery bundle is damaged") }
             return Secret([UInt8](bytes))
         }
         self.init(cluster: file.cluster, lineage: file.lineage, serial: file.serial, desired: file.desired, secrets: secrets)
@@ -88,8 +88,8 @@ public struct RecoveryKit: Sendable, Equatable {
 
     // MARK: On a machine
 
-    /// Stores the kit that comes on standard input, if it came whole: beside its place first, the checksum last.
-    /// - Parameter digest: `digest` of the kit.
+    /// Returns a script that reads the bundle from standard input, verifies it and moves it into place, with the checksum file last.
+    /// - Parameter digest: The bundle's `digest`.
     public func storeScript(digest: String) -> String {
         let sum = SHA256.hash(data: bytes.reveal()).hexadecimal
         return """
@@ -106,7 +106,7 @@ public struct RecoveryKit: Sendable, Equatable {
             """
     }
 
-    /// Prints the kit. Ends with 3 where there is none, and with 4 when it is not as it was stored.
+    /// A script that prints the bundle. It exits with 3 if there is none and with 4 if it is corrupt.
     public static let readScript = """
         [ -e \(path) ] || exit 3
         sha256sum --check --status \(checksumPath) 2>/dev/null || exit 4
@@ -114,7 +114,7 @@ public struct RecoveryKit: Sendable, Equatable {
 
         """
 
-    /// Prints the digest of the kit that is there; nothing where there is none or it is not as it was stored.
+    /// A script that prints the stored bundle's digest, or nothing if the bundle is missing or corrupt.
     public static let digestScript = """
         if sha256sum --check --status \(checksumPath) 2>/dev/null; then sed -n 's/^# \\([0-9a-f]*\\)$/\\1/p' \(checksumPath) | head -n 1; fi
 

@@ -1,9 +1,9 @@
 public import ClusterModel
 import Templates
 
-/// How a control plane machine's own API server is, asked on the machine itself: where nobody else can reach it.
+/// Checks a control plane machine's API server from the machine itself, for when it isn't reachable from outside.
 public enum APIReadiness {
-    /// Prints what `/readyz?verbose` answers, and the status on a line of its own.
+    /// A script that prints the `/readyz?verbose` response, followed by the HTTP status on its own line.
     public static let script: String = {
         let client = "\(NodePaths.pki)/apiserver-kubelet-client"
         let files = ["--cacert", NodePaths.authority(.kubernetes), "--cert", client + ".crt", "--key", client + ".key"]
@@ -11,8 +11,7 @@ public enum APIReadiness {
             + "'https://127.0.0.1:\(NodePorts.api)/readyz?verbose'"
     }()
 
-    /// - Parameters:
-    ///   - output: of the script, and what it said of errors.
+    /// Parses the script's standard output and standard error.
     public static func health(from output: String, errors: String) -> APIHealth {
         let lines = output.split(whereSeparator: \.isNewline)
         guard let status = lines.last.flatMap({ Int($0) }), status > 0 else {

@@ -1,10 +1,10 @@
 import ClusterModel
 
-/// Asks a control plane node's own API server which deprecated APIs its clients use. Behind a bastion only the machine itself reaches it.
+/// Queries a control plane node's API server for the deprecated APIs in use. Behind a bastion, only the machine itself can reach it.
 public enum DeprecatedAPIMetrics {
     public static let name = "apiserver_requested_deprecated_apis"
 
-    /// Takes a client certificate and its key on standard input: none of the machine's own may read metrics.
+    /// A script that reads a client certificate and key from standard input, because none of the machine's own may read metrics.
     public static let script = """
         set -e
         client=$(mktemp /run/slipway-client.XXXXXX)

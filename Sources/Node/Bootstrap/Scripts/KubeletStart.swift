@@ -1,9 +1,9 @@
 public import ClusterModel
 
-/// A kubelet registers its node while it still sets up its firewall rules, and only then begins to watch containers ("PLEG").
+/// Handles kubelet registering its node while it is still setting up firewall rules, before it starts watching containers (PLEG).
 public enum KubeletStart {
-    /// Waits until kubelet watches containers, for three seconds at most. Only its journal says when that is.
-    /// - Returns: nil if the node says that it does, or if this release reports again by itself once it does.
+    /// Returns a script that waits up to three seconds for kubelet to watch containers, which only its journal reveals. Returns nil if the
+    /// node doesn't report PLEG as unhealthy, or if this release updates its status by itself.
     public static func waitScript(for node: NodeObservation, version: KubernetesVersion) -> String? {
         guard VersionGates(version).isLegacy,
             node.conditions.contains(where: { $0.type == "Ready" && $0.message.contains("PLEG is not healthy") })

@@ -6,7 +6,7 @@ public struct MachineProbe: Sendable {
     public struct Peer: Sendable {
         public var name: String
         public var bridge: IPv4Address
-        /// Addresses of pods on it. One answer is enough.
+        /// The addresses of pods on the peer. One response is enough.
         public var pods: [IPv4Address]
 
         public init(name: String, bridge: IPv4Address, pods: [IPv4Address]) {
@@ -25,7 +25,7 @@ public struct MachineProbe: Sendable {
     /// The address that kube-proxy listens on.
     public var proxy: IPv4Address?
     public var dnsServers: [IPv4Address] = []
-    /// The DNS server to ask for a name outside the cluster.
+    /// The DNS server to query for a name outside the cluster.
     public var outsideDNS: IPv4Address?
     public var components: [NodeService] = []
 
@@ -61,7 +61,7 @@ extension MachineProbe {
             case ok, unreachable
             /// Small packets arrive, but full-size ones don't.
             case largePackets = "large-packets"
-            /// Its bridge answers, but its pods don't.
+            /// The peer's bridge responds, but its pods don't.
             case pods
         }
 
@@ -70,7 +70,7 @@ extension MachineProbe {
 
             public var health: Health
             public var restarts: Int
-            /// In seconds.
+            /// The uptime in seconds.
             public var uptime: Int
         }
 
@@ -78,11 +78,11 @@ extension MachineProbe {
             public var folder: String
             public var isReadOnly: Bool
             public var freeBytes: Double
-            /// As a fraction. Nil for a file system that has no fixed number of inodes.
+            /// The fraction of free inodes, or nil if the file system has no fixed number.
             public var freeInodes: Double?
         }
 
-        /// In seconds since 1970.
+        /// The machine's clock as a Unix time.
         public var time: Int?
         public var peers: [String: Reach] = [:]
         public var reachesService = true

@@ -1,18 +1,18 @@
 public import ClusterModel
 
-/// Asks a cluster's name service for the address of the `kubernetes` Service, from one of its machines.
+/// Queries the cluster's DNS for the `kubernetes` Service from one of the machines.
 public enum NameQuestion {
     static let apiService = "kubernetes.default"
 
-    /// Prints the answer's bytes as decimal numbers. It uses TCP, which signals the end of the answer.
-    /// - Parameter service: as `NAME.NAMESPACE`.
+    /// Returns a script that prints the response's bytes as decimal numbers. It uses TCP, which signals the end of the response.
+    /// - Parameter service: The Service as `NAME.NAMESPACE`.
     public static func script(_ server: IPv4Address, service: String? = nil) -> String {
         let message = query(service: service ?? apiService)
         return "printf '\(escaped([0, UInt8(message.count)] + message))' "
             + "| socat -t 5 -T 5 - TCP4:\(server):53,connect-timeout=5 | od -An -v -tu1"
     }
 
-    /// A recursive query for the address of a Service, or for the root's name servers if `service` is nil.
+    /// Returns a recursive query for the address of a Service, or for the root's name servers if `service` is nil.
     static func query(service: String?) -> [UInt8] {
         let labels = service.map { "\($0).svc.\(NodePaths.clusterDomain)".split(separator: ".") } ?? []
         let header: [UInt8] = [0x51, 0x1D, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0]
@@ -20,7 +20,7 @@ public enum NameQuestion {
         return header + labels.flatMap { [UInt8($0.utf8.count)] + Array($0.utf8) } + [0, 0, recordType, 0, 1]
     }
 
-    /// As a format for the shell's `printf`.
+    /// Encodes bytes as a format string for the shell's `printf`.
     static func escaped(_ bytes: [UInt8]) -> String {
         bytes.map { byte in
             let digits = String(byte, radix: 8)
@@ -28,18 +28,17 @@ public enum NameQuestion {
         }.joined()
     }
 
-    /// What the script prints when the name service says so: for whoever plays one.
+    /// Returns the script's output for a response with this address, for simulators and mocks.
     public static func answer(_ address: IPv4Address) -> String {
         let header: [UInt32] = [0, 70, 81, 29, 133, 128, 0, 1, 0, 1, 0, 0, 0, 0]
         return (header + [24, 16, 8, 0].map { address.rawValue >> $0 & 255 }).map(String.init).joined(separator: " ")
     }
 
-    /// - Parameters:
-    ///   - output: of the script, and what it said of errors.
-    ///   - expected: the Service's address.
+    /// Parses the script's standard output and standard error.
+    /// - Parameter expected: The Service's address.
     public static func health(from output: String, errors: String, expected: IPv4Address) -> APIHealth {
         let bytes = output.split(whereSeparator: \.isWhitespace).compactMap { UInt8($0) }
-        // Two bytes of length, then the header: its fourth byte ends with the verdict, the seventh and eighth count the answers.
+        // A two-byte length precedes the header. Header byte 4 ends with the response code, and bytes 7 and 8 count the answers.
         guard bytes.count > 14 else {
             let said = errors.split(whereSeparator: \.isNewline).last.map { line in
                 // Socat starts its messages with a timestamp and its process id, and ends them with the cause.

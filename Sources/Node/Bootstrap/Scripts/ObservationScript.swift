@@ -2,25 +2,25 @@ public import ClusterModel
 import Foundation
 import Templates
 
-/// Reads what a machine says of itself, in one quick round trip.
+/// Collects a machine's facts in one quick round trip.
 public enum ObservationScript {
-    /// Prints one JSON document; exits with 0 also on a machine that has nothing installed.
+    /// A script that prints one JSON document. It exits with 0 even if nothing is installed.
     public static let text =
         "set -- \(NodeService.allCases.map(\.unit).shellWords)\nETCDCTL=\(Etcdctl.observing.shellWord)\n"
         + NodeTemplates.observeScript
 
-    /// So begins what is among the errors of an etcd that has little room left.
+    /// The prefix of the entry in etcd's errors that warns of a nearly full database.
     public static let etcdGetsFull = "its data takes"
 
-    /// The facts in what the script printed.
-    /// - Throws: `SlipwayError` when it printed something else.
+    /// Parses the script's output.
+    /// - Throws: `SlipwayError` if the output is malformed.
     public static func facts(from output: String) throws -> HostFacts {
         let printed: Printed
         do {
             printed = try JSONDecoder().decode(Printed.self, from: Data(output.utf8))
         } catch {
             throw SlipwayError(
-                .failed, doing: "reading what the machine says of itself", cause: "its answer cannot be read",
+                .failed, doing: "reading the machine's status", cause: "its output cannot be parsed",
                 log: output.split(separator: "\n").prefix(5).map(String.init))
         }
         var services: [NodeService: String] = [:]
@@ -38,7 +38,7 @@ public enum ObservationScript {
         facts.diskUsed = printed.diskUsed
         facts.certificatesFrom = printed.certificatesFrom
         facts.time = printed.time
-        // What somebody has written there by hand is not the cluster's word.
+        // Ignore the issuers in a unit file that was edited by hand.
         let isUnitWhole: Bool = !printed.damagedFiles.contains(NodePaths.unit(NodeService.apiserver.unit))
         if isUnitWhole, let issuers = printed.issuers, !issuers.isEmpty { facts.issuers = issuers }
         facts.secrets = printed.secrets.flatMap { SecretsMark(text: $0) }
@@ -46,14 +46,14 @@ public enum ObservationScript {
         return facts
     }
 
-    /// The members that `Etcdctl.membersScript` printed, sorted by id.
-    /// - Throws: `SlipwayError` when it printed something else.
+    /// Parses the output of `Etcdctl.membersScript` and sorts the members by ID.
+    /// - Throws: `SlipwayError` if the output is malformed.
     public static func etcdMembers(from output: String) throws -> [EtcdFacts.Member] {
         do {
             return try JSONDecoder().decode(PrintedEtcd.Members.self, from: Data(output.utf8)).facts
         } catch {
             throw SlipwayError(
-                .failed, doing: "listing etcd's members", cause: "etcdctl's answer cannot be read", log: [String(output.prefix(200))])
+                .failed, doing: "listing etcd's members", cause: "etcdctl's output cannot be parsed", log: [String(output.prefix(200))])
         }
     }
 
@@ -80,7 +80,7 @@ public enum ObservationScript {
     }
 }
 
-/// What `etcdctl endpoint status` and `member list` print as JSON, as far as it matters.
+/// The fields that Slipway reads from the JSON of `etcdctl endpoint status` and `member list`.
 private struct PrintedEtcd: Decodable {
     struct Endpoint: Decodable {
         var Status: Status
@@ -114,17 +114,17 @@ private struct PrintedEtcd: Decodable {
     var members: Members?
     var quota: Int?
 
-    /// What there is to say before etcd has no room left and takes no more writes.
+    /// A warning that the database has reached 80% of its quota, beyond which etcd rejects writes.
     var warning: String? {
-        // Started without one it takes as much.
+        // etcd's default quota is 2 GiB.
         let quota = quota ?? 2 << 30
         guard let size = status?.first?.Status.dbSize, size / 4 >= quota / 5 else { return nil }
-        return "\(ObservationScript.etcdGetsFull) \(size * 100 / quota) % of the \(quota >> 30) GiB that it may"
+        return "\(ObservationScript.etcdGetsFull) \(size * 100 / quota) % of its \(quota >> 30) GiB quota"
     }
 }
 
 extension EtcdFacts {
-    /// Nil when the member said nothing of itself.
+    /// Returns nil if the member reported no status.
     fileprivate init?(_ printed: PrintedEtcd) {
         guard let status = printed.status?.first?.Status else { return nil }
         self.init(

@@ -8,13 +8,13 @@ public enum PodProbe {
     public static let listenerMarker = "# pod listener\n"
     public static let clientMarker = "# pod client\n"
 
-    /// Makes the pod answer connections with `reply`, and runs `script` in its network namespace. Run it on the pod's machine.
+    /// Returns a script for the pod's machine that answers the pod's connections with `reply` and runs `script` in its network namespace.
     public static func listen(in pod: IPv4Address, reply: String, then script: String) -> String {
         listenerMarker + "POD=\(pod)\nPORT=\(port)\nREPLY=\(reply.shellQuoted)\nSCRIPT=\(script.shellQuoted)\n"
             + NodeTemplates.podProbeScript
     }
 
-    /// Exits with 0 if the address answers with `reply`. It retries, because kube-proxy needs a moment for a new endpoint.
+    /// Returns a script that exits with 0 if the address responds with `reply`. It retries while kube-proxy picks up a new endpoint.
     /// - Parameter source: the address of the client machine's pod bridge, if it has one.
     public static func connect(to address: IPv4Address, from source: IPv4Address?, expecting reply: String) -> String {
         let target = "TCP4:\(address):\(port)\(source.map { ",bind=\($0)" } ?? ""),connect-timeout=1"

@@ -1,12 +1,12 @@
 import ClusterModel
 
-/// A certificate that a machine has, all its files included.
+/// A certificate that exists on a machine with all of its files.
 public struct PresentCertificate: Sendable, Equatable {
-    /// `NodeCertificate.name`.
+    /// The matching `NodeCertificate.name`.
     public var name: String
-    /// PEM of the certificate in use. The key stays on its machine.
+    /// The certificate in use, in PEM format. The key stays on its machine.
     public var certificate: String
-    /// SHA-256 of the certificate's files in lower-case hex, by path.
+    /// The hex SHA-256 digests of the certificate's files, by path.
     public var checksums: [String: String]
 
     public init(name: String, certificate: String, checksums: [String: String]) {
@@ -16,10 +16,10 @@ public struct PresentCertificate: Sendable, Equatable {
     }
 }
 
-/// Reads which certificates a machine has, so that only those are issued again that are missing, about to expire or no longer
-/// as requested. A new certificate means a new file and a restart of what uses it.
+/// Reads a machine's certificates, so that only missing, expiring or outdated ones are reissued. Reissuing restarts the services that use a
+/// certificate.
 public enum PresentCertificates {
-    /// Prints the certificates and the checksums of their files, no keys.
+    /// Returns a script that prints the certificates and their files' checksums, but no keys.
     public static func script(for content: NodeContent) -> String {
         content.certificates.map { certificate in
             """
@@ -33,7 +33,7 @@ public enum PresentCertificates {
         }.joined()
     }
 
-    /// What the script printed. Certificates of which a file is missing are left out.
+    /// Parses the script's output, skipping certificates with a missing file.
     public static func parse(_ output: String, for content: NodeContent) -> [PresentCertificate] {
         var found: [PresentCertificate] = []
         for line in output.split(separator: "\n") {

@@ -1,10 +1,10 @@
 public import ClusterModel
 import Templates
 
-/// What a machine's system has to bring, besides what Slipway delivers. The one list of it: by it a cloud installs at the first
-/// boot what its image lacks (`MachineRequest.toolsCheck`), and every machine is checked before anything is delivered.
+/// The single list of tools that a machine's operating system must provide. Clouds use it to install missing tools at first boot
+/// (`MachineRequest.toolsCheck`), and every machine is checked against it before any delivery.
 public enum RequiredTools {
-    /// A program that a machine lacks, and the Debian package that brings it.
+    /// A missing program and the Debian package that provides it.
     public struct Missing: Sendable, Equatable {
         public var program: String
         public var package: String
@@ -15,19 +15,19 @@ public enum RequiredTools {
         }
     }
 
-    /// Exits with 0 when all are there, and otherwise prints one line for each that is missing.
+    /// Returns a script that exits with 0 if all tools exist, and otherwise prints one line per missing tool.
     /// - Parameters:
-    ///   - version: decides what comes from the asset source; nil: of a release with which nothing does.
-    ///   - sharesAPIAddress: as `CloudProvider.sharesAPIAddress`.
+    ///   - version: The Kubernetes version, which determines what Slipway installs itself. Nil requires everything from the system.
+    ///   - sharesAPIAddress: The provider's `sharesAPIAddress` trait.
     public static func check(for role: MachineRole, version: KubernetesVersion? = nil, sharesAPIAddress: Bool = true) -> String {
         let programs = all(for: role, version: version, sharesAPIAddress: sharesAPIAddress).map { "\($0.program):\($0.package)" }
         return "set -- \(programs.shellWords)\n" + NodeTemplates.requiredToolsScript
     }
 
-    /// Whether a script is one of `check`.
+    /// Returns whether `check` produced the script.
     public static func isCheck(_ script: String) -> Bool { script.hasSuffix(NodeTemplates.requiredToolsScript) }
 
-    /// What the script printed.
+    /// Parses the script's output.
     public static func missing(in output: String) -> [Missing] {
         output.split(separator: "\n").compactMap { line in
             let words = line.split(separator: " ")
@@ -50,7 +50,7 @@ public enum RequiredTools {
             ("\(NodePaths.cniPlugins)/portmap", "containernetworking-plugins"),
         ]
         let etcd: [(String, String)] = [("/usr/bin/etcd", "etcd-server"), ("etcdctl", "etcd-client")]
-        // The address moves by it, and only to where the API is ready.
+        // keepalived moves the API address, and only to a machine whose API server is ready.
         let address: [(String, String)] = [("keepalived", "keepalived")]
         let node = system + (bringsCompanions ? [] : runtime)
         let controlPlane = (bringsCompanions ? [] : etcd) + (sharesAPIAddress ? address : [])

@@ -1,8 +1,8 @@
 public import ClusterModel
 
-/// The last words of a service, for the error that its failure becomes.
+/// Reads the end of a failed service's log, for the error report.
 public enum UnitLog {
-    /// Prints the newest lines of the service's journal, oldest first, each without its date.
+    /// Returns a script that prints the last lines of the service's journal, oldest first and without timestamps.
     public static func script(for service: NodeService, lines: Int = 20) -> String {
         "journalctl --no-pager --output=cat --lines=\(max(1, lines)) --unit=\(service.unit.shellWord) 2>&1 || true\n"
     }

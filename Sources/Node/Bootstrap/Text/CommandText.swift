@@ -1,6 +1,6 @@
-/// A program with its flags, as text of a unit's `ExecStart=`.
+/// A program and its flags, formatted for a unit's `ExecStart=`.
 struct CommandText {
-    /// Unquoted. A flag whose value is a variable of the unit has an empty value here.
+    /// The unquoted arguments. A flag whose value is a unit variable has an empty value here.
     private(set) var arguments: [String]
     private var words: [String]
 
@@ -18,12 +18,12 @@ struct CommandText {
     mutating func flag(_ name: String, _ value: Int) { flag(name, String(value)) }
     mutating func flag(_ name: String, _ values: [String]) { flag(name, values.joined(separator: ",")) }
 
-    /// The value of an environment variable of the unit, as one word.
+    /// Adds a flag whose value is one of the unit's environment variables, expanded as a single word.
     mutating func flag(_ name: String, variable: String) {
         arguments.append("--\(name)=")
         words.append("--\(name)=${\(variable)}")
     }
 
-    /// One word a line.
+    /// The command with one word per line.
     var text: String { words.joined(separator: " \\\n    ") }
 }

@@ -1,18 +1,18 @@
-/// Quoting for systemd unit files: a value comes out of systemd exactly as it went in.
+/// Quotes values for systemd unit files, so that systemd passes them on unchanged.
 public enum UnitQuoting {
-    /// One word of an `ExecStart=` line: no splitting, no specifiers (`%`), no variables (`$`).
+    /// Quotes one word of an `ExecStart=` line, preventing splitting and the expansion of specifiers (`%`) and variables (`$`).
     public static func argument(_ value: String) -> String {
         if !value.isEmpty, value.utf8.allSatisfy(isPlain) { return value }
         return "\"" + escaped(value).replacing("$", with: "$$") + "\""
     }
 
-    /// One assignment of an `Environment=` line. Variables are not expanded there, so `$` stays as it is.
+    /// Quotes one assignment of an `Environment=` line. Variables aren't expanded there, so `$` needs no escaping.
     public static func assignment(_ name: String, _ value: String) -> String {
         if value.utf8.allSatisfy(isPlain) { return "\(name)=\(value)" }
         return "\"\(name)=\(escaped(value))\""
     }
 
-    /// Text of a `Description=` line: one line, no specifiers.
+    /// Formats text for `Description=` as a single line without specifiers.
     public static func description(_ value: String) -> String {
         String(value.map { $0.isNewline || $0 == "\\" ? " " : $0 }).replacing("%", with: "%%")
     }

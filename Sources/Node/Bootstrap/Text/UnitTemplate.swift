@@ -2,14 +2,14 @@ import ClusterModel
 import Mustache
 import Synchronization
 
-/// Fills in a text template. A tag without a value is a bug, not an empty text.
+/// Renders a Mustache template. A tag without a value is reported as a bug instead of rendering as empty.
 enum UnitTemplate {
-    /// A template is read once, however many machines there are: that takes longer than to fill it in.
+    /// Parsed templates, cached because parsing takes longer than rendering.
     private static let known = Mutex<[String: (tags: Set<String>, template: MustacheTemplate)]>([:])
 
     /// - Parameters:
-    ///   - values: texts that are already quoted for where they go.
-    ///   - flags: sections that are in or out.
+    ///   - values: Values that are already quoted for their context.
+    ///   - flags: Whether each named section is included.
     static func render(_ template: String, values: [String: String], flags: [String: Bool] = [:]) throws -> String {
         let (tags, read) = try read(template)
         let unknown = tags.subtracting(values.keys).subtracting(flags.keys)

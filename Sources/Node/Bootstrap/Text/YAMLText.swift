@@ -1,9 +1,9 @@
 import ClusterModel
 import Yams
 
-/// Structured files are encoded from values, never put together from text.
+/// Encodes configuration files from values, so that they are never assembled from strings.
 enum YAMLText {
-    /// YAML of a JSON value, keys sorted.
+    /// Returns a JSON value as YAML with sorted keys.
     static func text(_ value: JSONValue) throws -> String {
         do {
             return try Yams.serialize(node: Nodes().node(value), width: -1)
@@ -12,16 +12,16 @@ enum YAMLText {
         }
     }
 
-    /// The nodes that `YAMLEncoder` makes of a value. That one makes a tag for every node and with each a constructor, which is
-    /// most of the time that a plan takes; one of each kind does, as nothing changes a tag that has a name.
+    /// Builds the same nodes as `YAMLEncoder`, which creates a tag and a constructor per node and would dominate planning time. One shared
+    /// tag per kind is safe, because a named tag is never mutated.
     private struct Nodes {
         private let mapping: Yams.Tag, sequence: Yams.Tag, string: Yams.Tag
         private let null: Yams.Tag, bool: Yams.Tag, int: Yams.Tag
-        /// Of a text that may look like something else.
+        /// The implicit tag, used to check whether a string would resolve to another type.
         private let open: Yams.Tag
 
         init() {
-            // Only reading needs what is in a constructor.
+            // Constructors are used only for decoding.
             let unused = Constructor([:], [:], [:])
             mapping = Tag(.map, .default, unused)
             sequence = Tag(.seq, .default, unused)
@@ -40,19 +40,19 @@ enum YAMLText {
             case .double(let number): number.box()
             case .string(let text): scalar(text)
             case .array(let elements): Node(elements.map { node($0) }, sequence)
-            // Sorted here: Yams would search the whole mapping again for each key.
+            // Sort here, because Yams would search the whole mapping again for each key.
             case .object(let members): Node(members.keys.sorted().map { (Node($0, string), node(members[$0] ?? .null)) }, mapping)
             }
         }
 
-        /// In quotes where it would be read as a number, a date and the like.
+        /// Returns a string node, quoted if it would otherwise be read as a number, date or other type.
         private func scalar(_ text: String) -> Node {
             let isText = Self.isSurelyText(text) || Resolver.default.resolveTag(of: Node(text, open)) == .str
             return Node(text, string, isText || text.contains("\n") ? .any : .singleQuoted)
         }
 
-        /// Spares most texts the resolver's seven regular expressions. Of all that those match, only the words for true, false and
-        /// null begin with a letter, and they are short even with a line break behind them.
+        /// A fast path that avoids the resolver's seven regular expressions. Their only matches that start with a letter are the words for
+        /// true, false and null, which are short even with a trailing line break.
         private static func isSurelyText(_ text: String) -> Bool {
             guard let first = text.utf8.first else { return false }
             let isLower = first >= UInt8(ascii: "a") && first <= UInt8(ascii: "z")
