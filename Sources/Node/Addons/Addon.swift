@@ -1,24 +1,24 @@
 public import ClusterModel
 
-/// Something that Slipway can install in a cluster besides Kubernetes itself. Each has a folder here with its declaration and its
-/// manifests, and a place in `all`; nothing else knows one by name.
+/// An optional component that Slipway can install in a cluster. Each add-on has a folder here with its declaration and manifests, and an
+/// entry in `all`. No other code refers to an add-on by name.
 public struct Addon: Sendable {
     public let name: String
-    /// Whether it is made for a cloud.
+    /// Whether the add-on supports a cloud.
     let fits: @Sendable (CloudTraits) -> Bool
-    /// The oldest minor release of Kubernetes that it works with.
+    /// The oldest supported Kubernetes minor version.
     public let oldestMinor: Int
-    /// Whether its pods ask the cloud for things: they run on the control plane, whose machines have permissions for them.
+    /// Whether its pods call the cloud's API. Such pods run on the control plane, whose machines have the permissions.
     public let usesCloud: Bool
-    /// Whether any node may have pods of it.
+    /// Whether its pods may run on any node.
     let isOnAllNodes: Bool
-    /// Whether it is for the network that Slipway gives to pods. Another one may do its work itself, so there only a spec that names it has it.
+    /// Whether it is meant for Slipway's pod network. Other networks may have the feature built in, so there it must be listed explicitly.
     public let isForOwnNetwork: Bool
-    /// Whether people keep data in objects of its kinds. Then the kinds stay when it goes.
+    /// Whether users keep data in its custom resources. If so, its CRDs are kept when it is removed.
     let holdsData: Bool
-    /// What its pods run with a release, unless a mirror has other tags.
+    /// The images for a Kubernetes version, unless a mirror overrides their tags.
     let defaultImages: @Sendable (KubernetesVersion) -> [ContainerImage]
-    /// YAML, one document for each object.
+    /// Renders the manifests as YAML, one document per object.
     let manifests: @Sendable (AddonInput) -> String
 
     public static let all: [Addon] = [
@@ -42,53 +42,53 @@ public struct Addon: Sendable {
         self.manifests = manifests
     }
 
-    /// What its pods run with a release.
-    /// - Parameter tags: the tags that a mirror has (`MirrorVersions.images`). They don't apply to images that the user loaded.
+    /// Returns the images for a Kubernetes version.
+    /// - Parameter tags: A mirror's tags (`MirrorVersions.images`). They don't apply to images that the user loaded.
     public func images(_ version: KubernetesVersion, tags: [String: String]?) -> [ContainerImage] {
         defaultImages(version).map { $0.retagged(by: Self.isOwn(name) ? tags : nil) }
     }
 
-    /// Whether a name is taken by something of Slipway's own.
+    /// Returns whether Slipway uses the name itself.
     public static func isReserved(_ name: String) -> Bool { isOwn(name) || [usersName, imagesName].contains(name) }
 
-    /// Whether Slipway has an add-on of that name for any cloud.
+    /// Returns whether a built-in add-on has this name on any cloud.
     public static func isOwn(_ name: String) -> Bool { all.contains { $0.name == name } }
 
-    /// Whether what people's data goes with stays when objects of that name go: all but what Slipway has made for itself.
+    /// Returns whether objects that hold data are kept when the add-on is removed. False only for built-in add-ons without user data.
     public static func keepsData(_ name: String) -> Bool { !all.contains { $0.name == name && !$0.holdsData } }
 
-    /// Of all clouds, each once.
+    /// The distinct names of the built-in add-ons across all clouds.
     public static let names = all.map(\.name).reduce(into: [String]()) { if !$0.contains($1) { $0.append($1) } }
 
-    /// Those that a cluster can have on a cloud and with a release; nil for any.
+    /// Returns the add-ons available for a provider and Kubernetes version. Nil matches any.
     public static func all(on provider: CloudProvider? = nil, with version: KubernetesVersion? = nil) -> [Addon] {
         all.filter { addon in
             provider.map { addon.fits($0.traits) } != false && version.map { $0.minor >= addon.oldestMinor } != false
         }
     }
 
-    /// The same name stands for what each cloud has for it.
+    /// Returns the provider's implementation of the named add-on.
     public static func named(_ name: String, on provider: CloudProvider) -> Addon? { all(on: provider).first { $0.name == name } }
 }
 
-/// What the manifests of add-ons depend on.
+/// The inputs for rendering add-on manifests.
 public struct AddonInput: Sendable {
     public var version: KubernetesVersion
     public var network: NetworkSpec
-    /// Machines for pods. Where there are none, pods run on the control plane.
+    /// The number of workers. If there are none, pods run on the control plane.
     public var workers: Int
-    /// Whether the machines have a resolver of names outside of the cluster.
+    /// Whether the machines can resolve names outside the cluster.
     public var resolvesOutside: Bool
     public var clusterName = ""
-    /// As `MirrorVersions.images`.
+    /// Image tag overrides from `MirrorVersions.images`.
     public var imageTags: [String: String]?
-    /// Nil on clouds without regions.
+    /// The region, or nil on clouds without regions.
     public var region: String?
-    /// The user's own, for what add-ons make in the cloud.
+    /// The user's tags for cloud resources that add-ons create.
     public var cloudTags: [String: String] = [:]
-    /// What volumes of claims are encrypted with; nil for the cloud's default.
+    /// The encryption key for persistent volumes, or nil for the cloud's default.
     public var volumeKey: String?
-    /// These are nil where manifests are only compared: a cloud may choose the range after the plan was made.
+    /// The machine range and cluster UID. Both are nil when manifests are only compared, because a cloud may pick the range after planning.
     public var machineRange: IPv4CIDR?
     public var clusterUID: String?
 
@@ -99,8 +99,8 @@ public struct AddonInput: Sendable {
         self.resolvesOutside = resolvesOutside
     }
 
-    /// - Parameter version: the release of the API servers; nil for the spec's.
-    /// - Throws: `.bug` when the spec's Kubernetes version is not resolved.
+    /// - Parameter version: The API servers' version, or nil for the spec's.
+    /// - Throws: `.bug` if the spec's Kubernetes version isn't resolved.
     public init(_ cluster: Cluster, for version: KubernetesVersion?) throws {
         let spec = cluster.spec
         guard let version = version ?? spec.kubernetesVersion else {
@@ -118,14 +118,14 @@ public struct AddonInput: Sendable {
 }
 
 extension AddonInput {
-    /// What a cluster is to have, with what is known of it by now.
+    /// Creates the input from the spec and the values that are already in the cluster's state.
     public init(_ cluster: Cluster, of state: ClusterState, for version: KubernetesVersion?) throws {
         try self.init(cluster, for: version)
         machineRange = state.network?.cidr
         clusterUID = state.identity.uid
     }
 
-    /// Pods may be on the control plane only where there is no other place: on AWS only the API's port is open there.
+    /// Tolerations that allow the control plane only if there are no workers, because on AWS only the API port is open there.
     var tolerations: String {
         let always = "{key: CriticalAddonsOnly, operator: Exists}"
         guard workers == 0 else { return "[\(always)]" }
@@ -135,25 +135,25 @@ extension AddonInput {
 }
 
 extension ClusterSpec {
-    /// The add-ons that it wants, in the order of the spec, then what it holds itself.
+    /// The desired add-ons: the built-in ones in spec order, then those for the spec's users, images and manifests.
     public var wantedAddons: [Addon] {
         (addons ?? []).compactMap { Addon.named($0.name, on: cloud.provider) } + [Addon.people(access)].compactMap { $0 }
             + (images?.isEmpty == false ? [.images(images ?? [])] : []) + (manifests ?? []).map(Addon.init)
     }
 
-    /// Whether the spec decides that an add-on is not to be there. A cluster from before there were any says nothing of Slipway's own.
+    /// Returns whether the spec excludes an add-on. A spec without an `addons` list, as in older clusters, excludes no built-in ones.
     public func refuses(addon name: String) -> Bool {
         if addons == nil, Addon.isOwn(name) { return false }
         return !wantedAddons.contains { $0.name == name }
     }
 
-    /// The images that machines of a kind need to have.
-    /// - Parameter version: the release that the add-ons are made for; nil for the spec's.
+    /// Returns the add-on images that machines of a role need.
+    /// - Parameter version: The Kubernetes version to render for, or nil for the spec's.
     public func addonImages(on role: MachineRole, for version: KubernetesVersion? = nil) -> [ContainerImage] {
         wantedAddons.flatMap { images(of: $0, on: role, for: version) }
     }
 
-    /// Those of one add-on.
+    /// Returns the images of one add-on that machines of a role need.
     public func images(of addon: Addon, on role: MachineRole, for version: KubernetesVersion? = nil) -> [ContainerImage] {
         guard let version = version ?? kubernetesVersion else { return [] }
         let place: MachineRole = pools.contains { $0.count > 0 } ? .worker : .controlPlane

@@ -1,13 +1,13 @@
 public import ClusterModel
 
 extension Addon {
-    /// Marks what belongs to an add-on; its value is the add-on's name.
+    /// The label that marks an add-on's objects. Its value is the add-on's name.
     public static let label = "slipway.dev/addon"
 
-    /// The objects in the order in which they are applied: whoever needs another comes after it.
+    /// Returns the objects in apply order, with dependencies first.
     public func objects(_ input: AddonInput) throws -> [JSONValue] {
         var text = manifests(input)
-        // In the text, because some images are named inside configuration files.
+        // Replace images in the text, because some appear inside configuration files.
         for (usual, actual) in zip(defaultImages(input.version), images(input.version, tags: input.imageTags)) where usual != actual {
             text = text.replacing("\(usual)", with: "\(actual)")
         }
@@ -25,9 +25,9 @@ extension Addon {
     private func marked(_ object: JSONValue) -> JSONValue {
         var members = object.members
         var metadata = members["metadata"]?.members ?? [:]
-        // What `kubectl get` prints is of the object that it has read. The API would take it for a condition, or refuse it.
+        // Drop server-set fields left over from `kubectl get`. The API would treat them as preconditions or reject them.
         for key in ["uid", "resourceVersion", "managedFields"] { metadata[key] = nil }
-        // Templates write an empty one where they mean none.
+        // Templates write an empty namespace to mean none.
         if metadata["namespace"]?.text == "" { metadata["namespace"] = nil }
         var labels: [String: JSONValue] = ["app.kubernetes.io/managed-by": "slipway"]
         labels.merge(metadata["labels"]?.members ?? [:]) { $1 }
@@ -37,7 +37,7 @@ extension Addon {
         return .object(members)
     }
 
-    /// Accounts, rights and settings are there before the pods that use them: an image that starts without its role is of no use.
+    /// The apply order of kinds. Accounts, permissions and configuration come before the pods that need them at startup.
     private static let order = [
         "Namespace", "CustomResourceDefinition", "PriorityClass", "StorageClass", "ResourceQuota", "LimitRange", "ServiceAccount",
         "ClusterRole", "ClusterRoleBinding", "Role", "RoleBinding", "ConfigMap", "Secret", "PersistentVolume", "PersistentVolumeClaim",
@@ -46,28 +46,28 @@ extension Addon {
 
     private static func rank(_ object: JSONValue) -> Int {
         let kind = object["kind"]?.text ?? ""
-        // They ask pods about every object that comes after them.
+        // Webhooks go last, because they would call their pods for every later object.
         return order.firstIndex(of: kind) ?? (kind.hasSuffix("WebhookConfiguration") ? order.count + 1 : order.count)
     }
 }
 
 extension [AddonNote] {
-    /// By the add-ons' names.
+    /// The digests, keyed by add-on name.
     public var digests: [String: String] { Dictionary(map { ($0.name, $0.digest) }, uniquingKeysWith: { $1 }) }
 }
 
-/// What the cluster itself knows of an add-on: a ConfigMap that lists the objects, so that those of earlier versions are found.
+/// The in-cluster record of an add-on: a ConfigMap that lists its objects, so that leftovers of earlier versions can be found.
 public struct AddonNote: Sendable, Equatable {
     public static let namespace = "kube-system"
-    /// All notes of a cluster.
+    /// The API path that lists all add-on records.
     public static let listPath = "/api/v1/namespaces/\(namespace)/configmaps?labelSelector=\(Addon.label)"
 
     public var name: String
-    /// Empty until the add-on serves.
+    /// The digest of the installed objects. Empty until the add-on is ready.
     public var digest: String
-    /// Whether it has served before, in some version.
+    /// Whether any version of the add-on has been ready before.
     public var wasInstalled: Bool
-    /// API version, kind, namespace and name of each.
+    /// References to the add-on's objects.
     public var objects: [Reference]
 
     public struct Reference: Sendable, Hashable {
@@ -84,27 +84,27 @@ public struct AddonNote: Sendable, Equatable {
         }
 
         fileprivate init?(text: Substring) {
-            // Names of roles and their bindings may have blanks.
+            // Names of roles and role bindings may contain spaces.
             let parts = text.split(separator: " ", maxSplits: 3, omittingEmptySubsequences: false).map(String.init)
             guard parts.count == 4 else { return nil }
             (apiVersion, kind, namespace, name) = (parts[0], parts[1], parts[2], parts[3])
         }
 
-        /// For people.
+        /// The reference for display.
         public var title: String { "\(kind) \(namespace.isEmpty ? "" : "\(namespace)/")\(name)" }
 
-        /// With it would go what people keep in the cluster, objects of others among it.
+        /// Whether deleting the object would also delete user data, including other objects.
         public var holdsData: Bool {
             ["Namespace", "PersistentVolumeClaim", "PersistentVolume", "CustomResourceDefinition"].contains(kind)
         }
 
-        /// `apps` of `apps/v1`; empty for the core group.
+        /// The API group, such as `apps` for `apps/v1`. Empty for the core group.
         var group: String { apiVersion.split(separator: "/").dropLast().first.map(String.init) ?? "" }
 
-        /// Whether its kind was brought by a definition. Such an object can stand for a whole database, which then goes with it.
+        /// Whether the object is a custom resource. Deleting one can delete something as large as a database.
         public var isCustom: Bool { group.contains(".") && !Self.ownGroups.contains(group) }
 
-        /// Those of Kubernetes itself that have a dot, as all others must have. More groups end in `k8s.io` than are its own.
+        /// The built-in API groups that contain a dot, as every CRD group must. The `k8s.io` suffix isn't enough, because CRDs use it too.
         private static let ownGroups: Set = [
             "admissionregistration.k8s.io", "apiextensions.k8s.io", "apiregistration.k8s.io", "authentication.k8s.io",
             "authorization.k8s.io", "certificates.k8s.io", "coordination.k8s.io", "discovery.k8s.io", "events.k8s.io",
@@ -112,12 +112,12 @@ public struct AddonNote: Sendable, Equatable {
             "rbac.authorization.k8s.io", "resource.k8s.io", "scheduling.k8s.io", "storage.k8s.io", "storagemigration.k8s.io",
         ]
 
-        /// Whether another one can take its place where it cannot be changed: nothing goes with it that is still needed.
+        /// Whether the object can safely be deleted and re-created to change an immutable field.
         public var isReplaceable: Bool { !isCustom && ["Job", "RoleBinding", "ClusterRoleBinding", "StorageClass"].contains(kind) }
 
         fileprivate var text: String { "\(apiVersion) \(kind) \(namespace) \(name)" }
 
-        /// As much of the object as is needed to name it.
+        /// A minimal object with only the identifying fields.
         public var object: JSONValue {
             var metadata: [String: JSONValue] = ["name": .string(name)]
             if !namespace.isEmpty { metadata["namespace"] = .string(namespace) }
@@ -132,7 +132,7 @@ public struct AddonNote: Sendable, Equatable {
         self.objects = objects
     }
 
-    /// Nil for a ConfigMap that is no note of this cluster's.
+    /// Returns nil if the ConfigMap isn't an add-on record of this cluster.
     public init?(_ object: JSONValue, cluster: ClusterIdentity) {
         guard let name = object["metadata"]?["labels"]?[Addon.label]?.text, object["metadata"]?["name"]?.text == Self.objectName(name),
             let data = object["data"], data["clusterUID"]?.text == cluster.uid
@@ -142,14 +142,14 @@ public struct AddonNote: Sendable, Equatable {
             objects: (data["objects"]?.text ?? "").split(separator: "\n").compactMap { Reference(text: $0) })
     }
 
-    /// The notes in the answer to `listPath`.
+    /// Returns the records in a response from `listPath`.
     public static func all(in list: JSONValue?, cluster: ClusterIdentity) -> [AddonNote] {
         (list?["items"]?.elements ?? []).compactMap { AddonNote($0, cluster: cluster) }
     }
 
     private static func objectName(_ addon: String) -> String { "slipway-addon-\(addon)" }
 
-    /// The note of one add-on.
+    /// Returns the API path of one add-on's record.
     public static func path(of addon: String) -> String { "/api/v1/namespaces/\(namespace)/configmaps/\(objectName(addon))" }
 
     public func object(cluster: ClusterIdentity) -> JSONValue {

@@ -1,8 +1,8 @@
 public import ClusterModel
 
 extension AddonOrder {
-    /// Pods get what a webhook adds to them, a proxy for example, only if it is there when they are made. So of the objects of a list those
-    /// that serve such a webhook come first, then the webhook, then all others that have pods.
+    /// Orders the workloads that serve a pod-mutating webhook first, then the webhook, then all other workloads. A webhook can inject
+    /// something, such as a proxy, only into pods that are created after it.
     public static func injectorsFirst(_ objects: [JSONValue]) -> [JSONValue] {
         let injectors = objects.filter(changesPods)
         guard !injectors.isEmpty else { return objects }
@@ -10,7 +10,7 @@ extension AddonOrder {
         let selectors = objects.filter { $0["kind"] == "Service" && $0["metadata"].map(place).map(services.contains) == true }
             .compactMap { $0["spec"]?["selector"]?.members }
         func waits(_ object: JSONValue) -> Bool {
-            // Jobs do not: one of them may make the webhook's certificate.
+            // Jobs don't wait, because one of them may create the webhook's certificate.
             guard ["Deployment", "DaemonSet", "StatefulSet"].contains(object["kind"]?.text) else { return false }
             let labels = object["spec"]?["template"]?["metadata"]?["labels"]
             return !selectors.contains { selector in selector.allSatisfy { labels?[$0.key] == $0.value } }
@@ -27,7 +27,7 @@ extension AddonOrder {
         return rules.contains { $0["resources"]?.elements.contains { ["pods", "*", "*/*"].contains($0) } == true }
     }
 
-    /// Of a reference to a Service, or of its own metadata.
+    /// Returns `namespace/name` from a Service reference or from a Service's metadata.
     private static func place(_ object: JSONValue) -> String {
         "\(object["namespace"]?.text ?? "default")/\(object["name"]?.text ?? "")"
     }

@@ -1,8 +1,8 @@
 public import ClusterModel
 
-/// Which sets of objects others have to wait for: an issuer of certificates needs the kind that cert-manager brings, and its webhook.
+/// Dependencies between sets of objects. For example, a certificate issuer needs cert-manager's CRD and webhook.
 public enum AddonOrder {
-    /// By the name of each set, those that bring the kinds which it uses. Namespaces are made by whoever comes first.
+    /// Maps each set's name to the sets that define the CRDs it uses. Namespaces are created by whichever set comes first.
     public static func needs(of sets: [(name: String, objects: [JSONValue])]) -> [String: Set<String>] {
         var providers: [String: String] = [:]
         for (name, objects) in sets {
@@ -22,12 +22,12 @@ public enum AddonOrder {
         "\(AddonNote.Reference(object).group) \(object["kind"]?.text ?? "")"
     }
 
-    /// By the name of each add-on that is there, those whose controllers may have to tidy up after its objects: they bring the kinds which
-    /// it uses, or are Slipway's own, as load balancers and volumes come from these.
+    /// Maps each installed add-on to those whose controllers may have to clean up its objects: the add-ons that define its CRDs, and the
+    /// built-in ones, which provide load balancers and volumes.
     public static func needs(of notes: [AddonNote]) -> [String: Set<String>] {
         var providers: [String: String] = [:]
         for note in notes {
-            // A definition is called PLURAL.GROUP.
+            // A CRD is named PLURAL.GROUP.
             for object in note.objects where object.kind == "CustomResourceDefinition" {
                 providers[String(object.name.drop { $0 != "." }.dropFirst())] = note.name
             }

@@ -1,11 +1,11 @@
 public import ClusterModel
 
-/// An object that Helm does not install with its chart, but starts at a certain moment.
+/// A Helm hook: an object that Helm runs at a specific point instead of installing it with the chart.
 public struct ChartHook: Sendable {
     public enum Moment: String, Sendable {
-        /// Before anything of the chart is there, or is changed.
+        /// Before any of the chart's objects are created or changed.
         case before = "pre"
-        /// Once all of it is there.
+        /// After all of the chart's objects are applied.
         case after = "post"
     }
 
@@ -14,7 +14,7 @@ public struct ChartHook: Sendable {
     private let weight: Int
     private let policies: Set<String>
 
-    /// Nil for what is no hook of an installation or an upgrade.
+    /// Returns nil unless the object is an install or upgrade hook.
     public init?(_ object: JSONValue) {
         func list(_ name: String) -> Set<String> {
             let text = object["metadata"]?["annotations"]?[name]?.text ?? ""
@@ -27,16 +27,16 @@ public struct ChartHook: Sendable {
         policies = list("helm.sh/hook-delete-policy")
     }
 
-    /// Whether it is for the first installation, or for the upgrades after it.
+    /// Returns whether the hook runs on an upgrade or, if `upgrade` is false, on the first installation.
     public func isFor(upgrade: Bool) -> Bool { events.contains { $0.hasSuffix(upgrade ? "-upgrade" : "-install") } }
 
     /// Whether it is deleted once it has succeeded.
     public var isDeletedOnSuccess: Bool { policies.contains("hook-succeeded") }
 
-    /// Whether there is an end to wait for.
+    /// Whether the hook runs to completion and can be waited for.
     public var runsToItsEnd: Bool { ["Job", "Pod"].contains(object["kind"]?.text) }
 
-    /// Those of a moment, in the order in which they run.
+    /// Returns the hooks for a phase, in execution order.
     public static func all(in objects: [JSONValue], _ moment: Moment, upgrade: Bool) -> [ChartHook] {
         let event = "\(moment.rawValue)-\(upgrade ? "upgrade" : "install")"
         return objects.compactMap(ChartHook.init).filter { $0.events.contains(event) }.enumerated().sorted { left, right in

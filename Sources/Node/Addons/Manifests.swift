@@ -1,18 +1,18 @@
 public import ClusterModel
 
-/// Kubernetes objects as people write them for kubectl.
+/// Parses and validates user-written Kubernetes manifests.
 public enum Manifests {
-    /// Why a text is not taken.
+    /// A problem in a manifest.
     public struct Problem: Sendable, Equatable {
         public var message: String
         public var suggestion: String?
-        /// Of the text, from 1.
+        /// The 1-based line number.
         public var line: Int?
-        /// Whether the API takes the object all the same.
+        /// Whether this is only a warning, because the API may still accept the object.
         public var isDoubt = false
     }
 
-    /// All objects of a text, those of a `List` one by one.
+    /// Returns all objects in a text, with the items of a `List` flattened.
     static func documents(yaml text: String) throws -> [JSONValue] { try objects(text).map(\.value) }
 
     private static func objects(_ text: String) throws(YAMLProblem) -> [KubernetesText.Document] {
@@ -23,25 +23,25 @@ public enum Manifests {
                 KubernetesText.Document(value: item, line: document.itemLines.dropFirst(index).first ?? document.line)
             } ?? [document]
         }.filter { !isForAnotherTime($0.value) }
-        // Files that are to stand alone each bring their namespace. The same thing said again is no contradiction.
+        // Standalone files each declare their namespace, so identical duplicates aren't conflicts.
         var said: [AddonNote.Reference: JSONValue] = [:]
         return all.filter { said.updateValue($0.value, forKey: AddonNote.Reference($0.value)) != $0.value }
     }
 
-    /// Charts have jobs that uninstall what they installed, and pods that test it. Helm starts them when it is told to.
+    /// Returns whether the object is a Helm hook that doesn't run on install or upgrade, such as an uninstall job or a test pod.
     private static func isForAnotherTime(_ object: JSONValue) -> Bool {
         guard let hooks = object["metadata"]?["annotations"]?["helm.sh/hook"]?.text else { return false }
         return !hooks.split(separator: ",").contains { $0.hasSuffix("-install") || $0.hasSuffix("-upgrade") }
     }
 
-    /// Names of the objects of Slipway's own add-ons.
+    /// References to the objects of each built-in add-on.
     private static let ofAddons: [(addon: Addon, objects: [AddonNote.Reference])] = {
         let network = NetworkSpec(podCIDR: SpecDefaults.podCIDR, serviceCIDR: SpecDefaults.serviceCIDR)
         let input = AddonInput(version: SupportedVersions.example, network: network, workers: 1, resolvesOutside: true)
         return Addon.all.map { ($0, ((try? $0.objects(input)) ?? []).map { AddonNote.Reference($0).identity }) }
     }()
 
-    /// The objects of the add-ons that a cluster has, or could have where its spec does not say which, with the add-ons' names.
+    /// Maps the objects of the spec's built-in add-ons to the add-ons' names. Without an `addons` list, all available ones count.
     public static func owners(in spec: ClusterSpec) -> [AddonNote.Reference: String] {
         var owners: [AddonNote.Reference: String] = [:]
         for (addon, objects) in ofAddons where addon.fits(spec.cloud.provider.traits) {
@@ -51,7 +51,7 @@ public enum Manifests {
         return owners
     }
 
-    /// The add-ons whose pods a spec's own manifests bring.
+    /// Returns the built-in add-ons whose workloads the spec's own manifests replace.
     public static func replacedAddons(in spec: ClusterSpec) -> Set<String> {
         let owners = owners(in: spec)
         let brought = (spec.manifests ?? []).flatMap { (try? documents(yaml: $0.content)) ?? [] }
@@ -61,8 +61,8 @@ public enum Manifests {
             })
     }
 
-    /// What is wrong with a text of the user's own; none when the API can be asked to take it.
-    /// - Parameter owners: the objects of texts before it, with their names. Its own are added.
+    /// Validates a user's manifest. An empty result means that it can be sent to the API.
+    /// - Parameter owners: The objects of earlier manifests, mapped to those manifests' names. This manifest's objects are added.
     public static func problems(_ text: String, of name: String, owners: inout [AddonNote.Reference: String]) -> [Problem] {
         let objects: [KubernetesText.Document]
         do {
@@ -70,7 +70,7 @@ public enum Manifests {
         } catch {
             return [Problem(message: error.message, suggestion: error.suggestion, line: error.line)]
         }
-        guard !objects.isEmpty else { return [Problem(message: "there is no object in it")] }
+        guard !objects.isEmpty else { return [Problem(message: "the manifest contains no objects")] }
         var problems: [Problem] = []
         for (index, object) in objects.enumerated() {
             guard var problem = problem(object.value, number: index + 1, of: name, owners: &owners) else { continue }
@@ -91,22 +91,22 @@ public enum Manifests {
         if let problem = unreachable(reference, number: number) { return problem }
         if reference.kind == "Secret", [object["data"], object["stringData"]].contains(where: { $0?.members.isEmpty == false }) {
             return Problem(
-                message: "\(reference.title) holds secret data, which does not belong in a spec",
-                suggestion: "take it out, and bring it to the cluster by kubectl apply")
+                message: "\(reference.title) contains secret data, which does not belong in a spec",
+                suggestion: "remove it, and create it with kubectl apply instead")
         }
         guard let owner = owners.updateValue(name, forKey: reference.identity) else { return quoteless(object, reference) }
-        if owner == name { return Problem(message: "\(reference.title) is there twice") }
+        if owner == name { return Problem(message: "\(reference.title) is defined twice") }
         let isAddon = Addon.isOwn(owner)
-        // Once is enough.
+        // Report only one conflict per add-on.
         if isAddon { owners = owners.filter { $0.value != owner } }
         return Problem(
-            message: "\(reference.title) is in \(isAddon ? "the add-on " : "")\(owner), too",
-            suggestion: isAddon ? "leave \(owner) out of addons, or the object out of here" : "leave it in one of them", isDoubt: isAddon)
+            message: "\(reference.title) is also defined in \(isAddon ? "the add-on " : "")\(owner)",
+            suggestion: isAddon ? "remove \(owner) from addons, or remove this object" : "keep it in only one of them", isDoubt: isAddon)
     }
 }
 
 extension Manifests {
-    /// What no path of the API can name. Found later, it would stop every plan of a spec that is stored by then.
+    /// Rejects names that can't appear in an API path. Once the spec is stored, such a name would fail every plan.
     private static func unreachable(_ reference: AddonNote.Reference, number: Int) -> Problem? {
         func fits(_ name: String) -> Bool { !["", ".", ".."].contains(name) && !name.contains("/") && !name.contains("%") }
         let parts = reference.apiVersion.split(separator: "/", omittingEmptySubsequences: false).map { String($0) }
@@ -119,7 +119,7 @@ extension Manifests {
         return Problem(message: "object \(number): \(TerminalText.quoted(field.text)) is not a valid \(field.name)")
     }
 
-    /// A number or a truth value where Kubernetes takes text alone, as `version: 1.20` in labels.
+    /// Reports a number or Boolean where Kubernetes requires a string, such as `version: 1.20` in labels.
     private static func quoteless(_ object: JSONValue, _ reference: AddonNote.Reference) -> Problem? {
         let metadata = object["metadata"]
         var texts: [(String, [String: JSONValue])] = [("metadata", ["namespace": metadata?["namespace"] ?? .null])]
@@ -139,7 +139,7 @@ extension Manifests {
 }
 
 extension AddonNote.Reference {
-    /// The same for all that name one object: of any version of its kind, and with or without the namespace that is meant by none.
+    /// The reference normalized for comparison: without the API version, and with the `default` namespace as empty.
     var identity: Self {
         var identity = self
         identity.apiVersion = apiVersion.contains("/") ? String(apiVersion.prefix { $0 != "/" }) : ""
@@ -149,7 +149,7 @@ extension AddonNote.Reference {
 }
 
 extension Addon {
-    /// What the spec itself holds. Its images come from registries.
+    /// Creates an add-on from a manifest in the spec. Its images are pulled from registries.
     init(_ manifest: ManifestSpec) {
         self.init(name: manifest.name, images: { _ in [] }, manifests: { _ in manifest.content })
     }

@@ -1,23 +1,23 @@
 public import ClusterModel
 
-/// What others publish and most clusters sooner or later need, known by name: files at a tag of their repository or of a release, which
-/// cannot become others unnoticed. None of it is kept here.
+/// A catalog of commonly needed third-party manifests. Each entry pins files at a repository tag or release by digest, so they can't change
+/// unnoticed. The files themselves aren't bundled.
 public enum PublishedManifests {
-    /// What an upstream leaves to whoever installs the files.
+    /// A change that upstream expects the installer to make.
     private struct Edit: Sendable {
-        /// It is there once.
+        /// The text to replace, which must occur exactly once.
         var published: String
-        /// With `podRange` for the pods' range.
+        /// The replacement, in which `podRange` stands for the pod CIDR.
         var ours: String
     }
 
     private struct Release: Sendable {
-        /// Of GitHub's.
+        /// The GitHub repository, as `owner/name`.
         var repository: String
         var tag: String
-        /// Whether the files come with the release, and are not in the repository.
+        /// Whether the files are release assets rather than files in the repository.
         var isAttached = false
-        /// SHA-256 by path.
+        /// The paths and their SHA-256 digests.
         var files: [(path: String, digest: String)]
         var edits: [Edit] = []
 
@@ -61,7 +61,7 @@ public enum PublishedManifests {
                 ("udproutes", "4b80684c2bf8ef4b0a2a3ab45164ac9f96258fc69912645ff50ced595b0aa6de"),
                 ("vap_safeupgrades", "afb0ea1b3cc2e9344d93b0926fbe741aeb48ab4439f9f7b4b77b9ac94faf6c2e"),
             ].map { ("config/crd/standard/gateway.networking.k8s.io_\($0.0).yaml", $0.1) }),
-        // What its chart comes to, with an image of this very release.
+        // The rendered chart, which uses this release's image.
         "headlamp": Release(
             repository: "kubernetes-sigs/headlamp", tag: "v0.45.0",
             files: [
@@ -74,9 +74,9 @@ public enum PublishedManifests {
             repository: "kubernetes-sigs/kube-network-policies", tag: "v1.1.3",
             files: [("install.yaml", "a40594785fce33ded02582117f3b78123af53c62f3b73d514f62c5541974984a")],
             edits: [
-                // The file of each release still has the image of the one before.
+                // Each release's file still refers to the previous release's image.
                 Edit(published: "kube-network-policies:v1.1.2", ours: "kube-network-policies:v1.1.3"),
-                // Not a line for each packet, and no metrics on every address of the node.
+                // Don't log every packet, and serve metrics only on loopback.
                 Edit(published: "- --v=2\n", ours: "- --v=1\n        - --metrics-bind-address=127.0.0.1:9080\n"),
             ]),
         "vector": Release(
@@ -89,24 +89,24 @@ public enum PublishedManifests {
             ].map { ("distribution/kubernetes/vector-agent/\($0.0).yaml", $0.1) }),
     ]
 
-    /// Stands for the range in edits.
+    /// The placeholder for the pod CIDR in edits.
     private static let podRange = "POD-RANGE"
 
     public static let names: [String] = releases.keys.sorted()
 
-    /// As `ManifestSpec.files` names them; nil for what is not known.
+    /// Returns the pinned URLs in the format of `ManifestSpec.files`, or nil for an unknown name.
     public static func files(_ name: String) -> [String]? {
         releases[name].map { release in release.files.map { "\(release.address)/\($0.path)#sha256=\($0.digest)" } }
     }
 
-    /// The text of a file of those published under a name, for a cluster's own network.
-    /// - Throws: `.bug` when it does not say what it said when the release was chosen.
+    /// Applies the named entry's edits to one of its files, adapting it to the cluster's network.
+    /// - Throws: `.bug` if the text to replace doesn't occur exactly once.
     public static func text(_ text: String, of name: String, for network: NetworkSpec) throws -> String {
         try (releases[name]?.edits ?? []).reduce(text) { text, edit in
             let parts = text.split(separator: edit.published, omittingEmptySubsequences: false)
             guard parts.count == 2 else {
                 throw SlipwayError(
-                    .bug, doing: "fitting the manifests \(name) to the cluster",
+                    .bug, doing: "adapting the manifests \(name) to the cluster",
                     cause: "the manifests contain \(TerminalText.quoted(edit.published)) \(parts.count - 1) times, not once")
             }
             return parts.joined(separator: edit.ours.replacing(podRange, with: "\(network.podCIDR)"))

@@ -1,8 +1,8 @@
 import ClusterModel
 
 extension Addon {
-    /// Load balancers of AWS for Services of type LoadBalancer, by the cloud controller manager. It also takes nodes out of the
-    /// cluster whose instances were terminated.
+    /// The AWS cloud controller manager, which provides load balancers for Services of type LoadBalancer. It also deletes the Nodes of
+    /// terminated instances.
     static let awsLoadBalancer = Addon(
         name: "load-balancer", fits: { $0.cloudController == "aws" }, oldestMinor: 33, usesCloud: true,
         images: { version in
@@ -12,7 +12,7 @@ extension Addon {
         manifests: { AWSLoadBalancerManifests($0).text })
 }
 
-/// Two of its controllers alone: addresses and labels of nodes are what kubelets and Slipway say, and routes are Slipway's.
+/// Manifests that enable only two of the controllers. Kubelet and Slipway set node addresses and labels, and Slipway manages routes.
 struct AWSLoadBalancerManifests {
     private let input: AddonInput
 

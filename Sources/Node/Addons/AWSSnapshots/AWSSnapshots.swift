@@ -1,20 +1,20 @@
 import ClusterModel
 
 extension Addon {
-    /// Snapshots of EBS volumes, and new volumes made of them.
+    /// Snapshots of EBS volumes, and volumes restored from them.
     static let awsSnapshots = Addon(
         name: "snapshots", fits: { $0.cloudController == "aws" }, oldestMinor: 33, usesCloud: true, holdsData: true,
         images: { _ in AWSSnapshotManifests.images }, manifests: { AWSSnapshotManifests($0).text })
 }
 
-/// A set of its own beside that of `storage`, because its programs end where the API lacks their kinds.
+/// A DaemonSet separate from the `storage` add-on's, because the snapshot controllers exit if their CRDs are missing.
 struct AWSSnapshotManifests {
     private static let controller = ContainerImage("sig-storage/snapshot-controller", tag: "v8.6.0")
     private static let snapshotter = ContainerImage("sig-storage/csi-snapshotter", tag: "v8.6.0")
     static let images = [controller, snapshotter] + [AWSStorageManifests.Program.driver, .probe].map(\.image)
 
     private static let name = "ebs-csi-snapshots"
-    /// Snapshots of groups of volumes are kinds of their own, which are not there.
+    /// Disables volume group snapshots, whose CRDs aren't installed.
     private static let oneByOne = "--feature-gates=CSIVolumeGroupSnapshot=false"
 
     private let input: AddonInput
@@ -33,7 +33,7 @@ struct AWSSnapshotManifests {
         return (kinds + [account, access, controllers]).joined(separator: "---\n")
     }
 
-    // MARK: Kinds
+    // MARK: CRDs
 
     private var kinds: [String] {
         [
@@ -85,7 +85,7 @@ struct AWSSnapshotManifests {
         ]
     }
 
-    /// Members that only the programs write are left to them.
+    /// Returns a CRD. Fields that only the controllers write are left out of its schema.
     private func kind(
         _ kind: String, scope: String, short: String, columns: [(name: String, type: String, path: String)], members: String,
         required: String = "[spec]", hasStatus: Bool = true
@@ -121,7 +121,7 @@ struct AWSSnapshotManifests {
             """
     }
 
-    // MARK: Rights
+    // MARK: Permissions
 
     private static let rights = """
         - {apiGroups: [""], resources: [persistentvolumes], verbs: [get, list, watch]}

@@ -1,7 +1,7 @@
 import ClusterModel
 
 extension Addon {
-    /// Volumes of EBS for claims, by AWS' own driver: its controllers are on the control plane, and each node has a part that mounts.
+    /// The AWS EBS CSI driver. Its controllers run on the control plane, and a plugin on each node mounts the volumes.
     static let awsStorage = Addon(
         name: "storage", fits: { $0.cloudController == "aws" }, oldestMinor: 33, usesCloud: true, isOnAllNodes: true,
         images: { _ in AWSStorageManifests.Program.allCases.map(\.image) }, manifests: { AWSStorageManifests($0).text })

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Both parts are sets of one pod a node, so that drains leave them alone. Of the controllers one is at work at a time.
+/// The controller and the node plugin, both as DaemonSets so that drains skip them. Only one controller is active at a time.
 struct AWSStorageManifests {
     enum Program: String, CaseIterable {
         case driver = "provider-aws/aws-ebs-csi-driver:v1.64.0"
@@ -25,19 +25,19 @@ struct AWSStorageManifests {
     private static let node = "ebs-csi-node"
     private static let plugin = "/var/lib/kubelet/plugins/\(driver)"
 
-    /// Without the uid a volume cannot be told from that of another cluster of this name.
+    /// The `--extra-tags` flag. The cluster UID distinguishes volumes from those of another cluster with the same name.
     private var tagsArgument: String {
         var tags = input.cloudTags
         tags[Tag.clusterUID] = input.clusterUID
         let pairs: [String] = tags.map { "\($0.key)=\($0.value)" }
         let argument = "--extra-tags=\(pairs.sorted().joined(separator: ","))"
-        // The user's may hold colons and blanks, but no quotes.
+        // User tags may contain colons and spaces, but not quotes.
         return input.cloudTags.isEmpty ? argument : "\"\(argument)\""
     }
 
     private var keyParameter: String { input.volumeKey.map { ", kmsKeyId: \"\($0)\"" } ?? "" }
 
-    /// Classes of attributes came with 1.34: the controllers wait for what older releases never serve.
+    /// Whether VolumeAttributesClass is served (since 1.34). On older releases the controllers would wait for it forever.
     private var hasAttributes: Bool { input.version.minor >= 34 }
 
     private func helper(_ name: String, _ program: Program, _ arguments: [String]) -> String {
@@ -119,8 +119,8 @@ struct AWSStorageManifests {
         """
     }
 
-    /// Who programs on the control plane are, and what they may do. Of several that are alike one is at work, by its lease.
-    /// - Parameter rules: YAML, a rule a line.
+    /// Returns the service account and RBAC objects of a controller, including access to leases for leader election.
+    /// - Parameter rules: The RBAC rules as YAML, one per line.
     static func account(_ name: String, rules: String) -> String {
         """
         apiVersion: v1
@@ -153,7 +153,7 @@ struct AWSStorageManifests {
         """
     }
 
-    /// On the control plane: the driver, which asks AWS, and beside it programs that read in the API what it is to do.
+    /// Returns a control plane DaemonSet with the driver, which calls AWS, and the sidecars that watch the Kubernetes API for it.
     func controllers(_ name: String, _ programs: [String], probePort: Int) -> String {
         """
         apiVersion: apps/v1

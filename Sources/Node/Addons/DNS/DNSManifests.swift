@@ -5,7 +5,7 @@ struct DNSManifests {
 
     init(_ input: AddonInput) { self.input = input }
 
-    /// One for sixteen nodes, and two at least: pods without names are lost.
+    /// One replica per 16 workers, and at least two, because pods depend on DNS.
     private var replicas: Int { max(2, (input.workers + 15) / 16) }
 
     private var configuration: String {
@@ -13,8 +13,8 @@ struct DNSManifests {
             "kubernetes cluster.local in-addr.arpa ip6.arpa {", "    pods insecure", "    fallthrough in-addr.arpa ip6.arpa", "    ttl 30",
             "}",
         ]
-        // CoreDNS ends when the resolver's file names no server. Without one, a second block answers that other names don't exist.
-        // That can't be a plugin of the first block, because `template` runs before `kubernetes`.
+        // CoreDNS exits if resolv.conf lists no server. In that case a second server block answers NXDOMAIN for external names. It can't be
+        // a plugin of the first block, because `template` runs before `kubernetes`.
         let upstream = input.resolvesOutside ? "/etc/resolv.conf" : "127.0.0.1:5300"
         let plugins =
             ["errors", "health {", "    lameduck 5s", "}", "ready"] + kubernetes
@@ -24,7 +24,7 @@ struct DNSManifests {
         return lines.joined(separator: "\n" + String(repeating: " ", count: 4))
     }
 
-    /// Where all pods are on one node, a budget would keep that node from ever being drained.
+    /// The disruption budget. It is omitted if all pods share one node, because it would block that node's drain forever.
     private var budget: String {
         guard input.workers > 1 else { return "" }
         let version = input.version.isAtLeast(1, 21) ? "policy/v1" : "policy/v1beta1"

@@ -3,7 +3,7 @@ import ClusterModel
 extension Addon {
     public static let imagesName = "images"
 
-    /// The images that the cluster's user has loaded. What is in the cluster lists them.
+    /// Returns the add-on for images that the user loaded. Its only object is a ConfigMap that lists them.
     static func images(_ images: [ImageSpec]) -> Addon {
         Addon(name: imagesName, images: { _ in images.compactMap { ContainerImage($0.name) } }) { _ in
             """

@@ -1,10 +1,10 @@
 import ClusterModel
 
 extension Addon {
-    /// Addresses for Services of type LoadBalancer, which this host reaches: MetalLB, in layer 2.
+    /// MetalLB in layer 2 mode, which gives Services of type LoadBalancer addresses that the local host can reach.
     static let loadBalancer = Addon(
         name: "load-balancer", fits: \.sharesHost,
-        // Its speakers read EndpointSlices of version 1.
+        // The speakers read v1 EndpointSlices.
         oldestMinor: 21,
         images: { _ in ["controller", "speaker"].map { ContainerImage(registry: "quay.io", "metallb/\($0)", tag: "v0.16.1") } },
         manifests: { LoadBalancerManifests($0).text })

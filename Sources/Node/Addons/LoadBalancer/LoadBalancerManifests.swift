@@ -1,7 +1,7 @@
 import ClusterModel
 
-/// Only what layer 2 needs. MetalLB's programs end when the API lacks one of their kinds, so all are there, without schemas: nobody but
-/// Slipway writes any.
+/// The MetalLB manifests for layer 2 mode. MetalLB exits if any of its CRDs is missing, so all are installed. They have no schemas, because
+/// only Slipway writes these objects.
 struct LoadBalancerManifests {
     private let input: AddonInput
 
@@ -45,7 +45,7 @@ struct LoadBalancerManifests {
         Addon.loadBalancer.defaultImages(input.version).first { $0.repository.hasSuffix("/\(name)") }.map { "\($0)" } ?? ""
     }
 
-    /// Known once the network is there.
+    /// The address pool, or a placeholder until the network exists.
     private var addresses: String {
         guard let range = input.machineRange, let addresses = LocalCloudSpec.loadBalancerAddresses(in: range) else {
             return "of the machines"

@@ -1,7 +1,7 @@
 import ClusterModel
 
 extension Addon {
-    /// What pods and nodes use, for `kubectl top` and for autoscalers: metrics-server.
+    /// metrics-server, which reports the resource usage of pods and nodes for `kubectl top` and autoscalers.
     static let metrics = Addon(
         name: "metrics",
         images: { [ContainerImage("metrics-server/metrics-server", tag: "v\(ReleaseTable.nearestRow(to: $0).metricsServer)")] },

@@ -1,18 +1,18 @@
 import ClusterModel
 
 extension Addon {
-    /// Makes network policies hold on the network that Slipway gives to pods: kube-network-policies. It judges the first packet of each
-    /// connection of pods that a policy selects, and sees no others.
+    /// kube-network-policies, which enforces network policies on Slipway's pod network. It inspects only the first packet of each
+    /// connection of the pods that a policy selects.
     static let networkPolicies = Addon(
         name: AddonSpec.networkPolicies,
-        // Containerd 2 tells it a pod's address before the pod starts.
+        // It needs containerd 2, which reports a pod's address before the pod starts.
         oldestMinor: 33, isOnAllNodes: true, isForOwnNetwork: true,
         images: { _ in [ContainerImage("networking/kube-network-policies", tag: "v1.1.3")] },
         manifests: { NetworkPoliciesManifests($0).text })
 }
 
-/// The objects have the names and the selector of the upstream's own: so nobody gets two that judge the same packets, and the published
-/// manifests can hand theirs over.
+/// Manifests that use upstream's names and selector. This prevents two installations from filtering the same packets, and lets the add-on
+/// take over the objects of the published manifests.
 struct NetworkPoliciesManifests {
     private let input: AddonInput
 

@@ -3,7 +3,7 @@ import ClusterModel
 extension Addon {
     static let usersName = "people"
 
-    /// What the people of the spec may do. Whoever leaves the spec has no rights from then on, whatever their certificates and tokens say.
+    /// Returns the role bindings for the spec's users. A removed user loses all permissions, even with a valid certificate or token.
     static func people(_ access: AccessSpec) -> Addon? {
         let bindings = (access.people ?? []).map { binding(of: $0, byIssuer: access.oidc != nil) } + bindings(ofGroups: access.groups ?? [])
         return bindings.isEmpty
@@ -15,12 +15,12 @@ extension Addon {
         return binding(named: "person:\(objectName(person.name))", to: person.role, subjects: names.map { ("User", $0) })
     }
 
-    /// As a part of an object's name, which goes into paths and lists. No person's name has a colon.
+    /// Escapes a user name for use in an object name, which appears in paths and lists. User names never contain a colon.
     private static func objectName(_ name: String) -> String {
         name.replacing("%", with: ":25").replacing("/", with: ":2F").replacing(" ", with: ":20")
     }
 
-    /// One for each role: no object can have the names that groups have.
+    /// Returns one binding per role, because group names aren't valid object names.
     private static func bindings(ofGroups groups: [PersonSpec]) -> [String] {
         PersonSpec.Role.allCases.compactMap { role in
             let subjects = groups.filter { $0.role == role }.map { ("Group", OIDCSpec.prefix + $0.name) }
@@ -46,6 +46,6 @@ extension Addon {
 }
 
 extension PersonSpec.Role {
-    /// Kubernetes' own role for it. Its role `admin` rules namespaces alone.
+    /// The matching built-in ClusterRole. Kubernetes' own `admin` role covers only namespaces.
     fileprivate var clusterRole: String { self == .admin ? "cluster-admin" : rawValue }
 }

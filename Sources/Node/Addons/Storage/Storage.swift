@@ -1,10 +1,10 @@
 import ClusterModel
 
 extension Addon {
-    /// Volumes on local machines: folders of the host that every machine of the cluster has, so that a volume follows its pods.
+    /// Volumes for local clusters. Each is a host folder that all machines share, so a volume follows its pods.
     static let storage = Addon(
         name: "storage", fits: \.sharesHost,
-        // The pod that makes a folder is where the claim's is, and the one that removes it may be anywhere.
+        // The helper pod that creates a folder runs on the claiming pod's node, and the one that removes it may run anywhere.
         isOnAllNodes: true,
         images: { _ in
             [

@@ -1,13 +1,13 @@
 import ClusterModel
 
-/// The provisioner makes a folder for each claim, by a pod that ends at once.
+/// The manifests of local-path-provisioner, which creates a folder for each claim with a short-lived helper pod.
 struct StorageManifests {
     private let input: AddonInput
 
     init(_ input: AddonInput) { self.input = input }
 
     private static let name = "local-path-provisioner"
-    /// Of its own: whoever may make pods there has all that other pods of the namespace have.
+    /// A dedicated namespace, because permission to create pods gives access to everything that other pods in the namespace can use.
     private static let namespace = "local-path-storage"
 
     private var images: [String] { Addon.storage.defaultImages(input.version).map { "\($0)" } }

@@ -1,26 +1,26 @@
 public import ClusterModel
 import Yams
 
-/// Bounds what aliases can blow a text up to, before any parser follows them.
+/// Limits the size that YAML aliases can expand to, before any parser follows them.
 public enum AliasBudget {
-    /// Bytes that a text may have once its aliases are written out. No spec comes near.
+    /// The maximum size after alias expansion, far above that of any real spec.
     public static let maximumBytes = 16 << 20
-    public static let problem = "aliases blow the text up to more than \(maximumBytes >> 20) MiB"
+    public static let problem = "aliases expand the text to more than \(maximumBytes >> 20) MiB"
     public static let advice = "write the values out"
 
-    /// Where the first alias is, when all of them written out are too much.
-    /// - Throws: what `YAMLNodes` throws.
+    /// Returns the position of the first alias if the expanded text would exceed the limit.
+    /// - Throws: The errors of `YAMLNodes`.
     public static func excess(_ text: String) throws -> SourceMark? {
         let scan = AliasScan(Array(text.utf8))
         guard scan.mayExceed(maximumBytes) else { return nil }
-        // The text with a private character for the sign of each alias: so the parser follows none, and finds where they are.
+        // Each alias's `*` is replaced by a private-use character, so the parser locates aliases without following them.
         let nodes = try YAMLNodes(scan.text, renames: 100)
         var measure = Measure()
         let size = nodes.roots.reduce(0) { $0 + measure.size(of: $1) }
         return size > Double(maximumBytes) ? measure.first : nil
     }
 
-    /// Adds up nodes in the order of the text, as an anchor holds for what comes after it.
+    /// Sums node sizes in document order, because an anchor applies only to what follows it.
     private struct Measure {
         private(set) var first: SourceMark?
         private var anchors: [String: Double] = [:]
@@ -47,14 +47,14 @@ public enum AliasBudget {
     }
 }
 
-/// Everything in a text that could be an anchor or an alias, in comments and strings too.
+/// A scan for everything that could be an anchor or an alias, even in comments and strings.
 private struct AliasScan {
-    /// Stands for `*` before an alias's name.
+    /// The character that replaces an alias's `*`.
     static let sign: Unicode.Scalar = "\u{F8FF}"
 
     private let bytes: [UInt8]
     private var aliases: [Int] = []
-    /// A document grows at most by the product over its anchors of one plus the number of their uses.
+    /// An upper bound on growth: the product, over all anchors, of one plus the number of uses.
     private var factor = 1.0
 
     init(_ bytes: [UInt8]) {
@@ -80,7 +80,7 @@ private struct AliasScan {
         factor = uses.values.reduce(factor) { $0 * Double(1 + $1) }
     }
 
-    /// Never false where it is true.
+    /// Returns whether the expanded text might exceed the limit. There are no false negatives.
     func mayExceed(_ limit: Int) -> Bool { factor > 1 && factor * Double(bytes.count) > Double(limit) }
 
     var text: String {
@@ -95,7 +95,7 @@ private struct AliasScan {
         return String(decoding: text + bytes[copied...], as: UTF8.self)
     }
 
-    /// The bytes that libyaml takes for part of an anchor's name.
+    /// Returns whether libyaml allows the byte in an anchor name.
     private static func isNameByte(_ byte: UInt8) -> Bool {
         switch byte {
         case UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "A")...UInt8(ascii: "Z"), UInt8(ascii: "a")...UInt8(ascii: "z"),

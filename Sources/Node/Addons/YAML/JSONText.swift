@@ -1,7 +1,7 @@
-/// JSON where YAML is expected. Most of it is YAML, but not all: a character beyond U+FFFF is written as two escapes, which are none
-/// to YAML, and one value may follow the other without a line between them.
+/// Converts JSON for the YAML parser. Most JSON is valid YAML, with two exceptions: surrogate pair escapes for characters beyond U+FFFF,
+/// and several values in a row without a document separator.
 public enum JSONText {
-    /// The values of a text, each as YAML. Nil for what is no JSON object or list.
+    /// Returns each top-level value as YAML, or nil if the text isn't a JSON object or array.
     public static func values(_ text: String) -> [String]? {
         guard isJSON(text) else { return nil }
         let bytes = Array(text.utf8)
@@ -31,7 +31,7 @@ public enum JSONText {
             place += 1
             guard depth == 0, byte == UInt8(ascii: "}") || byte == UInt8(ascii: "]"), !isQuoted else { continue }
             values.append(String(decoding: value, as: UTF8.self))
-            // What comes next keeps its line.
+            // Keep the newlines, so that the next value's line numbers stay correct.
             value = value.filter { $0 == UInt8(ascii: "\n") }
         }
         let isWhole = value.allSatisfy { [0x09, 0x0A, 0x0D, 0x20].contains($0) }
@@ -45,7 +45,7 @@ public enum JSONText {
             || first == UInt8(ascii: "[") && second == UInt8(ascii: "{")
     }
 
-    /// The character of `\uD83D\uDE80`, and the bytes that this takes. Half of a pair is no character, and Go reads it as U+FFFD.
+    /// Decodes a surrogate pair such as `\uD83D\uDE80` and returns its byte length. As in Go, a lone surrogate becomes U+FFFD.
     private static func beyondBMP(_ bytes: ArraySlice<UInt8>) -> (Unicode.Scalar, Int)? {
         guard let high = unit(bytes), (0xD800...0xDFFF).contains(high) else { return nil }
         guard high < 0xDC00, let low = unit(bytes.dropFirst(6)), (0xDC00...0xDFFF).contains(low) else { return ("\u{FFFD}", 6) }

@@ -1,10 +1,10 @@
 public import ClusterModel
 import Foundation
 
-/// What a plain scalar means to kubectl: YAML 1.1 as go-yaml reads it, which knows no numbers to the base 60 and no times, in the types
-/// of JSON. <https://pkg.go.dev/sigs.k8s.io/yaml>
+/// Interprets plain scalars as kubectl does: go-yaml's YAML 1.1, without base-60 numbers or timestamps, mapped to JSON types.
+/// <https://pkg.go.dev/sigs.k8s.io/yaml>
 public enum KubernetesScalar {
-    /// Nil for what JSON cannot say: infinity, and what is no number.
+    /// Returns nil for infinity and NaN, which JSON can't represent.
     public static func value(_ text: String) -> JSONValue? {
         guard let first = text.utf8.first else { return .null }
         switch first {
@@ -31,7 +31,7 @@ public enum KubernetesScalar {
 
     private static func number(_ text: String) -> JSONValue? {
         if noNumbers.contains(text) { return nil }
-        // Behind a point underscores stand between digits alone.
+        // In a number that starts with a point, underscores are allowed only between digits.
         let isOdd = text.hasPrefix(".") && text.contains(/[^0-9]_|_[^0-9]|_$/)
         let digits = isOdd ? text : text.replacing("_", with: "")
         if let integer = integer(digits) { return integer }
@@ -39,7 +39,7 @@ public enum KubernetesScalar {
         return .double(number)
     }
 
-    /// As `0x1F`, `0b11`, `0o17`, `017` and `17`, with or without a sign.
+    /// Parses forms such as `0x1F`, `0b11`, `0o17`, `017` and `17`, with an optional sign.
     private static func integer(_ text: String) -> JSONValue? {
         let isNegative = text.hasPrefix("-")
         let body = isNegative || text.hasPrefix("+") ? text.dropFirst() : text[...]
@@ -48,17 +48,17 @@ public enum KubernetesScalar {
         let digits = body.dropFirst(prefix.count)
         guard let first = digits.utf8.first, first != UInt8(ascii: "+"), first != UInt8(ascii: "-") else { return nil }
         if let number = Int((isNegative ? "-" : "") + digits, radix: radix) { return .int(number) }
-        // JSON has larger ones, which Kubernetes itself keeps as floating point.
+        // Kubernetes stores integers beyond the signed 64-bit range as floating point.
         return isNegative ? nil : UInt(digits, radix: radix).map { .double(Double($0)) }
     }
 
     private static func isDecimal(_ text: String) -> Bool {
-        // The expression is compiled at each call, and most texts are words.
+        // Exit early, because the regex is compiled on every call and most scalars are words.
         guard let first = text.utf8.first, first <= UInt8(ascii: "9") else { return false }
         return text.wholeMatch(of: /[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?/) != nil
     }
 
-    /// The text that a mapping's key becomes, as JSON has no others. Nil for what cannot be one.
+    /// Converts a mapping key to a string, as JSON requires. Returns nil if the value can't be a key.
     static func key(_ value: JSONValue) -> String? {
         switch value {
         case .string(let text): text
@@ -69,7 +69,7 @@ public enum KubernetesScalar {
         }
     }
 
-    /// As Go's `%g` has it: the shortest digits that tell it from others, from a million on with an exponent.
+    /// Formats like Go's `%g`: the shortest unambiguous digits, with an exponent from one million up.
     private static func floatingPoint(_ number: Float) -> String {
         guard number.isFinite else { return number < 0 ? "-.inf" : ".inf" }
         let text = "\(number)"

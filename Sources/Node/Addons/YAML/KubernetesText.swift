@@ -2,13 +2,13 @@ public import ClusterModel
 import Foundation
 import Yams
 
-/// Objects as people write them for kubectl, read as it reads them: <https://pkg.go.dev/sigs.k8s.io/yaml>.
+/// Parses manifests the way kubectl does: <https://pkg.go.dev/sigs.k8s.io/yaml>.
 enum KubernetesText {
     struct Document {
         var value: JSONValue
-        /// Of the text, where it begins.
+        /// The line on which the document starts.
         var line: Int
-        /// The same of each of its `items`.
+        /// The line on which each of its `items` starts.
         var itemLines: [Int] = []
     }
 
@@ -19,13 +19,13 @@ enum KubernetesText {
             for piece in pieces { documents += try read(piece.text, from: piece.line) }
             return documents
         } catch {
-            // Directives, and aliases of what another document names, need the text as a whole.
+            // Directives and cross-document aliases parse only with the whole text.
             guard pieces.count > 1, let whole = try? read(text, from: 1) else { throw error }
             return whole
         }
     }
 
-    /// The documents, cut where a line begins with `---`.
+    /// Splits the text into documents at lines that begin with `---`.
     private static func pieces(_ text: String) -> [(text: String, line: Int)] {
         var pieces: [(text: String, line: Int)] = []
         let bytes = Array(text.utf8)
@@ -33,7 +33,7 @@ enum KubernetesText {
         while place < bytes.count {
             let end = bytes[place...].firstIndex(of: UInt8(ascii: "\n")).map { $0 + 1 } ?? bytes.count
             let rest = bytes[place..<end].drop { $0 == UInt8(ascii: "-") }
-            // Only a comment may stand behind it.
+            // Only a comment may follow the separator.
             let next = rest.first { ![0x09, 0x0A, 0x0D, 0x20].contains($0) }
             if rest.startIndex == place + 3, next == nil || next == UInt8(ascii: "#") {
                 pieces.append((String(decoding: bytes[start..<place], as: UTF8.self), startLine))
@@ -65,9 +65,9 @@ enum KubernetesText {
         }
     }
 
-    /// Makes values of a document's nodes.
+    /// Converts a document's nodes to values.
     private struct Reading {
-        /// Of keys that are there again.
+        /// The original names of duplicate keys, by position.
         let names: [SourceMark: String]
 
         func value(_ node: Node) throws(YAMLProblem) -> JSONValue {
@@ -82,11 +82,11 @@ enum KubernetesText {
             }
         }
 
-        /// In the order of the text: of a key that is there again the last value holds, also where a merge brings it.
+        /// Converts the members in document order. For a duplicate key the last value wins, even if it comes from a merge.
         private func members(_ mapping: Node.Mapping) throws(YAMLProblem) -> [String: JSONValue] {
             var members: [String: JSONValue] = [:]
             for (key, value) in mapping {
-                guard let scalar = key.scalar else { throw YAMLProblem(message: "a key must be text", line: key.mark?.line) }
+                guard let scalar = key.scalar else { throw YAMLProblem(message: "a key must be a string", line: key.mark?.line) }
                 let text = key.mark.flatMap { names[SourceMark(line: $0.line, column: $0.column)] } ?? scalar.string
                 guard scalar.style == .plain else {
                     members[text] = try self.value(value)
@@ -96,10 +96,10 @@ enum KubernetesText {
                     members[KubernetesScalar.value(text).flatMap(KubernetesScalar.key) ?? text] = try self.value(value)
                     continue
                 }
-                // Of several the first one holds.
+                // In a list of merge sources, the first one wins.
                 for source in value.sequence.map({ Array($0.reversed()) }) ?? [value] {
                     guard let source = source.mapping else {
-                        throw YAMLProblem(message: "'<<' merges a mapping, or a list of them", line: key.mark?.line)
+                        throw YAMLProblem(message: "'<<' requires a mapping or a list of mappings", line: key.mark?.line)
                     }
                     members.merge(try self.members(source)) { $1 }
                 }
@@ -111,7 +111,7 @@ enum KubernetesText {
             let text = scalar.string
             func refusal(_ message: String) -> YAMLProblem { YAMLProblem(message: message, line: scalar.mark?.line) }
             let tag = scalar.tag.rawValue.replacing("tag:yaml.org,2002:", with: "!!")
-            // Quotes come as `!!str`. A tag that nobody knows leaves the text.
+            // Quoted scalars have the `!!str` tag. An unknown tag also yields a string.
             guard ["", "!!int", "!!float", "!!bool", "!!null", "!!binary"].contains(tag) else { return .string(text) }
             if tag == "!!null" { return .null }
             if tag == "!!binary" {
@@ -121,7 +121,7 @@ enum KubernetesText {
                 return .string(String(decoding: data, as: UTF8.self))
             }
             guard let value = KubernetesScalar.value(text) else {
-                throw refusal("JSON, and so Kubernetes, has no \(TerminalText.quoted(text)): put a text in quotes")
+                throw refusal("Kubernetes does not support the number \(TerminalText.quoted(text)): quote it if it is a string")
             }
             switch (tag, value) {
             case ("", _), ("!!int", .int), ("!!float", .int), ("!!float", .double), ("!!bool", .bool): return value
@@ -132,6 +132,6 @@ enum KubernetesText {
 }
 
 extension JSONValue {
-    /// What the documents of a YAML text say to kubectl.
+    /// Parses the documents of a YAML text the way kubectl does.
     public static func documents(yaml text: String) throws -> [JSONValue] { try KubernetesText.documents(text).map(\.value) }
 }

@@ -1,23 +1,22 @@
 public import ClusterModel
 public import Yams
 
-/// The documents of a YAML text as nodes with places. Every scalar is the text that it is: what it means is for its reader to say.
+/// The documents of a YAML text as nodes with positions. Scalars stay raw text for the caller to interpret.
 public struct YAMLNodes {
-    /// Those that are not empty.
+    /// The root nodes of the non-empty documents.
     public let roots: [Node]
-    /// Keys that occur more than once in their mapping. All but the last of each were renamed, as Yams gives up at the first
-    /// that it meets; here are their own names, by place.
+    /// The original names of duplicate keys, by position. Yams fails on the first duplicate, so all but the last occurrence are renamed.
     public let renamedKeys: [SourceMark: String]
-    /// Nodes know their anchors as long as it lives.
+    /// The parser, retained because nodes lose their anchors once it is released.
     private let parser: Parser?
 
-    /// Keys that are there twice where renaming ends.
+    /// Duplicate keys that couldn't be renamed.
     public struct RepeatedKeys: Error {
         public var names: [String]
         public var mark: SourceMark
     }
 
-    /// - Parameter renames: how many keys may be there again. Each costs another parse.
+    /// - Parameter renames: The maximum number of duplicate keys. Each costs another parse.
     /// - Throws: `YamlError`, `RepeatedKeys`.
     public init(_ text: String, renames: Int = 20) throws {
         var text = text
@@ -27,7 +26,7 @@ public struct YAMLNodes {
         var read: (parser: Parser, roots: [Node])?
         while read == nil {
             do {
-                // The basic resolver leaves `no`, `1.20` and `0x10` as they are.
+                // The basic resolver leaves `no`, `1.20` and `0x10` as strings.
                 let parser = try Parser(yaml: text, resolver: .basic, encoding: .utf8)
                 read = (parser, try Self.documents(parser))
             } catch YamlError.duplicatedKeysInMapping(let names, let context) {
@@ -59,7 +58,7 @@ public struct YAMLNodes {
         return documents
     }
 
-    /// Where YAML 1.1 ends a line.
+    /// Returns whether YAML 1.1 treats the scalar as a line break.
     public static func isLineBreak(_ scalar: Unicode.Scalar) -> Bool {
         switch scalar.value {
         case 0x0A, 0x0D, 0x85, 0x2028, 0x2029: true
@@ -76,8 +75,8 @@ public struct YAMLNodes {
         return starts
     }
 
-    /// Overwrites a key with as many private characters, so that every other place stays. False when the key is not written
-    /// there plainly, as with an alias.
+    /// Overwrites a key with the same number of private-use characters, which preserves all positions. Returns false if the key isn't
+    /// written literally at `mark`, as with an alias.
     private static func rename(
         _ key: String, at mark: SourceMark, in scalars: inout [Unicode.Scalar], starts: [Int], number: Int
     ) -> Bool {

@@ -1,10 +1,10 @@
 import ClusterModel
 import Yams
 
-/// Why a text is not YAML, or says what Kubernetes cannot be told.
+/// An error for text that is invalid YAML or that Kubernetes can't represent.
 public struct YAMLProblem: Error, Sendable, Equatable {
     public var message: String
-    /// From 1.
+    /// The 1-based line number.
     public var line: Int?
     public var suggestion: String?
 
@@ -19,12 +19,12 @@ public struct YAMLProblem: Error, Sendable, Equatable {
         case let problem as YAMLProblem: self = problem
         case let keys as YAMLNodes.RepeatedKeys:
             self.init(
-                message: "the key '\(keys.names.first ?? "")' is there too often", line: keys.mark.line, suggestion: "keep one of them")
+                message: "the key '\(keys.names.first ?? "")' is repeated too often", line: keys.mark.line, suggestion: "keep one of them")
         default:
             switch error as? YamlError {
             case .scanner(let context, let problem, let mark, _), .parser(let context, let problem, let mark, _),
                 .composer(let context, let problem, let mark, _):
-                // Without an end the parser runs to the end of the text; what matters is where it began.
+                // An unterminated construct fails at the end of the text, so report where it began.
                 let isOpen = problem.contains("unexpected end of stream")
                 self.init(message: "not YAML: \(problem)", line: isOpen ? context?.mark.line ?? mark.line : mark.line)
             case .reader(let problem, let offset, _, let text):
