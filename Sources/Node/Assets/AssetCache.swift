@@ -2,14 +2,13 @@ public import ClusterModel
 public import Foundation
 import HostFiles
 
-/// The folder that keeps what was downloaded or made, each file named by its SHA-256 digest.
-/// Removing it costs nothing but the time to fill it again.
+/// The cache folder for downloaded and built files, each named by its SHA-256 digest. It is safe to delete.
 public struct AssetCache: Sendable {
     public let root: String
 
     public init(root: String = AssetCache.defaultRoot()) { self.root = root }
 
-    /// `$SLIPWAY_CACHE` if it is set. Otherwise root uses `/var/cache/slipway`, and other users `$XDG_CACHE_HOME/slipway` or
+    /// Returns `$SLIPWAY_CACHE` if it is set. Otherwise root uses `/var/cache/slipway`, and other users use `$XDG_CACHE_HOME/slipway` or
     /// `~/.cache/slipway`.
     public static func defaultRoot(environment: [String: String] = ProcessInfo.processInfo.environment) -> String {
         defaultRoot(environment: environment, user: geteuid())
@@ -28,19 +27,19 @@ public struct AssetCache: Sendable {
 
     func download(_ digest: String) -> String { "\(root)/downloads/\(digest)" }
 
-    /// A layer of an image, its configuration or its manifest. Images have layers in common.
+    /// Returns the path of an image layer, configuration or manifest. Images share layers.
     func imagePart(_ digest: String) -> String { "\(root)/image-parts/\(digest)" }
 
-    /// Builds the image's archive and keeps it. Throws `.failed` when the image is not possible or the cache cannot be written.
+    /// Builds and caches the image's archive. Throws `.failed` if the image is invalid or the cache isn't writable.
     public func archive(of image: ImageArchive) async throws -> AssetFile { try await keep(archive: try image.archive()) }
 
-    /// Keeps the archive of an image.
+    /// Caches an image archive.
     func keep(archive: [UInt8]) async throws -> AssetFile {
         let digest = SHA256Text.of(archive)
         return try await keep(archive, digest, at: "\(root)/container-images/\(digest).tar")
     }
 
-    /// - Parameter digest: of the bytes.
+    /// - Parameter digest: The SHA-256 digest of `bytes`.
     func keep(_ bytes: [UInt8], _ digest: String, at path: String) async throws -> AssetFile {
         try await store(digest, at: path, waiting: .live) { file in
             try await BlockingWork.run { [file] in
@@ -52,7 +51,7 @@ public struct AssetCache: Sendable {
         }
     }
 
-    /// The pod sandbox's image: its one program, and nothing else.
+    /// Builds the pod sandbox image, which contains only the pause binary.
     func pauseImage(named name: String, binary: AssetFile, _ architecture: Architecture) async throws -> AssetFile {
         let bytes = try await BlockingWork.run { try Descriptor(reading: binary.path).readAll(limit: binary.size) }
         return try await archive(
@@ -61,8 +60,8 @@ public struct AssetCache: Sendable {
                 files: [.init(path: "/pause", mode: 0o755, content: .bytes(bytes))]))
     }
 
-    /// The file of this digest at `path`. If it is not there, or damaged, `fill` writes it; one process at a time does.
-    /// `fill` is given the file with what an earlier try left; what it leaves when a request fails is kept for a later one.
+    /// Returns the file at `path`, calling `fill` to write it if it is missing or corrupt. Only one process writes at a time. `fill`
+    /// receives any partial content from an earlier attempt, and its own is kept after a transient failure.
     func store(
         _ digest: String, at path: String, waiting context: RunContext, fill: (CacheFile) async throws -> CacheFile
     ) async throws -> AssetFile {
@@ -70,12 +69,12 @@ public struct AssetCache: Sendable {
             while true {
                 if let file = try await intact(digest, at: path) { return file }
                 guard let begun = try await BlockingWork.run({ try CacheFile(replacing: path) }) else {
-                    // Another process is writing it; its lock goes when it is done, or dies.
+                    // Another process is writing the file. Its lock is released when it finishes or dies.
                     try await context.sleep(.milliseconds(200))
                     continue
                 }
                 do {
-                    // It may have been finished between the look and the lock.
+                    // Another process may have finished the file between the check and the lock.
                     if let file = try await intact(digest, at: path) {
                         begun.abandon(keeping: false)
                         return file
@@ -89,7 +88,7 @@ public struct AssetCache: Sendable {
             }
         } catch let error as SystemError {
             throw SlipwayError(
-                .failed, doing: "keeping a file in the cache \(root)", cause: SystemReason.of(error),
+                .failed, doing: "storing a file in the cache \(root)", cause: SystemReason.of(error),
                 hint: Self.roomHint)
         }
     }

@@ -1,20 +1,20 @@
-/// How far the download of one file is.
+/// The progress of one file's download.
 public struct AssetProgress: Sendable, Equatable {
     public enum Kind: Sendable, Equatable {
-        /// Some of it is here.
+        /// Part of the file has arrived.
         case received
-        /// All of it is here, and is what its checksum says.
+        /// The file is complete and matches its checksum.
         case finished
-        /// It broke off and is tried again, for this reason.
+        /// The download was interrupted for the given reason and is being retried.
         case retrying(String)
     }
 
-    /// The file's own name.
+    /// The file's base name.
     public var file: String
     public var kind: Kind
-    /// In bytes, with what an earlier try brought.
+    /// The bytes received so far, including those from earlier attempts.
     public var received: Int
-    /// In bytes; nil when the server did not say.
+    /// The size in bytes, or nil if the server didn't report it.
     public var total: Int?
 
     public init(file: String, kind: Kind, received: Int, total: Int?) {

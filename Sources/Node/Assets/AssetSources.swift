@@ -1,21 +1,21 @@
 public import ClusterModel
 public import Foundation
 
-/// An asset source of files in the upstreams' own layouts, that may hold connections.
+/// An asset source that uses the upstream release layouts and may hold open connections.
 public protocol ClosableAssetSource: AssetSource {
-    /// What its files are built for.
+    /// The architecture that the files are built for.
     var architecture: Architecture { get }
-    /// Where the file is, a URL or a path. Asks nobody.
+    /// Returns the file's URL or path, without making a request.
     func location(of file: ReleaseFile) -> String
-    /// Where the image is, a URL or a path. Asks nobody.
+    /// Returns the image's URL or path, without making a request.
     func location(of image: ContainerImage) -> String
-    /// The pod sandbox's image that goes with the release. Throws `.usage` for a release that is not supported.
+    /// Returns the pod sandbox image for a Kubernetes version. Throws `.usage` if the version is unsupported.
     func sandboxImage(for version: KubernetesVersion) async throws -> NodeAsset
-    /// A file of this machine, checked against the upstream's checksum. Throws as `program` does.
+    /// Returns a local copy of the file, verified against the upstream checksum. Throws the same errors as `binary`.
     func file(_ file: ReleaseFile) async throws -> AssetFile
-    /// Where it unpacks the upstreams' archives.
+    /// The cache of unpacked upstream archives.
     var archives: UnpackedArchives { get }
-    /// Lets go of what it holds. Nothing may be asked of it afterwards.
+    /// Releases the source's resources. The source must not be used afterwards.
     func close() async
 }
 
@@ -27,13 +27,13 @@ extension ClosableAssetSource {
     }
 }
 
-/// From the user's word for an asset source (`--assets`, `assets.source` of a spec) to the source.
+/// Resolves the value of `--assets` or `assets.source` to an asset source.
 public enum AssetSources {
-    /// The word for the upstreams' own releases.
+    /// The value that selects the official upstream releases.
     public static let official = "official"
 
-    /// The source that `text` names: `official`, a folder, or an `http://`, `https://` or `file://` URL of the same layout.
-    /// Asks nobody yet. Throws `.usage` when it is none of these, and for a variable of an upstream that is no URL.
+    /// Returns the source that `text` names: `official`, a folder, or an `http://`, `https://` or `file://` URL of a mirror. Makes no
+    /// requests. Throws `.usage` for any other value, or if an upstream's environment variable isn't a URL.
     public static func resolve(
         _ text: String, architecture: Architecture = .host, cacheRoot: String = AssetCache.defaultRoot(),
         environment: [String: String] = ProcessInfo.processInfo.environment,
@@ -53,7 +53,7 @@ public enum AssetSources {
         }
     }
 
-    /// Throws `.usage` when `text` is no http or https URL.
+    /// Throws `.usage` if `text` isn't an http or https URL.
     static func url(_ text: String, named variable: String) throws -> String {
         guard case .url(let url)? = try? parse(text) else {
             throw SlipwayError(
@@ -63,7 +63,7 @@ public enum AssetSources {
         return url
     }
 
-    /// `text` in the form that means the same from every folder, to be written down. Throws as `resolve` does.
+    /// Returns `text` in a form that is independent of the working directory and can be stored. Throws like `resolve`.
     public static func canonical(_ text: String) throws -> String {
         switch try parse(text) {
         case .official: official
@@ -87,7 +87,7 @@ public enum AssetSources {
         guard let url = URLComponents(string: text), let scheme = url.scheme?.lowercased() else {
             throw refusal("the value is not a valid URL")
         }
-        // Not repeated in the error: it may hold a password.
+        // Don't include the URL in the error, because it may contain a password.
         guard url.user == nil, url.password == nil else { throw refusal("a URL with a user or password in it is not supported") }
         guard url.query == nil, url.fragment == nil else { throw refusal("a URL with ? or # cannot have files below it") }
         switch scheme {

@@ -1,4 +1,4 @@
-/// Lets so many in at once; the others wait for their turn, first come, first served.
+/// Limits the number of concurrent operations. Waiting tasks are admitted in FIFO order.
 actor AsyncSemaphore {
     private var free: Int
     private var waiting: [(id: Int, continuation: CheckedContinuation<Void, any Error>)] = []
@@ -23,7 +23,7 @@ actor AsyncSemaphore {
         next += 1
         try await withTaskCancellationHandler {
             try await withCheckedThrowingContinuation { (continuation: CheckedContinuation<Void, any Error>) in
-                // Cancelled before it could be put in the queue.
+                // The task was cancelled before it could be queued.
                 if Task.isCancelled { return continuation.resume(throwing: CancellationError()) }
                 waiting.append((id, continuation))
             }

@@ -3,18 +3,18 @@ import Crypto
 import Glibc
 import HostFiles
 
-/// A file of the cache while it is written: under a temporary name beside its own, locked, digested on the way.
-/// It begins with what an earlier try, perhaps of another process, left under the temporary name. All calls block.
+/// A cache file that is being written. It has a temporary name, is locked, and is hashed as it grows. It starts with any partial content
+/// from an earlier attempt, possibly by another process. All calls block.
 struct CacheFile: Sendable {
     let path: String
-    /// Under the temporary name. Let go of with the lock, also when a child process has it open for a moment.
+    /// The temporary file. It is unlocked explicitly, because a child process may briefly hold it open.
     private let file: Descriptor
     private var hash = SHA256()
     private(set) var size = 0
 
     private var part: String { "\(path).part" }
 
-    /// Nil when another process (or another part of this one) is writing the same file.
+    /// Returns nil if this or another process is already writing the file.
     init?(replacing path: String) throws {
         self.path = path
         let part = "\(path).part"
@@ -23,7 +23,7 @@ struct CacheFile: Sendable {
         SudoUser.current?.adopt(part)
         guard try file.tryLock() else { return nil }
         do {
-            // The name may have gone to another file, or to none, before the lock was ours.
+            // The file may have been renamed or replaced before the lock was acquired.
             guard try file.isCurrent() else {
                 file.unlock()
                 return nil
@@ -35,7 +35,7 @@ struct CacheFile: Sendable {
         }
     }
 
-    /// Digests what is there, to write on behind it.
+    /// Hashes the existing content, so that writing can resume after it.
     private mutating func takeOver() throws {
         var piece = [UInt8](repeating: 0, count: 1 << 20)
         while true {
@@ -46,7 +46,7 @@ struct CacheFile: Sendable {
         }
     }
 
-    /// Throws away what was written so far.
+    /// Discards the content written so far.
     mutating func clear() throws {
         hash = SHA256()
         size = 0
@@ -62,11 +62,11 @@ struct CacheFile: Sendable {
 
     var digest: String { hash.finalize().hexadecimal }
 
-    /// Gives the file its name, durably, and closes it. Throws `.failed` when its digest is another.
+    /// Syncs the file, renames it to its final path and unlocks it. Throws `.failed` if the digest doesn't match.
     func finish(expecting expected: String) throws -> AssetFile {
         let digest = digest
         guard digest == expected else {
-            throw SlipwayError(.failed, doing: "keeping \(path)", cause: "its SHA-256 is \(digest), not \(expected)")
+            throw SlipwayError(.failed, doing: "storing \(path)", cause: "its SHA-256 is \(digest), not \(expected)")
         }
         try SystemError.check(part) { fsync(file.number) }
         try SystemError.check(path) { rename(part, path) }
@@ -74,21 +74,21 @@ struct CacheFile: Sendable {
         return AssetFile(path: path, sha256: digest, size: size)
     }
 
-    /// Lets go of the name. What was written stays for the next try, or is removed.
+    /// Releases the lock, and either keeps the partial content for the next attempt or removes it.
     func abandon(keeping: Bool) {
         if !keeping || (try? file.status().size) ?? 0 == 0 { unlink(part) }
         file.unlock()
     }
 
-    /// Throws `.failed` when the disk has no room for so many bytes more.
+    /// Throws `.failed` if the disk has no room for `more` bytes.
     func checkRoom(for more: Int) throws {
         var disk = statvfs()
         guard fstatvfs(file.number, &disk) == 0 else { return }
         let free = UInt64(disk.f_bavail) * UInt64(disk.f_frsize)
         guard free < UInt64(max(0, more)) else { return }
         throw SlipwayError(
-            .failed, doing: "keeping a file in the cache",
-            cause: "\(path) takes \(Self.size(more)) more, and there are \(Self.size(Int(free))) free",
+            .failed, doing: "storing a file in the cache",
+            cause: "\(path) needs \(Self.size(more)) more, but only \(Self.size(Int(free))) are free",
             hint: AssetCache.roomHint)
     }
 

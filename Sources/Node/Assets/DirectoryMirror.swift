@@ -1,18 +1,17 @@
 public import ClusterModel
 import HostFiles
 
-/// A mirror in a folder of this machine, as `make assets` makes one. Its files are used where they are, each checked
-/// against its digest once.
+/// A mirror in a local folder, such as `make assets` creates. Its files are used in place, and each is verified once.
 public final class DirectoryMirror: ClosableAssetSource {
     public let name: String
-    /// Absolute, unless it was given otherwise.
+    /// The mirror's folder, as it was passed in. Normally an absolute path.
     public let path: String
     public let architecture: Architecture
     private let cache: AssetCache
     public let archives: UnpackedArchives
     private let checked = OncePerKey<AssetFile>()
 
-    /// `name` is the user's own word for it in errors, the path if nil.
+    /// `name` identifies the mirror in errors, as the user wrote it. It defaults to the path.
     public init(path: String, name: String? = nil, architecture: Architecture = .host, cache: AssetCache = AssetCache()) {
         self.path = path
         self.name = name ?? path
@@ -25,7 +24,7 @@ public final class DirectoryMirror: ClosableAssetSource {
         let doing = "finding the newest version in \(name)"
         let text = try await read("\(path)/\(NewestFile.ofAll)", doing: doing)
         guard let version = NewestFile.version(text) else {
-            throw SlipwayError(.failed, doing: doing, cause: "\(path)/\(NewestFile.ofAll) does not hold a version")
+            throw SlipwayError(.failed, doing: doing, cause: "\(path)/\(NewestFile.ofAll) does not contain a version")
         }
         return version
     }
@@ -43,7 +42,7 @@ public final class DirectoryMirror: ClosableAssetSource {
         }
     }
 
-    /// A mirror has either the whole image or only its program.
+    /// Whether the mirror has the whole pause image rather than only its binary.
     private var hasPauseImage: Bool { FileSystem().exists(location(of: .pauseImage(architecture))) }
 
     public func pauseImage(named image: String, for version: KubernetesVersion) async throws -> AssetFile {
@@ -64,7 +63,7 @@ public final class DirectoryMirror: ClosableAssetSource {
 
     public func close() async {}
 
-    /// The file, its digest checked.
+    /// Returns the file after verifying its digest.
     public func file(_ wanted: ReleaseFile) async throws -> AssetFile {
         var wanted = wanted
         if let other = wanted.otherBuild, !FileSystem().exists(location(of: wanted)), FileSystem().exists(location(of: other)) {
@@ -80,12 +79,12 @@ public final class DirectoryMirror: ClosableAssetSource {
             let checksums = "\(Addresses.mirror(path)[wanted.upstream])/\(wanted.checksums)"
             let completing = MirrorFolder.completing(path, architecture, with: wanted.upstream)
             let hint = wanted.upstream == .kubernetes ? Self.layout : completing
-            // What is wrong is replaced, and all else stays.
+            // Completing a mirror replaces only the damaged files.
             let repair = "the mirror is damaged; " + completing
             let text = try await read(checksums, doing: doing, hint: hint)
             guard let expected = ChecksumText.digest(of: wanted.name, in: text) else {
                 throw SlipwayError(
-                    .failed, doing: doing, cause: "\(checksums) does not hold a SHA-256 digest of \(wanted.name)", hint: repair)
+                    .failed, doing: doing, cause: "\(checksums) does not contain a SHA-256 digest of \(wanted.name)", hint: repair)
             }
             let found = try await asking(doing, hint: hint) { try SHA256Text.ofFile(file) }
             guard found.digest == expected else {
@@ -103,7 +102,7 @@ public final class DirectoryMirror: ClosableAssetSource {
         }
     }
 
-    /// A file that cannot be read means that the mirror cannot be asked.
+    /// Runs blocking file access and reports an unreadable file as an unreachable mirror.
     private func asking<Value: Sendable>(
         _ doing: String, hint: String, _ work: @escaping @Sendable () throws -> Value
     ) async throws -> Value {

@@ -4,27 +4,27 @@ import HostFiles
 import NIOCore
 import NIOHTTP1
 
-/// One file on its way into the cache, over as many requests as it takes. A try goes on where the last one broke off, as
-/// long as the server still has the same file and serves ranges; else it begins again.
+/// Downloads one file into the cache, over as many requests as needed. A retry resumes where the last attempt stopped if the server
+/// supports ranges and the file hasn't changed. Otherwise it starts over.
 struct Download {
     let requests: Requests
     let url: String
-    /// Of the whole file. Nothing else ends a download well.
+    /// The expected digest of the whole file. A download succeeds only if it matches.
     let digest: String
-    /// What says the digest, for errors.
+    /// The source of the digest, for errors.
     private let witness: String
-    /// Of each request.
+    /// The headers for every request.
     private let headers: HTTPHeaders
     let progress: @Sendable (AssetProgress.Kind, _ received: Int, _ total: Int?) -> Void
 
     private(set) var file: CacheFile
-    /// What the server calls this state of the file: a strong ETag, or the time of its last change.
+    /// The server's identifier for this version of the file: a strong ETag or its modification time.
     private var validator: String?
     private var total: Int?
-    /// Ten times the largest archive that an upstream has. A server that does not say how long a file is might never end.
+    /// The size limit, ten times the largest upstream archive. Without one, a response of unknown length might never end.
     static let largest = 2 << 30
     private let largest: Int
-    /// Whether part of it comes from an earlier request.
+    /// Whether part of the content came from an earlier request.
     private var isPatched = false
 
     init(
@@ -42,28 +42,28 @@ struct Download {
         self.progress = progress
     }
 
-    /// Throws a `RequestFailure` when the file cannot be had, `.failed` when it is another than its digest says.
+    /// Throws `RequestFailure` if the file can't be downloaded, or `.failed` if its digest doesn't match.
     mutating func run() async throws -> CacheFile {
         try await receive()
         if file.digest != digest, isPatched {
-            // The pieces may be of two files. Once more, from nothing.
-            progress(.retrying("its pieces do not fit together"), 0, total)
+            // The parts may come from different versions of the file, so start over once.
+            progress(.retrying("the resumed download does not match its checksum"), 0, total)
             try await clear()
             try await receive()
         }
         guard file.digest == digest else {
             throw SlipwayError(
-                .failed, doing: "checking what was downloaded",
+                .failed, doing: "verifying the download",
                 cause: "the SHA-256 of \(url) is \(file.digest), but \(witness) says \(digest)"
-                    + (isPage ? "; the answer was a web page, not a file" : ""),
-                hint: "the source is damaged, is being changed, or something between it and here answers in its place: try again later, "
+                    + (isPage ? "; the response was a web page, not a file" : ""),
+                hint: "the source is damaged or being updated, or a proxy intercepted the request: try again later, "
                     + "or use another source")
         }
         progress(.finished, file.size, file.size)
         return file
     }
 
-    /// All of it, be it right or wrong.
+    /// Receives the whole file, whether or not its digest matches.
     private mutating func receive() async throws {
         var tries = Tries()
         var best = (size: file.size, at: ContinuousClock.now)
@@ -72,9 +72,9 @@ struct Download {
                 return try await request()
             } catch {
                 let failure = try RequestFailure.of(error, url: url)
-                // A server that promises more than it has breaks off behind the file's end.
+                // A server that overstates the length drops the connection after the complete file.
                 if file.size > 0, file.digest == digest { return }
-                // A few bytes with each try would never end.
+                // Reset the retries only after real progress, or a few bytes per attempt would go on forever.
                 if file.size > best.size, Pace.isEnough(file.size - best.size, in: best.at.duration(to: .now)) {
                     best = (file.size, .now)
                     tries.reset()
@@ -105,7 +105,7 @@ struct Download {
             total = range.total
         case 416:
             try await clear()
-            throw RequestFailure(url, "the file is shorter than what is here already", .transient)
+            throw RequestFailure(url, "the file is shorter than the part already downloaded", .transient)
         default:
             try await clear()
             total = response.headers.first(name: "content-length").flatMap { Int($0) }
@@ -125,14 +125,14 @@ struct Download {
             for try await part in body {
                 piece += part.readableBytesView
                 try pace.count(part.readableBytes, from: url)
-                // What trickles in is shown and kept, too.
+                // Also flush periodically, so that a slow download is reported and saved.
                 guard piece.count >= 1 << 20 || clock.now - last > .milliseconds(250) else { continue }
                 try await append(piece)
                 piece.removeAll(keepingCapacity: true)
                 last = clock.now
             }
         } catch {
-            // What came before it broke off is worth keeping.
+            // Keep the bytes that arrived before the failure.
             try await append(piece)
             throw error
         }
@@ -141,7 +141,7 @@ struct Download {
 
     private mutating func append(_ piece: [UInt8]) async throws {
         guard file.size + piece.count <= largest else {
-            throw RequestFailure(url, "the download exceeds \(largest >> 20) MiB, and nothing that a node runs is that large", .permanent)
+            throw RequestFailure(url, "the download exceeds \(largest >> 20) MiB, the limit for node assets", .permanent)
         }
         file = try await BlockingWork.run { [file] in
             var file = file
@@ -162,20 +162,20 @@ struct Download {
         }
     }
 
-    /// Whether the answer says that it is for a browser.
+    /// Whether the response is an HTML page.
     private var isPage = false
 
-    /// A weak ETag stands for the meaning, not for the bytes.
+    /// Returns the response's validator. A weak ETag is ignored, because it doesn't guarantee identical bytes.
     private static func validator(_ response: HTTPClientResponse) -> String? {
         if let tag = response.headers.first(name: "etag"), !tag.hasPrefix("W/") { return tag }
         return response.headers.first(name: "last-modified")
     }
 }
 
-/// The header of a partial answer: `bytes FIRST-LAST/TOTAL`, where the total may be a star.
+/// A `Content-Range` header: `bytes FIRST-LAST/TOTAL`, where the total may be `*`.
 struct ContentRange: Equatable {
     var first: Int
-    /// Nil when the server does not know it.
+    /// The file's size, or nil if the server doesn't know it.
     var total: Int?
 
     init?(_ text: String) {

@@ -1,7 +1,7 @@
 import ClusterModel
 import NIOHTTP1
 
-/// What the cache lacks is downloaded into it, a few files at once.
+/// Downloads missing files into the cache, a few at a time.
 struct Downloads: Sendable {
     let cache: AssetCache
     let requests: Requests
@@ -14,10 +14,10 @@ struct Downloads: Sendable {
         self.requests = requests
     }
 
-    /// The file of this digest at `path` in the cache. `url` is asked only where the cache does not have it.
+    /// Returns the cached file at `path`, downloading it from `url` only if it is missing.
     /// - Parameters:
-    ///   - witness: what says the digest, for errors.
-    ///   - largest: it may not have more bytes.
+    ///   - digestSource: The source of the digest, for errors.
+    ///   - largest: The maximum size in bytes.
     func file(
         _ digest: String, at path: String, from url: String, by witness: String = "its checksum file", headers: HTTPHeaders = [:],
         largest: Int, progress: @escaping @Sendable (AssetProgress.Kind, _ received: Int, _ total: Int?) -> Void = { _, _, _ in }

@@ -1,13 +1,13 @@
 public import ClusterModel
 import Foundation
 
-/// The official releases, or a mirror of their layout behind a URL. What is asked for is downloaded into the cache, under
-/// its digest; the digest is asked for again by every process, the file only when the cache lacks it.
+/// The official releases, or an HTTP mirror with the same layout. Files are cached by digest. Every process fetches the digest again, but
+/// downloads the file only if the cache lacks it.
 public final class HTTPMirror: ClosableAssetSource {
     public let name: String
     public let architecture: Architecture
     let addresses: Addresses
-    /// Upstreams have no program for the pod sandbox, but an image; mirrors have the binary.
+    /// Whether this is the official source, which publishes the pod sandbox only as an image. Mirrors may have the bare binary.
     let isOfficial: Bool
     private let cache: AssetCache
     public let archives: UnpackedArchives
@@ -19,12 +19,12 @@ public final class HTTPMirror: ClosableAssetSource {
     private let digests = OncePerKey<String>()
 
     /// - Parameters:
-    ///   - name: the user's own word for it in errors.
-    ///   - context: serves the waiting between two tries.
-    ///   - idle: how long a server may send nothing.
-    ///   - patience: how long it may send next to nothing.
-    ///   - proxies: those on the way to servers.
-    ///   - largest: no file may have more bytes.
+    ///   - name: The source as the user wrote it, for errors.
+    ///   - context: Provides the sleep between retries.
+    ///   - idle: How long a server may send nothing.
+    ///   - slowTimeout: How long a server may stay below the minimum transfer rate.
+    ///   - proxies: The HTTP proxies to use.
+    ///   - largest: The maximum file size in bytes.
     init(
         name: String, addresses: Addresses, isOfficial: Bool = false, architecture: Architecture = .host, cache: AssetCache = AssetCache(),
         context: RunContext = .live, idle: Duration = .seconds(30), patience: Duration = .seconds(60),
@@ -48,7 +48,7 @@ public final class HTTPMirror: ClosableAssetSource {
         let url = "\(addresses[.kubernetes])/\(newestFile)"
         let text = try await asking(doing) { try await requests.text(url) }
         guard let version = NewestFile.version(text) else {
-            throw SlipwayError(.failed, doing: doing, cause: "\(url) does not hold a version: \(ChecksumText.beginning(text))")
+            throw SlipwayError(.failed, doing: doing, cause: "\(url) does not contain a version: \(ChecksumText.beginning(text))")
         }
         return version
     }
@@ -64,7 +64,7 @@ public final class HTTPMirror: ClosableAssetSource {
         return newest.minor == minor ? newest : nil
     }
 
-    /// The default is the newest tested release, although upstream has newer ones.
+    /// The file that names the default version. For the official source, that is the newest tested minor, not upstream's newest.
     private var newestFile: String { isOfficial ? NewestFile.of(minor: (1, SupportedVersions.example.minor)) : NewestFile.ofAll }
 
     public func versions(for release: KubernetesVersion) async throws -> MirrorVersions? {
@@ -74,7 +74,7 @@ public final class HTTPMirror: ClosableAssetSource {
         }
     }
 
-    /// Nil if the server doesn't have the file. A bucket that can't be listed answers 403 for that.
+    /// Returns nil if the server doesn't have the file. A bucket that can't be listed responds with 403 in that case.
     private func optionalText(_ url: String) async throws -> String? {
         do {
             return try await requests.text(url)
@@ -101,7 +101,7 @@ public final class HTTPMirror: ClosableAssetSource {
     }
 
     public func has(_ image: ContainerImage) async throws -> Bool {
-        // Asked when it is brought: the registry that pods name is where it is published.
+        // Official images come from the registry in their name, so a missing one is detected when it is fetched.
         if isOfficial { return true }
         do {
             _ = try await requests.text("\(addresses[.kubernetes])/\(ReleaseFile.image(image, architecture).checksums)")
@@ -151,7 +151,7 @@ public final class HTTPMirror: ClosableAssetSource {
 
     public func origin(of binary: NodeBinary) async throws -> BinaryOrigin? {
         let file = ReleaseFile.holding(binary, architecture)
-        // What only this machine calls by that name.
+        // Nodes can't reach a server on this machine's loopback address.
         if let host = URLComponents(string: location(of: file))?.host, ["localhost", "[::1]"].contains(host) || host.hasPrefix("127.") {
             return nil
         }
@@ -163,7 +163,7 @@ public final class HTTPMirror: ClosableAssetSource {
 
     public func isPublished(_ image: ContainerImage) -> Bool { isOfficial && addresses.namesRegistries }
 
-    /// The file, under the name that it has here, and its digest.
+    /// Returns the build of the file that this source has, and its digest.
     private func published(_ wanted: ReleaseFile) async throws -> (file: ReleaseFile, digest: String) {
         do {
             return (wanted, try await digest(of: wanted))
@@ -173,7 +173,7 @@ public final class HTTPMirror: ClosableAssetSource {
         }
     }
 
-    /// As the upstream says it.
+    /// Returns the digest from the published checksum file.
     private func digest(of wanted: ReleaseFile) async throws -> String {
         let checksums = "\(addresses[wanted.upstream])/\(wanted.checksums)"
         return try await digests.value(for: "\(checksums) \(wanted.name)") { [self] in
@@ -181,9 +181,9 @@ public final class HTTPMirror: ClosableAssetSource {
             guard let digest = ChecksumText.digest(of: wanted.name, in: text) else {
                 throw SlipwayError(
                     .failed, doing: "reading a digest",
-                    cause: "\(checksums) does not hold a SHA-256 digest of \(wanted.name): \(ChecksumText.beginning(text))",
+                    cause: "\(checksums) does not contain a SHA-256 digest of \(wanted.name): \(ChecksumText.beginning(text))",
                     hint:
-                        "the source is damaged, or something between it and here answers in its place; try again later, or use another one"
+                        "the source is damaged, or a proxy intercepted the request; try again later, or use another source"
                 )
             }
             return digest
@@ -191,7 +191,7 @@ public final class HTTPMirror: ClosableAssetSource {
     }
 
     private func download(_ wanted: ReleaseFile) async throws -> AssetFile {
-        // The digest first: it says whether there is anything to download.
+        // Fetch the digest first, because it determines whether the cache already has the file.
         let (there, digest) = try await published(wanted)
         return try await downloads.file(digest, at: cache.download(digest), from: location(of: there), largest: largest) {
             [progress] kind, received, total in
@@ -199,7 +199,7 @@ public final class HTTPMirror: ClosableAssetSource {
         }
     }
 
-    /// Says in errors what was being done, and what to try.
+    /// Runs `work` and adds the operation and a hint to its errors.
     private func asking<Value>(
         _ doing: String, hint: (RequestFailure) async -> String = { _ in HTTPMirror.hint }, _ work: () async throws -> Value
     ) async throws -> Value {
@@ -215,7 +215,7 @@ public final class HTTPMirror: ClosableAssetSource {
 
     private static let hint = "check the network and the URL, or prepare a mirror with `make assets` and give its path with --assets"
 
-    /// What is there in the place of a file that is not.
+    /// Returns a hint for a failed request. For a missing file, it names what the source has instead.
     private func hint(_ wanted: ReleaseFile, _ failure: RequestFailure) async -> String {
         guard failure.isMissing else { return Self.hint }
         guard wanted.upstream == .kubernetes, let version = KubernetesVersion(wanted.version) else {

@@ -2,8 +2,7 @@ public import ClusterModel
 import Foundation
 import HostFiles
 
-/// A container image of one layer, made from files, as an archive that `docker load` and `ctr images import` read.
-/// The same image always gives the same bytes.
+/// A single-layer container image, built as an archive that `docker load` and `ctr images import` can read. The output is reproducible.
 public struct ImageArchive: Sendable, Equatable {
     public struct File: Sendable, Equatable {
         public enum Content: Sendable, Equatable {
@@ -12,7 +11,7 @@ public struct ImageArchive: Sendable, Equatable {
             case link(String)
         }
 
-        /// Absolute. The folders above it are made, with mode 755.
+        /// The absolute path. Parent folders are created with mode 755.
         public var path: String
         public var mode: UInt16
         public var content: Content
@@ -24,12 +23,12 @@ public struct ImageArchive: Sendable, Equatable {
         }
     }
 
-    /// With its registry and tag, as `registry.k8s.io/pause:3.5`; containerd completes shorter ones in its own way.
+    /// The full name with registry and tag, such as `registry.k8s.io/pause:3.5`. containerd expands short names by its own rules.
     public var name: String
     public var architecture: Architecture
     public var entrypoint: [String]
     public var cmd: [String]
-    /// `NAME=VALUE`
+    /// Environment variables as `NAME=VALUE`.
     public var env: [String]
     public var files: [File]
 
@@ -44,7 +43,7 @@ public struct ImageArchive: Sendable, Equatable {
         self.files = files
     }
 
-    /// The archive's bytes. Throws `.failed` for paths that are not absolute, not plain, double or too long for a tar.
+    /// Returns the archive. Throws `.failed` for paths that are relative, not normalized, duplicated or too long for tar.
     public func archive() throws -> [UInt8] {
         let layer = try layer()
         let layerDigest = SHA256Text.of(layer)
@@ -59,13 +58,13 @@ public struct ImageArchive: Sendable, Equatable {
         return try Self.archive(name: name, config: (configName, config), layers: [(layerName, layer)])
     }
 
-    /// The archive of an image whose parts are there. Layers may be compressed.
+    /// Returns the archive for an existing configuration and layers. Layers may be compressed.
     static func archive(
         name: String, config: (name: String, bytes: [UInt8]), layers: [(name: String, bytes: [UInt8])]
     ) throws -> [UInt8] {
         let manifest = try encode([ManifestEntry(Config: config.name, RepoTags: [name], Layers: layers.map(\.name))])
         var tar = TarArchive()
-        // The manifest first: a reader that streams knows then what comes.
+        // The manifest goes first, so that a streaming reader knows what follows.
         try tar.append(.file, "manifest.json", mode: 0o644, content: manifest)
         try tar.append(.file, config.name, mode: 0o644, content: config.bytes)
         for layer in layers {
@@ -81,14 +80,14 @@ public struct ImageArchive: Sendable, Equatable {
         for file in files {
             let parts = file.path.split(separator: "/", omittingEmptySubsequences: false)
             guard parts.count > 1, parts[0].isEmpty, parts.dropFirst().allSatisfy({ !$0.isEmpty && $0 != "." && $0 != ".." }) else {
-                throw refusal("the path is not absolute and plain: \(file.path)")
+                throw refusal("the path is not absolute and normalized: \(file.path)")
             }
             let path = parts.dropFirst().joined(separator: "/")
             guard entries.updateValue(file, forKey: path) == nil else { throw refusal("the path is given twice: \(file.path)") }
             for count in parts.indices.dropFirst(2) { folders.insert(parts[1..<count].joined(separator: "/")) }
         }
         var tar = TarArchive()
-        // In this order a folder comes before what it holds.
+        // This order puts each folder before its contents.
         for path in folders.union(entries.keys).sorted(by: { $0.utf8.lexicographicallyPrecedes($1.utf8) }) {
             switch (folders.contains(path), entries[path]) {
             case (true, .some): throw refusal("the path is a file and a folder: /\(path)")
@@ -114,7 +113,7 @@ public struct ImageArchive: Sendable, Equatable {
     }
 }
 
-// The keys are the image specification's own, so that no table has to translate them.
+// The property names match the image specification's keys, so no CodingKeys are needed.
 // swift-format-ignore: AlwaysUseLowerCamelCase
 private struct ManifestEntry: Encodable {
     let Config: String

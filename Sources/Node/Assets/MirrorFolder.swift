@@ -2,13 +2,13 @@ public import ClusterModel
 import Foundation
 import HostFiles
 
-/// Makes a mirror: what nodes of a release run, in a folder with the upstreams' layouts and checksums.
+/// Creates a mirror: a folder with the files that nodes need, in the upstream layouts and with checksums.
 public enum MirrorFolder {
-    /// Adds the release to the folder, which may hold others. What it has already is checked, and not copied again.
+    /// Adds a release to the folder, which may contain others. Existing files are verified and not copied again.
     /// - Parameters:
-    ///   - image: the name of the pod sandbox's image.
-    ///   - extras: programs that only some clusters need.
-    ///   - images: those that pods run.
+    ///   - image: The name of the pod sandbox image.
+    ///   - extras: Binaries that only some clusters need.
+    ///   - images: The container images to include.
     public static func add(
         _ version: KubernetesVersion, companions: Companions, imageNamed image: String, extras: [NodeBinary] = [],
         images: [ContainerImage] = [], from source: any ClosableAssetSource, to folder: String
@@ -37,7 +37,7 @@ public enum MirrorFolder {
         }
     }
 
-    /// What brings a file that a mirror lacks, for hints. Mirrors have what went with a release when they were made.
+    /// Returns a hint for adding a missing file. A mirror has only the components that a release used when the mirror was created.
     static func completing(_ folder: String, _ architecture: Architecture, with upstream: Upstream) -> String {
         let flag = upstream == .ecrCredentialProvider ? " --ecr" : ""
         let pinnable: [Upstream] = [.etcd, .containerd, .runc, .cniPlugins]
@@ -47,13 +47,13 @@ public enum MirrorFolder {
             + (pinnable.contains(upstream) ? "; for a version that spec.components pins, add --component NAME=VERSION" : "")
     }
 
-    /// Those that `make assets` has made on this host: the newest release of each, and its folder.
+    /// Returns the folders of the mirrors that `make assets` created on this host, keyed by each one's newest release.
     public static func known(in cacheRoot: String = AssetCache.defaultRoot()) -> [KubernetesVersion: String] {
         let folder = "\(cacheRoot)/assets"
         let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
         let found = names.sorted().compactMap { name -> (KubernetesVersion, String)? in
             let path = "\(folder)/\(name)"
-            // Written last: without it the mirror is not whole.
+            // The `complete` marker is written last, so a mirror without it is unfinished.
             guard FileManager.default.fileExists(atPath: "\(path)/complete"),
                 let text = try? String(contentsOfFile: "\(path)/\(NewestFile.ofAll)", encoding: .utf8),
                 let version = NewestFile.version(text)
@@ -78,7 +78,7 @@ public enum MirrorFolder {
                     SudoUser.current?.adopt(staged)
                     try SystemError.check(path) { rename(staged, path) }
                 }
-                // One file may list several.
+                // One checksum file may list several files.
                 let others = ((try? String(contentsOfFile: checksums, encoding: .utf8)) ?? "").split(separator: "\n")
                     .filter { !$0.hasSuffix("  \(file.name)") }
                 try write((others + ["\(asset.sha256)  \(file.name)"]).joined(separator: "\n") + "\n", to: checksums)

@@ -2,10 +2,10 @@ import ClusterModel
 import Foundation
 
 extension MirrorVersions {
-    /// The path of a release's list in a mirror.
+    /// Returns the path of a release's component list in a mirror.
     static func path(for release: KubernetesVersion) -> String { "\(release.tag)/components.json" }
 
-    /// Reads a mirror's list. For a component that isn't listed, it looks for the versions that Slipway has ever written into mirrors.
+    /// Reads a mirror's component list. For an unlisted component, it probes every version that Slipway has ever written into mirrors.
     /// - Parameters:
     ///   - base: the mirror's folder or URL.
     ///   - read: returns a small file of the mirror, or nil if the file doesn't exist.
@@ -29,7 +29,7 @@ extension MirrorVersions {
         guard !release.usesSystemPackages else { return MirrorVersions(images: versions.images ?? [:]) }
 
         let row = try ReleaseTable.row(for: release)
-        // Earlier ones first: a cluster that runs them keeps them until the mirror lists others.
+        // Try earlier versions first, so that a cluster keeps the ones it runs until the mirror lists others.
         let candidates = row.earlierCompanions + [row.companions]
         func find(_ upstream: Upstream, _ version: (Companions) -> ComponentVersion?) async throws -> ComponentVersion? {
             var tried: Set<ComponentVersion> = []
@@ -46,7 +46,7 @@ extension MirrorVersions {
         return MirrorVersions(row.companions.applying(versions), images: versions.images ?? [:])
     }
 
-    /// Tags end up in manifests and scripts, so each is checked.
+    /// Parses a component list. Every tag is validated, because tags end up in manifests and scripts.
     private init(json: String, at location: String) throws {
         func invalid(_ cause: String) -> SlipwayError {
             SlipwayError(
@@ -75,7 +75,7 @@ extension MirrorVersions {
         self = versions
     }
 
-    /// The content of a mirror's list.
+    /// Returns the content of a mirror's component list.
     func json() throws -> String {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]

@@ -1,6 +1,6 @@
 public import ClusterModel
 
-/// One thing that a node is made of, and where a source has it.
+/// A file or image that a node needs, and its location in an asset source.
 public struct NodeAsset: Sendable {
     public enum Kind: Sendable, Equatable {
         case file(ReleaseFile)
@@ -10,16 +10,16 @@ public struct NodeAsset: Sendable {
 
     public let kind: Kind
     public let component: String
-    /// Empty where the source does not say.
+    /// The version, or an empty string if the source doesn't report one.
     public let version: String
     /// A URL or a path.
     public let location: String
 }
 
 extension ClosableAssetSource {
-    /// Kubernetes' own programs, the pod sandbox's image and `images`; with `companions`, what a machine needs beside them, too.
-    /// Throws `.usage` for a release that is not supported.
-    /// - Parameter extras: programs that only some clusters need.
+    /// Lists the Kubernetes binaries, the pod sandbox image and `images`, plus the other node components if `companions` is set. Throws
+    /// `.usage` for an unsupported version.
+    /// - Parameter extras: Binaries that only some clusters need.
     public func assets(
         for version: KubernetesVersion, companions: Companions?, extras: [NodeBinary] = [], images: [ContainerImage] = []
     ) async throws -> [NodeAsset] {
@@ -33,8 +33,8 @@ extension ClosableAssetSource {
             + images.map { NodeAsset(kind: .image($0), component: $0.repository, version: $0.tag, location: location(of: $0)) }
     }
 
-    /// A file of this machine that holds it, checked. Throws as `program` does.
-    /// - Parameter name: what the sandbox's image is called in its archive.
+    /// Returns a verified local copy of the asset. Throws the same errors as `binary`.
+    /// - Parameter name: The name of the sandbox image in its archive.
     public func fetch(_ asset: NodeAsset, for version: KubernetesVersion, imageNamed name: String) async throws -> AssetFile {
         switch asset.kind {
         case .file(let wanted): try await file(wanted)

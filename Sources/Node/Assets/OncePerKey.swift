@@ -1,5 +1,4 @@
-/// Does one piece of work per key, however many ask for it at once, and remembers what came out.
-/// A failure is not remembered: whoever asks next tries again.
+/// Runs work once per key and caches the result. Concurrent callers share one task. Failures aren't cached, so the next caller retries.
 actor OncePerKey<Value: Sendable> {
     private struct Entry {
         let task: Task<Value, any Error>
@@ -25,13 +24,13 @@ actor OncePerKey<Value: Sendable> {
         }
     }
 
-    /// The work goes on as long as one of those who asked still wants it.
+    /// Removes a cancelled caller. The work continues while any other caller still waits for it.
     private func leave(_ key: String, _ task: Task<Value, any Error>) {
         guard entries[key]?.task == task else { return }
         entries[key]?.waiting -= 1
         if entries[key]?.waiting == 0 {
             task.cancel()
-            // Whoever asks next is not to be given the cancelled one.
+            // The next caller must not get the cancelled task.
             entries[key] = nil
         }
     }

@@ -5,7 +5,7 @@ import Subprocess
 import SystemPackage
 
 extension Descriptor {
-    /// A temporary file without a name: it is gone with those who have it open, however they end.
+    /// Creates an unlinked temporary file, which disappears when its last descriptor closes, even after a crash.
     static func temporary() throws(SystemError) -> Descriptor {
         let name = "\(FileManager.default.temporaryDirectory.path)/slipway-\(UUID().uuidString)"
         let file = try Descriptor(name, O_RDWR | O_CREAT | O_EXCL)
@@ -13,28 +13,28 @@ extension Descriptor {
         return file
     }
 
-    /// Names the file for this process while this is open, also when it has no name or has lost it.
+    /// A path to the file that is valid while the descriptor is open, even if the file is unlinked.
     var openPath: String { "/proc/\(getpid())/fd/\(number)" }
 
-    /// The same file from its beginning, to be read.
+    /// Opens the same file again for reading from the start.
     func reopened() throws(SystemError) -> Descriptor { try Descriptor(reading: openPath) }
 }
 
-/// Programs of this host that read from one open file and write to another.
+/// Runs local programs that read from one open file and write to another.
 struct Filter: Sendable {
     enum Outcome: Sendable, Equatable {
         case done
-        /// There is no program of this name.
+        /// The program isn't installed.
         case missing
-        /// The last that it said.
+        /// The program failed, with the last line of its error output.
         case failed(String)
     }
 
-    /// Where programs are looked for, as `PATH` has it; nil: where this process does.
+    /// The search path in `PATH` format, or nil to inherit this process's.
     var path: String?
 
     func run(_ program: String, _ arguments: [String], from input: Descriptor, into output: Descriptor) async throws -> Outcome {
-        // They are passed on by number, and have to be open until then.
+        // The descriptors are passed by number, so they must stay open during the call.
         defer { withExtendedLifetime((input, output)) {} }
         let environment = path.map { Environment.inherit.updating(["PATH": $0]) } ?? .inherit
         do {

@@ -1,8 +1,8 @@
 import ClusterModel
 
-/// Tells a slow answer, which is waited for, from one that only keeps the connection open. Silence is the connection's own matter.
+/// Distinguishes a slow response from one that only keeps the connection open. Total silence is left to the connection's read timeout.
 struct Pace {
-    /// In bytes a second. A line of 64 kbit/s gives more to each of the files that come at once.
+    /// The minimum rate in bytes per second. Even a 64 kbit/s link exceeds it for each concurrent download.
     static let least = 1000.0
 
     private let patience: Duration
@@ -11,7 +11,7 @@ struct Pace {
 
     init(_ patience: Duration) { self.patience = patience }
 
-    /// Throws a `RequestFailure` when what came since `patience` ago was too little.
+    /// Counts received bytes, and throws `RequestFailure` if too few arrived during the last measuring window.
     mutating func count(_ bytes: Int, from url: String) throws {
         received += bytes
         let time = began.duration(to: .now)

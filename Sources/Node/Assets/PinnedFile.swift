@@ -2,12 +2,12 @@ public import ClusterModel
 import HostFiles
 import ProxiedHTTP
 
-/// A file on the web that cannot become another one: `URL#sha256=DIGEST`.
+/// A remote file that is pinned by its digest: `URL#sha256=DIGEST`.
 public enum PinnedFile {
     private static let mark = "#sha256="
 
-    /// - Parameter limit: how many bytes it may have.
-    /// - Throws: `.usage` for an address without a digest, `.unreachable`, `.failed` for another file than the one that is meant.
+    /// - Parameter limit: The maximum size in bytes.
+    /// - Throws: `.usage` if the address has no digest, `.unreachable` if the download fails, or `.failed` if the digest doesn't match.
     public static func bytes(
         _ address: String, limit: Int, environment: [String: String], context: RunContext = .live
     ) async throws -> [UInt8] {
@@ -16,8 +16,8 @@ public enum PinnedFile {
         let doing = "reading \(url)"
         guard let end, let digest = SHA256Text.parse(String(address[end.upperBound...])) else {
             throw SlipwayError(
-                .usage, doing: doing, cause: "an address needs the digest of the file: another one may be there tomorrow",
-                hint: "look at the file, and write \(url)\(mark)DIGEST; the digest: curl -fsSL \(url) | sha256sum")
+                .usage, doing: doing, cause: "the URL needs a digest, because the file behind it could change",
+                hint: "review the file, then use \(url)\(mark)DIGEST; to get the digest: curl -fsSL \(url) | sha256sum")
         }
         let cache = AssetCache(root: AssetCache.defaultRoot(environment: environment))
         let kept = try? await BlockingWork.run { try Descriptor(reading: cache.download(digest)).readAll(limit: limit) }
@@ -27,7 +27,7 @@ public enum PinnedFile {
         do {
             result = .success(try await requests.bytes(url, limit: limit))
         } catch let failure as RequestFailure {
-            result = .failure(failure.error(doing: doing, hint: "download it where it can be reached, and name the file"))
+            result = .failure(failure.error(doing: doing, hint: "download it on a host that can reach it, and specify the local file"))
         } catch {
             result = .failure(error)
         }
@@ -36,10 +36,10 @@ public enum PinnedFile {
         let there = SHA256Text.of(bytes)
         guard there == digest else {
             throw SlipwayError(
-                .failed, doing: doing, cause: "the file there is another one: its digest is \(there)",
-                hint: "look at what has changed; then write its digest")
+                .failed, doing: doing, cause: "the file does not match the pinned digest: its digest is \(there)",
+                hint: "review what changed, then update the digest")
         }
-        // Who may not write there reads the file from the web each time.
+        // Caching is optional. Without write access, the file is downloaded every time.
         _ = try? await cache.keep(bytes, digest, at: cache.download(digest))
         return bytes
     }

@@ -2,9 +2,9 @@ import ClusterModel
 import Foundation
 import HostFiles
 
-/// Reads an image out of a registry by the OCI distribution API, as far as small public images need it: with no name and no password.
+/// A minimal OCI distribution API client that pulls small public images anonymously.
 struct Registry {
-    /// Without a slash at its end.
+    /// The registry's URL, without a trailing slash.
     let url: String
     private let downloads: Downloads
     private var token: String?
@@ -14,14 +14,14 @@ struct Registry {
         self.downloads = downloads
     }
 
-    /// For a manifest, a configuration, and a layer, which are held in memory. The images that this is for have less in all.
+    /// The size limit for each manifest, configuration and layer, which are held in memory. The intended images are smaller in total.
     private static let limit = 64 << 20
 
     private static let indexes = ["application/vnd.oci.image.index.v1+json", "application/vnd.docker.distribution.manifest.list.v2+json"]
     private static let manifests = ["application/vnd.oci.image.manifest.v1+json", "application/vnd.docker.distribution.manifest.v2+json"]
 
-    /// The image as an archive under another name. All but the tag's own document has a digest: the cache is asked for it first.
-    /// Throws a `RequestFailure` when the registry does not give it, `.failed` for what is not as it should be.
+    /// Returns the image as an archive named `name`. Everything but the tag's manifest is addressed by digest and may come from the cache.
+    /// Throws `RequestFailure` if a request fails, or `.failed` for invalid content.
     func archive(of repository: String, tag: String, _ architecture: Architecture, named name: String) async throws -> [UInt8] {
         let base = "\(url)/v2/\(repository)"
         let accepted = Self.indexes + Self.manifests
@@ -36,7 +36,7 @@ struct Registry {
         return try await visitor.archive(of: top, at: base, tag, architecture, named: name)
     }
 
-    /// Some registries give everybody a token, and nobody an image without one.
+    /// Fetches an anonymous token, which some registries require even for public images.
     private func token(for failure: RequestFailure) async throws -> String {
         guard let challenge = failure.challenge, challenge.lowercased().hasPrefix("bearer ") else { throw failure }
         let fields = Dictionary(
@@ -62,7 +62,7 @@ struct Registry {
         let manifest: Document
         if let all = top.manifests {
             let mine = all.first { $0.platform?.os == "linux" && $0.platform?.architecture == architecture.rawValue }
-            guard let mine else { throw refusal("\(base)/manifests/\(tag) has nothing for linux/\(architecture.rawValue)") }
+            guard let mine else { throw refusal("\(base)/manifests/\(tag) has no image for linux/\(architecture.rawValue)") }
             let bytes = try await checked(mine.digest, "\(base)/manifests/\(mine.digest)", accept: Self.manifests)
             manifest = try decode(Document.self, bytes, "\(base)/manifests/\(mine.digest)")
         } else {
@@ -80,7 +80,7 @@ struct Registry {
         return try ImageArchive.archive(name: name, config: ("\(hex(config.digest)).json", configBytes), layers: parts)
     }
 
-    /// Manifests and lists of them have these fields, each some of them.
+    /// A manifest or a manifest list. Each uses only some of these fields.
     private struct Document: Decodable {
         var manifests: [Entry]?
         var config: Entry?

@@ -1,24 +1,24 @@
 public import ClusterModel
 
-/// A file of an upstream's release, in the upstream's own layout.
+/// A file of an upstream release, in the upstream's own layout.
 public struct ReleaseFile: Sendable, Hashable {
     public let upstream: Upstream
-    /// Without a leading `v`.
+    /// The version, without a leading `v`.
     public let version: String
-    /// For people, as `kubelet` or `etcd`.
+    /// The display name, such as `kubelet` or `etcd`.
     public let component: String
-    /// Below the upstream's address.
+    /// The path relative to the upstream's base URL.
     public let path: String
-    /// The file with the upstream's SHA-256 digest, below its address: the bare digest, or lines as sha256sum prints them.
+    /// The relative path of the SHA-256 checksum file, which contains a bare digest or sha256sum output.
     let checksums: String
 
-    /// For errors, as `kubelet 1.20.2`.
+    /// The name for errors, such as `kubelet 1.20.2`.
     var title: String { version.isEmpty ? component : "\(component) \(version)" }
 
-    /// Its own name.
+    /// The file's base name.
     public var name: String { String(path[(path.lastIndex(of: "/").map { path.index(after: $0) } ?? path.startIndex)...]) }
 
-    /// The file of its upstream's release that a binary is, or that holds it.
+    /// Returns the release file for a binary: the binary itself or the archive that contains it.
     public static func holding(_ binary: NodeBinary, _ architecture: Architecture) -> ReleaseFile {
         let arch = architecture.rawValue
         let version = binary.version
@@ -33,7 +33,7 @@ public struct ReleaseFile: Sendable, Hashable {
             return file(path, checksums: "\(path).sha256", component: binary.name)
         case .etcd: return file("etcd-v\(version)-linux-\(arch).tar.gz", checksums: "SHA256SUMS")
         case .containerd:
-            // The binaries of the other archive need the C library of a newer distribution than some hosts have.
+            // Use the static build, because the dynamic one needs a newer C library than some hosts have.
             let name = "\(version.hasPrefix("1.") ? "containerd" : staticContainerd)-\(version)-linux-\(arch).tar.gz"
             return file(name, checksums: "\(name).sha256sum")
         case .runc: return file("runc.\(arch)", checksums: "runc.sha256sum")
@@ -51,7 +51,7 @@ public struct ReleaseFile: Sendable, Hashable {
 
     private static let staticContainerd = "containerd-static"
 
-    /// Another archive of the same binaries, for mirrors that have only that one; nil where there is none.
+    /// An alternative archive of the same binaries, for mirrors that have only that one. Nil if there is none.
     var otherBuild: ReleaseFile? {
         guard upstream == .containerd, name.hasPrefix(Self.staticContainerd) else { return nil }
         func other(_ path: String) -> String { path.replacing("\(Self.staticContainerd)-", with: "containerd-") }
@@ -59,7 +59,7 @@ public struct ReleaseFile: Sendable, Hashable {
             upstream: upstream, version: version, component: component, path: other(path), checksums: other(checksums))
     }
 
-    /// Where an archive has the binary; nil where the file is the binary itself.
+    /// Returns the binary's path in its archive, or nil if the release file is the binary itself.
     static func member(_ binary: NodeBinary, _ architecture: Architecture) -> String? {
         switch binary.upstream {
         case .kubernetes, .registry, .runc, .ecrCredentialProvider: nil
@@ -73,12 +73,12 @@ public struct ReleaseFile: Sendable, Hashable {
         holding(NodeBinary(binary, version), architecture)
     }
 
-    /// All of Kubernetes' own binaries.
+    /// Returns the files of all Kubernetes binaries.
     public static func kubernetes(_ version: KubernetesVersion, _ architecture: Architecture) -> [ReleaseFile] {
         KubernetesBinary.allCases.map { kubernetes($0, version, architecture) }
     }
 
-    /// What goes with Kubernetes' own binaries on a node: archives, and runc as a binary.
+    /// Returns the files of the other node components. All are archives, except for runc.
     public static func companions(_ companions: Companions, _ architecture: Architecture) -> [ReleaseFile] {
         let versions: [(Upstream, ComponentVersion?)] = [
             (.etcd, companions.etcd), (.containerd, companions.containerd), (.runc, companions.runc), (.cniPlugins, companions.cniPlugins),
@@ -87,13 +87,13 @@ public struct ReleaseFile: Sendable, Hashable {
         return versions.compactMap { upstream, version in version.map { holding(NodeBinary(upstream, "\($0)", ""), architecture) } }
     }
 
-    /// The program in the sandbox's image. No upstream has it as a file; mirrors made by `make assets` do.
+    /// Returns the pause binary of the sandbox image. No upstream publishes it as a file, but mirrors from `make assets` have it.
     static func pause(_ architecture: Architecture) -> ReleaseFile { ownFile("pause", architecture) }
 
-    /// The whole image, in mirrors of official releases.
+    /// Returns the whole pause image, which mirrors of official releases have.
     static func pauseImage(_ architecture: Architecture) -> ReleaseFile { ownFile("pause.tar", architecture) }
 
-    /// The archive of an image that pods run.
+    /// Returns the archive of a container image.
     static func image(_ image: ContainerImage, _ architecture: Architecture) -> ReleaseFile {
         let path = "slipway/linux/\(architecture.rawValue)/images/\(image.registry)/\(image.repository)/\(image.tag).tar"
         return ReleaseFile(
@@ -106,9 +106,9 @@ public struct ReleaseFile: Sendable, Hashable {
     }
 }
 
-/// The files of a release that say what is the newest, each with a version as `v1.20.2`.
+/// The marker files that name the newest release. Each contains a version such as `v1.20.2`.
 enum NewestFile {
-    /// Of all releases. In a mirror: of those that it has.
+    /// The marker for the newest release overall. In a mirror, it names the newest one that the mirror has.
     static let ofAll = "stable.txt"
 
     static func of(minor: (major: Int, minor: Int)) -> String { "stable-\(minor.major).\(minor.minor).txt" }

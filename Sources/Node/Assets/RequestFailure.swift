@@ -2,16 +2,16 @@ import AsyncHTTPClient
 import ClusterModel
 import HostFiles
 
-/// Why a request brought nothing, before it is known what it was for.
+/// The cause of a failed request, without the context of the operation.
 struct RequestFailure: Error {
     var url: String
     var cause: String
     var retry: SlipwayError.Retry
-    /// The status of the answer; nil when there was none.
+    /// The HTTP status, or nil if there was no response.
     var status: Int?
-    /// How long the server wants to be left alone.
+    /// The delay that the server requests before a retry.
     var pause: Duration?
-    /// Where it wants a visitor to get a token, as `WWW-Authenticate` says it.
+    /// The `WWW-Authenticate` header, which says where to get a token.
     var challenge: String?
 
     init(_ url: String, _ cause: String, _ retry: SlipwayError.Retry, status: Int? = nil, pause: Duration? = nil) {
@@ -24,12 +24,12 @@ struct RequestFailure: Error {
 
     var isMissing: Bool { status == 404 || status == 410 }
 
-    /// As an error about what was being done.
+    /// Converts the failure to a `SlipwayError` for an operation.
     func error(doing: String, hint: String) -> SlipwayError {
         SlipwayError(.unreachable, doing: doing, cause: "\(url): \(cause)", hint: hint, retry: retry)
     }
 
-    /// The failure that an error of a request is. Errors of the disk and a cancellation are none: they are thrown on.
+    /// Converts a request's error. Disk errors, `SlipwayError`s and cancellation are rethrown.
     static func of(_ error: any Error, url: String) throws -> RequestFailure {
         try Task.checkCancellation()
         switch error {
@@ -41,21 +41,21 @@ struct RequestFailure: Error {
     }
 }
 
-/// How often and when something is tried again.
+/// Retry state with exponential backoff.
 struct Tries {
-    /// In a row without getting further.
+    /// The maximum number of consecutive attempts without progress.
     private static let limit = 4
-    /// Doubles from one try to the next.
+    /// The first delay, which doubles with each retry.
     private static let firstWait = Duration.milliseconds(500)
-    /// A server that wants to be left alone for longer is waited for no longer.
+    /// The cap on a delay that the server requests.
     private static let longestPause = Duration.seconds(120)
 
     private var failed = 0
 
-    /// It got further: what failed before does not count any more.
+    /// Forgets earlier failures after progress was made.
     mutating func reset() { failed = 0 }
 
-    /// Waits until the next try is due. Throws the failure when there is none.
+    /// Waits before the next attempt, or throws the failure if it is permanent or no attempts remain.
     mutating func wait(after failure: RequestFailure, _ context: RunContext) async throws {
         failed += 1
         guard failure.retry == .transient, failed < Self.limit else { throw failure }

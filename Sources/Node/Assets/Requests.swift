@@ -5,37 +5,37 @@ import NIOCore
 import NIOHTTP1
 import ProxiedHTTP
 
-/// GET requests with a few tries. What they throw is a `RequestFailure`, or an error of the disk.
+/// Sends GET requests with retries. Calls throw `RequestFailure` or a disk error.
 final class Requests: Sendable {
     let context: RunContext
-    /// How long an answer may come slower than `Pace` asks for.
+    /// How long a response may stay below the minimum rate of `Pace`.
     let patience: Duration
     private let clients: HTTPClients
 
-    /// Until an answer begins; a stalled connection is given up long before.
+    /// The deadline for a response to begin. A stalled connection hits the read timeout long before.
     private static let longest = TimeAmount.minutes(60)
     private static let hops = 6
 
-    /// - Parameter idle: how long a server may send nothing.
+    /// - Parameter idle: How long a server may send nothing.
     init(
         context: RunContext, idle: Duration = .seconds(30), patience: Duration = .seconds(60), proxies: ProxySettings = ProxySettings()
     ) {
         self.context = context
         self.patience = patience
         var configuration = HTTPClient.Configuration(
-            // Redirects are followed here, so that none leads out of TLS unnoticed.
+            // `get` follows redirects itself, so that none can silently downgrade from TLS.
             redirectConfiguration: .disallow,
             timeout: .init(connect: .seconds(10), read: TimeAmount(idle)))
-        // Without this a refused connection would be tried again and again until the connect timeout.
+        // Otherwise a refused connection would be retried until the connect timeout.
         configuration.connectionPool.retryConnectionEstablishment = false
-        // What arrives is compared with a digest of the bytes as they are stored.
+        // Digests cover the bytes as they are stored, so they must not be decompressed.
         configuration.decompression = .disabled
         clients = HTTPClients(configuration, proxies)
     }
 
     func close() async { await clients.close() }
 
-    /// A small file's content, `limit` bytes at most.
+    /// Returns the content of a small file of at most `limit` bytes.
     func bytes(_ url: String, accept: [String] = [], token: String? = nil, limit: Int) async throws -> [UInt8] {
         var tries = Tries()
         while true {
@@ -57,7 +57,7 @@ final class Requests: Sendable {
         for try await part in body {
             bytes += part.readableBytesView
             guard bytes.count <= limit else {
-                throw RequestFailure(url, "the answer is too long for what was asked for", .permanent)
+                throw RequestFailure(url, "the response exceeds the size limit", .permanent)
             }
             try pace.count(part.readableBytes, from: url)
         }
@@ -68,13 +68,13 @@ final class Requests: Sendable {
         String(decoding: try await bytes(url, limit: ChecksumText.limit), as: UTF8.self)
     }
 
-    /// The answer to one request, once it is 200, or 206 or 416 when a range was asked for. Its body has still to be read.
+    /// Follows redirects and returns a response with status 200, or 206 or 416 for a range request. The caller reads the body.
     func get(_ url: String, _ headers: HTTPHeaders = [:]) async throws -> HTTPClientResponse {
         var location = url
         for _ in 0..<Self.hops {
             var request = HTTPClientRequest(url: location)
             request.headers = headers
-            // A token is for the server that asked for it, not for the one that it leads to.
+            // Don't send the token to another host after a redirect.
             if URL(string: location)?.host != URL(string: url)?.host { request.headers.remove(name: "authorization") }
             let response = try await clients.execute(request, deadline: .now() + Self.longest)
             let status = Int(response.status.code)
@@ -95,11 +95,11 @@ final class Requests: Sendable {
         throw RequestFailure(url, "too many redirects", .permanent)
     }
 
-    /// Where a redirect leads: to an https address, or to the place that it comes from.
+    /// Returns a redirect's target, which must use https or have the same origin.
     private static func next(_ response: HTTPClientResponse, from location: String) throws -> String {
         let here = URL(string: location)
         guard let text = response.headers.first(name: "location"), let next = URL(string: text, relativeTo: here)?.absoluteURL else {
-            throw RequestFailure(location, "\(response.status) to nowhere", .permanent)
+            throw RequestFailure(location, "\(response.status) without a valid Location header", .permanent)
         }
         guard next.scheme == "https" || (next.scheme == here?.scheme && next.host == here?.host && next.port == here?.port) else {
             throw RequestFailure(
@@ -109,7 +109,7 @@ final class Requests: Sendable {
         return next.absoluteString
     }
 
-    /// `Retry-After` in seconds; its other form, a date, is not worth a parser.
+    /// Returns `Retry-After` in seconds. The date form isn't supported.
     private static func pause(_ response: HTTPClientResponse) -> Duration? {
         response.headers.first(name: "retry-after").flatMap { Int($0.trimmingWhitespace()) }.flatMap { $0 > 0 ? .seconds($0) : nil }
     }

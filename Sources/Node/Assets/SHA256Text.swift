@@ -4,7 +4,7 @@ import HostFiles
 
 /// SHA-256 digests as lower-case hexadecimal text.
 enum SHA256Text {
-    /// A digest file's content: the bare digest, white space around it aside. Nil when it is anything else.
+    /// Returns the digest if the text is a bare digest, ignoring surrounding whitespace. Otherwise returns nil.
     static func parse(_ text: String) -> String? {
         let word = text.trimmingWhitespace().lowercased()
         guard word.utf8.count == 64, word.utf8.allSatisfy({ (48...57).contains($0) || (97...102).contains($0) }) else { return nil }
@@ -13,7 +13,7 @@ enum SHA256Text {
 
     static func of(_ bytes: [UInt8]) -> String { SHA256.hash(data: bytes).hexadecimal }
 
-    /// Reads the file piece by piece; 100 MB take a few tenths of a second. Blocks.
+    /// Hashes a file in chunks. Blocks for a few tenths of a second per 100 MB.
     static func ofFile(_ path: String) throws(SystemError) -> (digest: String, size: Int) {
         let file = try Descriptor(reading: path)
         var hash = SHA256()

@@ -2,17 +2,17 @@ public import ClusterModel
 import Foundation
 import HostFiles
 
-/// Images of the user's own in an archive, as `docker save` writes it.
+/// The user's own images in a `docker save` archive.
 public struct SavedImages: Sendable {
     public var file: AssetFile
     public var images: [ContainerImage]
-    /// What has no name is there while it is open.
+    /// The open archive, which keeps an unlinked temporary file alive.
     private let archive: Descriptor
 
-    /// Gives `body` the archives that people name: a file, or an image that docker or podman of this host has. The files are there until
-    /// `body` ends. What had to be unpacked or saved for that leaves nothing behind, however this process ends.
-    /// - Parameter path: where programs are looked for, as `PATH` has it; nil: where this process does.
-    /// - Throws: `.notFound` for what is neither, `.usage` for a file that is no such archive.
+    /// Calls `body` with an archive for each name, which is a file or an image in the local docker or podman. The files are valid until
+    /// `body` returns. Temporary files are never left behind, even after a crash.
+    /// - Parameter path: The search path in `PATH` format, or nil to inherit this process's.
+    /// - Throws: `.notFound` if a name is neither a file nor an image, or `.usage` if a file isn't an image archive.
     public static func with<Result: Sendable>(
         _ names: [String], path: String? = nil, _ body: ([SavedImages]) async throws -> Result
     ) async throws -> Result {
@@ -22,7 +22,7 @@ public struct SavedImages: Sendable {
             for name in names { archives.append(try await search.find(name)) }
         } catch let error as SystemError {
             throw SlipwayError(
-                .failed, doing: "reading images", cause: SystemReason.of(error), hint: "name a folder with room in it with $TMPDIR")
+                .failed, doing: "reading images", cause: SystemReason.of(error), hint: "set $TMPDIR to a folder with enough free space")
         }
         defer { withExtendedLifetime(archives) {} }
         return try await body(archives)
@@ -36,31 +36,31 @@ public struct SavedImages: Sendable {
         let filter: Filter
 
         func find(_ name: String) async throws -> SavedImages {
-            // A folder may be called as the image is that is made from it.
+            // A folder may have the same name as the image that is built from it.
             let kind = (try? FileStatus(at: name, followsLinks: true))?.kind
             guard let kind, kind != .folder else { return try await read(save(name), as: name) }
             do {
                 return try await read(open(name, kind), as: name)
             } catch let error as SlipwayError where error.code == .usage {
-                // So may a program.
+                // A binary may also have the same name as its image.
                 guard let saved = try? await save(name) else { throw error }
                 return try await read(saved, as: name)
             }
         }
 
-        /// What comes through a pipe can be read once only.
+        /// Opens the archive. A pipe is copied to a temporary file, because it can be read only once.
         private func open(_ name: String, _ kind: FileStatus.Kind) async throws -> Descriptor {
             let file: Descriptor
             do {
-                // A pipe is open only once somebody writes to it.
+                // Opening a pipe blocks until it has a writer.
                 file = try await BlockingWork.run { try Descriptor(reading: name) }
             } catch let error as SystemError {
-                throw refusal(name, error.reason, "give yourself the right to read it, or name another archive")
+                throw refusal(name, error.reason, "check the file's permissions, or specify another archive")
             }
             return kind == .file ? file : try await filtered(file, by: "cat", [], name)
         }
 
-        /// What nodes import has to be a plain tar. This host's own tar would take others, too.
+        /// The compression formats to undo. Nodes import only plain tar, although the local tar would accept these too.
         private static let packers: [(beginning: [UInt8], program: String)] = [
             ([0x1F, 0x8B], "gzip"), ([0x28, 0xB5, 0x2F, 0xFD], "zstd"), ([0xFD, 0x37, 0x7A, 0x58, 0x5A], "xz"),
             (Array("BZh".utf8), "bzip2"),
@@ -74,7 +74,7 @@ public struct SavedImages: Sendable {
             }
             let manifest = try Descriptor.temporary()
             let outcome = try await filter.run(
-                // By its number: a name with a colon is a file of another host to tar.
+                // Use stdin, because tar treats a name with a colon as a file on another host.
                 "tar", ["--extract", "--to-stdout", "--file", "-", "manifest.json"], from: archive.reopened(),
                 into: manifest)
             guard outcome == .done,
@@ -97,10 +97,10 @@ public struct SavedImages: Sendable {
             case .done: return target
             case .missing:
                 throw refusal(
-                    name, "the archive is packed with \(program), which this host does not have", "unpack it, or install \(program)")
+                    name, "the archive is compressed with \(program), which is not installed", "unpack it, or install \(program)")
             case .failed(let said):
                 throw refusal(
-                    name, "the archive cannot be unpacked: \(said)", "save it again; where the disk is full, name a folder with $TMPDIR")
+                    name, "the archive cannot be unpacked: \(said)", "save it again; if the disk is full, set $TMPDIR to another folder")
             }
         }
 
@@ -120,7 +120,7 @@ public struct SavedImages: Sendable {
                 .notFound, doing: "looking for the image",
                 cause:
                     "'\(name)' is neither a file nor an image that can be saved here: \(said ?? "this host has neither docker nor podman")",
-                hint: "name an archive created by docker save or podman save")
+                hint: "specify an archive created by docker save or podman save")
         }
 
         private func refusal(_ name: String, _ cause: String, _ hint: String) -> SlipwayError {

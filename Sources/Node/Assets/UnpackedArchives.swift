@@ -3,16 +3,16 @@ import Foundation
 import HostFiles
 import Subprocess
 
-/// Programs out of upstreams' archives. Each archive is unpacked once into the cache, beside the digests of its files; a file
-/// that was damaged there since is unpacked again.
+/// Extracts binaries from upstream archives. Each archive is unpacked into the cache once, along with the digests of its files, and is
+/// unpacked again if a file is later corrupted.
 public final class UnpackedArchives: Sendable {
     private let root: String
     private let unpacked = OncePerKey<[String: String]>()
 
     init(_ cache: AssetCache) { root = "\(cache.root)/programs" }
 
-    /// - Parameter path: of the file in the archive, which was checked already.
-    /// - Throws: `.failed` when the archive does not have it or cannot be unpacked.
+    /// - Parameter path: The file's path in the archive, which must already be verified.
+    /// - Throws: `.failed` if the archive lacks the file or can't be unpacked.
     public func member(_ path: String, of archive: AssetFile) async throws -> AssetFile {
         let folder = "\(root)/\(archive.sha256)"
         let digests = try await unpacked.value(for: archive.sha256) { [self] in
@@ -21,7 +21,7 @@ public final class UnpackedArchives: Sendable {
         }
         guard let digest = digests[path] else {
             throw SlipwayError(
-                .failed, doing: "unpacking \(archive.path)", cause: "the archive holds no \(path)",
+                .failed, doing: "unpacking \(archive.path)", cause: "the archive does not contain \(path)",
                 hint: "the source's file differs from the upstream release; use another source")
         }
         let file = "\(folder)/\(path)"
@@ -29,7 +29,7 @@ public final class UnpackedArchives: Sendable {
         return AssetFile(path: file, sha256: digest, size: size ?? 0)
     }
 
-    /// The digests of an archive's files; nil when it was not unpacked yet or a file is not as it was.
+    /// Returns the digests of an archive's files, or nil if it hasn't been unpacked or a file has changed.
     private func intact(_ folder: String) async throws -> [String: String]? {
         try await BlockingWork.run {
             guard let list = try? Data(contentsOf: URL(fileURLWithPath: "\(folder)/\(Self.list)")),
@@ -44,11 +44,11 @@ public final class UnpackedArchives: Sendable {
         let doing = "unpacking \(archive.path)"
         do {
             try Folders.create(root)
-            // Its lock ends with the process that unpacks, and what a dead one has left there goes with the next.
+            // The lock is released if the unpacking process dies, and the next process removes its leftovers.
             let workshop = "\(root)/.new-\(archive.sha256)"
             return try await FolderLock.with(workshop, make: true) {
                 defer { try? FileManager.default.removeItem(atPath: workshop) }
-                // Another process may have done it meanwhile.
+                // Another process may have unpacked it in the meantime.
                 if let digests = try await intact(folder) { return digests }
                 return try await unpack(archive, to: folder, by: "\(workshop)/files", doing)
             }
@@ -75,7 +75,7 @@ public final class UnpackedArchives: Sendable {
                 if type == .typeRegular { digests[path] = try SHA256Text.ofFile("\(staged)/\(path)").digest }
             }
             try JSONEncoder().encode(digests).write(to: URL(fileURLWithPath: "\(staged)/\(Self.list)"))
-            // What is in its place is damaged.
+            // Any existing folder is corrupt, so replace it.
             try? FileManager.default.moveItem(atPath: folder, toPath: "\(staged)/.old")
             try FileManager.default.moveItem(atPath: staged, toPath: folder)
             try? FileManager.default.removeItem(atPath: "\(folder)/.old")

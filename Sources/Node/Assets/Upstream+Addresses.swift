@@ -1,7 +1,7 @@
 public import ClusterModel
 
 extension Upstream {
-    /// Where it publishes. Each has its own layout below that (`ReleaseFile`); the registry's is the OCI distribution API.
+    /// The official base URL. `ReleaseFile` describes the layout below it, and the registry uses the OCI distribution API.
     var official: String {
         switch self {
         case .kubernetes: "https://dl.k8s.io/release"
@@ -15,7 +15,7 @@ extension Upstream {
         }
     }
 
-    /// The variable that puts another address with the same layout in the place of the upstream's.
+    /// The environment variable that overrides the base URL with another one that has the same layout.
     public var variable: String {
         switch self {
         case .kubernetes: "SLIPWAY_RELEASE_URL"
@@ -30,24 +30,23 @@ extension Upstream {
     }
 }
 
-/// Where each upstream's files are: its own address, or that of a mirror. Without a slash at the end.
+/// The base location of each upstream, official or in a mirror, without a trailing slash.
 struct Addresses: Sendable, Equatable {
     private var bases: [Upstream: String] = [:]
 
     subscript(upstream: Upstream) -> String { bases[upstream] ?? upstream.official }
 
-    /// Whether no other registry stands in the place of those that images are named after.
+    /// Whether images are pulled from the registries in their names, with no override.
     var namesRegistries: Bool { bases[.registry] == nil }
 
-    /// The registry that an image is named after. One that was put in the place of Kubernetes' own serves all images.
+    /// Returns the registry URL for an image. An override of the Kubernetes registry applies to all images.
     func registry(of image: ContainerImage) -> String {
         if let base = bases[.registry] { return base }
-        // Docker's has its name from a web site.
+        // docker.io is a website, and Docker Hub's registry has a different host name.
         return "https://\(image.registry == "docker.io" ? "registry-1.docker.io" : image.registry)"
     }
 
-    /// The upstreams' own, but for those that a variable replaces.
-    /// Throws `.usage` for a variable that is no http or https URL.
+    /// Returns the official locations with the environment's overrides applied. Throws `.usage` if one isn't an http or https URL.
     static func official(environment: [String: String]) throws -> Addresses {
         var addresses = Addresses()
         for upstream in Upstream.allCases {
@@ -57,7 +56,7 @@ struct Addresses: Sendable, Equatable {
         return addresses
     }
 
-    /// A mirror: Kubernetes' release at its root, as `make assets` makes it, and the others' in folders of their names.
+    /// Returns a mirror's locations, laid out as by `make assets`: Kubernetes at the root and each other upstream in its own folder.
     static func mirror(_ root: String) -> Addresses {
         var addresses = Addresses()
         for upstream in Upstream.allCases {
