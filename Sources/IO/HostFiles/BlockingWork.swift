@@ -1,10 +1,10 @@
 import Dispatch
 import Synchronization
 
-/// Runs blocking calls on threads of their own: the cooperative pool has one thread for each core.
+/// Runs blocking calls on dedicated threads, because the cooperative pool has only one thread per core.
 ///
-/// Only a serial queue gets a thread of its own. Concurrent queues, global or not, take their threads from the very
-/// pool that Swift's tasks run on (seen on Linux): as many blocked calls as there are cores stop the program.
+/// Only a serial queue gets its own thread. On Linux, concurrent queues (global or not) share the pool that Swift tasks run on, so one
+/// blocked call per core stalls the program.
 public enum BlockingWork {
     public static func run<Value: Sendable>(_ body: @escaping @Sendable () throws -> Value) async throws -> Value {
         try await withCheckedThrowingContinuation { continuation in
@@ -14,7 +14,7 @@ public enum BlockingWork {
 }
 
 extension BlockingWork {
-    /// The result of asynchronous work. Blocks: only for threads that may, and never for those that tasks run on.
+    /// Blocks until the asynchronous `body` finishes. Never call this from a thread that runs tasks.
     public static func wait<Value: Sendable>(for body: @escaping @Sendable () async throws -> Value) throws -> Value {
         let outcome = Outcome<Value>()
         let done = DispatchSemaphore(value: 0)
@@ -36,7 +36,7 @@ extension BlockingWork {
     }
 }
 
-/// Runs an actor on a queue of its own, in order, so that the actor may block.
+/// Runs an actor on its own serial queue, so that the actor may block.
 public final class QueueExecutor: SerialExecutor {
     private let queue: DispatchQueue
 

@@ -1,9 +1,9 @@
 import Glibc
 
-/// An open file; closed when nobody refers to it any more. No child process inherits it. All calls block.
+/// An open file that is closed on deinit. Child processes don't inherit it. All calls block.
 public final class Descriptor: Sendable {
     public let number: Int32
-    /// As it was opened; for messages.
+    /// The path that the file was opened with, for messages.
     public let path: String
 
     public init(_ path: String, _ flags: Int32, mode: UInt16 = 0o600) throws(SystemError) {
@@ -11,7 +11,7 @@ public final class Descriptor: Sendable {
         self.path = path
     }
 
-    /// Takes over a file that is open already.
+    /// Takes ownership of an open file descriptor.
     public init(taking number: Int32, _ path: String) {
         self.number = number
         self.path = path
@@ -21,7 +21,7 @@ public final class Descriptor: Sendable {
 
     deinit { close(number) }
 
-    /// From where it stands to the end, `limit` bytes at most.
+    /// Reads from the current offset to the end of the file, up to `limit` bytes.
     public func readAll(limit: Int = .max) throws(SystemError) -> [UInt8] {
         var bytes: [UInt8] = []
         var piece = [UInt8](repeating: 0, count: min(limit, 1 << 16))
@@ -33,7 +33,7 @@ public final class Descriptor: Sendable {
         return bytes
     }
 
-    /// Fills the buffer from its beginning. Zero at the end of the file.
+    /// Reads into the start of the buffer and returns the byte count, which is zero at the end of the file.
     public func read(_ buffer: inout [UInt8]) throws(SystemError) -> Int {
         try SystemError.check(path) { Glibc.read(number, &buffer, buffer.count) }
     }
@@ -53,17 +53,17 @@ public final class Descriptor: Sendable {
         return FileStatus(found)
     }
 
-    /// True while this file is the one that its path names.
+    /// Returns whether `path` still refers to this file.
     public func isCurrent() throws(SystemError) -> Bool {
-        // The number of an open file is not given to another one.
+        // An inode number isn't reused while the file is open.
         guard let there = try FileStatus(at: path, followsLinks: true) else { return false }
         return try status().isSameFile(as: there)
     }
 
     // MARK: Lock
 
-    /// Takes the kernel's exclusive lock, which ends with this process, however that ends. False when somebody else has it, also
-    /// within this process.
+    /// Takes an exclusive `flock` lock, which the kernel releases when the process exits. Returns false if the lock is already held, even
+    /// by this process.
     public func tryLock() throws(SystemError) -> Bool {
         do throws(SystemError) {
             try SystemError.check(path) { flock(number, LOCK_EX | LOCK_NB) }
@@ -74,9 +74,9 @@ public final class Descriptor: Sendable {
         }
     }
 
-    /// The same, as soon as it is free.
+    /// Blocks until the exclusive lock is acquired.
     public func lock() throws(SystemError) { try SystemError.check(path) { flock(number, LOCK_EX) } }
 
-    /// Other references to the open file do not keep it locked.
+    /// Releases the lock, even if other references to the open file remain.
     public func unlock() { flock(number, LOCK_UN) }
 }

@@ -1,22 +1,22 @@
 import ClusterModel
 import Glibc
 
-/// The name of a file in its folder, as the file system has it: bytes, which need not be UTF-8.
+/// The name of a directory entry as raw bytes, which may not be valid UTF-8.
 public struct EntryName: Sendable, Equatable {
     let bytes: [UInt8]
 
-    /// Nil for a name that is no UTF-8: no path made of text leads to its file.
+    /// The name as a string, or nil if it isn't valid UTF-8. No string path can refer to such a file.
     public var text: String? { String(validating: bytes, as: UTF8.self) }
 
-    /// For people: with a sign in the place of what is no UTF-8.
+    /// The name for display, with replacement characters for invalid UTF-8.
     public var readable: String { String(decoding: bytes, as: UTF8.self) }
 
-    /// The path of the file in its folder, as system calls take it.
+    /// Returns the entry's path as a C string.
     func path(in folder: String) -> [CChar] { (Array("\(folder)/".utf8) + bytes + [0]).map { CChar(bitPattern: $0) } }
 }
 
 extension FileSystem {
-    /// Names of what is in a folder. None when there is no such folder.
+    /// Returns the names of a folder's entries, or an empty array if the folder doesn't exist.
     public func entries(_ folder: String) throws -> [EntryName] {
         guard let stream = opendir(folder) else {
             let error = SystemError(folder)
@@ -36,7 +36,7 @@ extension FileSystem {
         return names
     }
 
-    /// Moves a file or folder to another folder, under its own name.
+    /// Moves a file or folder to another folder, keeping its name.
     public func move(_ name: EntryName, from folder: String, to other: String) throws {
         try before(.rename, "\(other)/\(name.readable)")
         guard Glibc.rename(name.path(in: folder), name.path(in: other)) == 0 else {

@@ -1,18 +1,18 @@
 public import Foundation
 import Glibc
 
-/// What the system knows of a file beside its content.
+/// A file's metadata, as reported by stat(2).
 public struct FileStatus: Sendable, Equatable {
     public enum Kind: Sendable { case file, folder, link, other }
 
     public var kind: Kind
-    /// Permissions.
+    /// The permission bits.
     public var mode: UInt16
     public var owner: UInt32
     public var group: UInt32
     public var device: UInt64
     public var inode: UInt64
-    /// In bytes.
+    /// The size in bytes.
     public var size: Int
     /// When the content was last written.
     public var modified: Date
@@ -21,7 +21,7 @@ public struct FileStatus: Sendable, Equatable {
 
     public func isSameFile(as other: FileStatus) -> Bool { inode == other.inode && device == other.device }
 
-    /// Nil when there is nothing at the path.
+    /// Returns nil if nothing exists at the path.
     public init?(at path: String, followsLinks: Bool = false) throws(SystemError) {
         var found = stat()
         guard (followsLinks ? stat(path, &found) : lstat(path, &found)) == 0 else {

@@ -3,11 +3,11 @@ import Foundation
 import Glibc
 
 extension FileSystem {
-    /// Makes a folder and those above it. One that exists is left as it is.
+    /// Creates a folder and any missing parents. An existing folder is left unchanged.
     public func createFolder(_ path: String, mode: UInt16 = 0o700) throws {
         if let there = status(path, followsLinks: true) {
             guard there.isFolder else {
-                throw SlipwayError(.failed, doing: "creating the folder \(path)", cause: "there is something else of that name")
+                throw SlipwayError(.failed, doing: "creating the folder \(path)", cause: "the path exists and is not a folder")
             }
             return
         }
@@ -15,7 +15,7 @@ extension FileSystem {
         if parent != path { try createFolder(parent, mode: mode) }
         try before(.createFolder, path)
         if mkdir(path, mode_t(mode)) == 0 {
-            // The process' mask may have taken others' rights away.
+            // The umask may have cleared the group and other permissions.
             if mode & 0o077 != 0 { try setMode(path, mode) }
             sudoUser?.adopt(path)
         } else if errno != EEXIST {
@@ -26,9 +26,8 @@ extension FileSystem {
 
     // MARK: Whole files
 
-    /// Puts a file with this content in place of the one at `path`: at every moment one of the two is there, whole.
-    /// Durable. `keep` is called when the new one is on disk and before it takes the place of the old one.
-    /// Returns the new file, open for appending.
+    /// Atomically and durably replaces the file at `path`. `keep` is called after the new file is on disk and before the rename.
+    /// - Returns: The new file, open for appending.
     @discardableResult
     public func replace(_ path: String, _ bytes: [UInt8], keep: () throws -> Void = {}) throws -> Descriptor {
         let file = try createTemporary(beside: path, bytes)
@@ -43,7 +42,7 @@ extension FileSystem {
         return file
     }
 
-    /// Makes a file unless there is one. Durable. True when this call made it.
+    /// Durably creates a file unless it exists. Returns true if this call created it.
     public func createOnce(_ path: String, _ bytes: [UInt8]) throws -> Bool {
         let temporary = try createTemporary(beside: path, bytes).path
         defer { unlink(temporary) }
@@ -52,7 +51,7 @@ extension FileSystem {
         return created
     }
 
-    /// Makes a file again in a folder that nobody reads yet, and that the caller syncs.
+    /// Creates or overwrites a file, not atomically. Use it only in a folder that has no readers yet and that the caller syncs.
     public func create(_ path: String, _ bytes: [UInt8], mode: UInt16 = 0o600) throws {
         unlink(path)
         let file = try make(path)
@@ -77,7 +76,7 @@ extension FileSystem {
         return file
     }
 
-    /// Durable. Half a file does not stay.
+    /// Writes and syncs the file, and removes it on failure.
     private func fill(_ file: Descriptor, _ path: String, _ bytes: [UInt8]) throws {
         do {
             try write(bytes, to: file, path)
@@ -90,19 +89,19 @@ extension FileSystem {
 
     // MARK: Parts of files
 
-    /// - Parameter path: what the file is called now.
+    /// - Parameter path: The file's current path.
     public func write(_ bytes: [UInt8], to file: Descriptor, _ path: String) throws {
         try before(.write, path)
         try explained("writing") { () throws(SystemError) in try file.write(bytes) }
     }
 
-    /// Returns when the file's content and size are on disk.
+    /// Flushes the file's content and size to disk.
     public func sync(_ file: Descriptor, _ path: String) throws {
         try before(.sync, path)
         guard fdatasync(file.number) == 0 else { throw failure("syncing", SystemError(path)) }
     }
 
-    /// Writes to a file of the kernel's.
+    /// Writes to an existing kernel file, such as one under /proc.
     public func set(_ path: String, to text: String) throws {
         guard let file = try open(path, O_WRONLY) else { throw failure("opening", SystemError(path, ENOENT)) }
         try write(Array(text.utf8), to: file, path)
@@ -110,20 +109,20 @@ extension FileSystem {
 
     // MARK: Names
 
-    /// Returns when the folder's entries are on disk.
+    /// Flushes the folder's entries to disk.
     public func syncFolder(_ path: String) throws {
         guard let folder = try open(path, O_RDONLY | O_DIRECTORY) else { throw failure("opening", SystemError(path, ENOENT)) }
         try before(.sync, path)
-        // Some network file systems cannot sync folders; they have nothing better.
+        // Some network file systems can't sync folders and offer no alternative.
         guard fsync(folder.number) == 0 || errno == EINVAL else { throw failure("syncing", SystemError(path)) }
     }
 
-    /// Gives the file a second name. False when that name is taken.
+    /// Creates a hard link. Returns false if `other` already exists.
     public func link(_ path: String, _ other: String) throws -> Bool {
         try before(.link, other)
         if createLink(path, other) == 0 { return true }
         if errno == EEXIST { return false }
-        // Shared folders of virtual machines know no second names.
+        // Shared folders of virtual machines don't support hard links.
         if [EPERM, EOPNOTSUPP, ENOSYS].contains(errno) { return try copy(path, other) }
         throw failure("creating", SystemError(other))
     }
@@ -151,12 +150,12 @@ extension FileSystem {
         guard chmod(path, mode_t(mode)) == 0 else { throw failure("setting the mode of", SystemError(path)) }
     }
 
-    /// Not through a link.
+    /// Sets the owner without following symbolic links.
     public func setOwner(_ path: String, _ owner: UInt32, group: UInt32) throws {
         guard lchown(path, owner, group) == 0 else { throw failure("setting the owner of", SystemError(path)) }
     }
 
-    /// No such file is not an error.
+    /// Removes a file. A missing file is not an error.
     public func remove(_ path: String) throws {
         try before(.remove, path)
         guard unlink(path) != 0 else { return }
@@ -164,7 +163,7 @@ extension FileSystem {
         guard error.isMissing else { throw failure("removing", error) }
     }
 
-    /// Removes an empty folder. False when it is not empty; no such folder is not an error.
+    /// Removes an empty folder. Returns false if it isn't empty. A missing folder is not an error.
     @discardableResult
     public func removeEmptyFolder(_ path: String) throws -> Bool {
         try before(.remove, path)

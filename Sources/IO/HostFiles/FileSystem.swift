@@ -2,24 +2,24 @@ import ClusterModel
 import Foundation
 import Glibc
 
-/// The one way to this host's files: reads that tell a missing file from an unreadable one, and changes that last through a
-/// kill and a power failure. All calls block. Files are made with mode 600 and folders with 700 unless a call says otherwise.
+/// The single entry point to local files. Reads distinguish a missing file from an unreadable one, and writes survive a kill or a power
+/// failure. All calls block. By default, files are created with mode 600 and folders with mode 700.
 public struct FileSystem: Sendable {
-    /// What is about to be done. The first two change nothing on disk.
+    /// The operation that is about to run. `open` and `lock` change nothing on disk.
     public enum Act: String, Sendable, CaseIterable {
         case open, lock
         case createFolder, create, write, sync, link, rename, remove
     }
 
-    /// What helps when rights are missing: the caller knows whose files these are.
+    /// The hint for permission errors. It comes from the caller, which knows who owns the files.
     private let accessHint: String?
-    /// False where a folder is only good with what is laid into it later, and synced then.
+    /// Whether to sync each new folder. False if the caller fills the folder later and syncs it then.
     let syncsNewFolders: Bool
-    /// Receives the new entries in their own folders. Nil where ownership must stay root's, as on a machine's disk.
+    /// The user who is given new entries in folders they own. Nil if root must remain the owner, as on a machine's disk.
     let sudoUser: SudoUser?
-    /// Called before every act, with its path. Tests fail it, stop the process or let others act here.
+    /// A hook called before every operation with its path. Tests use it to inject failures, stop the process or interleave other work.
     public var before: @Sendable (Act, String) throws -> Void
-    /// As link(2). Tests have file systems without it.
+    /// The link(2) implementation. Tests replace it to simulate file systems without hard links.
     package var createLink: @Sendable (String, String) -> Int32 = { Glibc.link($0, $1) }
 
     public init(
@@ -32,7 +32,7 @@ public struct FileSystem: Sendable {
         self.before = before
     }
 
-    /// Nil when there is no such file (and `flags` do not make it).
+    /// Opens a file. Returns nil if it doesn't exist and `flags` don't create it.
     public func open(_ path: String, _ flags: Int32) throws -> Descriptor? {
         try before(flags & O_CREAT == 0 ? .open : .create, path)
         do throws(SystemError) {
@@ -47,7 +47,7 @@ public struct FileSystem: Sendable {
 
     public func readAll(_ file: Descriptor) throws -> [UInt8] { try explained("reading") { () throws(SystemError) in try file.readAll() } }
 
-    /// Nil when there is no such file.
+    /// Returns the file's content, or nil if it doesn't exist.
     public func read(_ path: String) throws -> [UInt8]? { try open(path, O_RDONLY).map(readAll) }
 
     public func text(_ path: String) throws -> String? { try read(path).map { String(decoding: $0, as: UTF8.self) } }
@@ -56,46 +56,46 @@ public struct FileSystem: Sendable {
         try explained("examining") { () throws(SystemError) in try file.status() }
     }
 
-    /// True when the open file is still the one at its path.
+    /// Returns whether the file's path still refers to the open file.
     public func isCurrent(_ file: Descriptor) throws -> Bool {
         try explained("examining") { () throws(SystemError) in try file.isCurrent() }
     }
 
-    /// Takes the file's lock. False when somebody else has it, also within this process.
+    /// Takes the file's lock. Returns false if the lock is already held, even by this process.
     public func tryLock(_ file: Descriptor) throws -> Bool {
         try before(.lock, file.path)
         return try explained("locking") { () throws(SystemError) in try file.tryLock() }
     }
 
-    /// Takes the lock as soon as it is free.
+    /// Blocks until the file's lock is acquired.
     public func lock(_ file: Descriptor) throws {
         try before(.lock, file.path)
         try explained("locking") { () throws(SystemError) in try file.lock() }
     }
 
-    /// Nil when there is nothing, or nothing that can be looked at.
+    /// Returns nil if the path doesn't exist or can't be inspected.
     public func status(_ path: String, followsLinks: Bool = false) -> FileStatus? {
         (try? FileStatus(at: path, followsLinks: followsLinks)) ?? nil
     }
 
     public func exists(_ path: String) -> Bool { status(path) != nil }
 
-    /// Nil when there is nothing.
+    /// Returns the size in bytes, or nil if the path doesn't exist.
     public func size(_ path: String) -> Int? { status(path, followsLinks: true)?.size }
 
-    /// Not through a link.
+    /// Returns false for a symbolic link to a folder.
     public func isFolder(_ path: String) -> Bool { status(path)?.isFolder == true }
 
-    /// Names of what is in a folder, sorted. Empty when there is no such folder.
+    /// Returns the sorted names of a folder's entries, or an empty array if the folder doesn't exist.
     public func list(_ folder: String) throws -> [String] { try entries(folder).map(\.readable).sorted() }
 
-    /// Bytes that root can still use at the path, nil when nothing is there.
+    /// Returns the available bytes on the path's file system, or nil if the path doesn't exist.
     public func freeBytes(_ path: String) -> UInt64? {
         var found = statvfs()
         return statvfs(path, &found) == 0 ? UInt64(found.f_bavail) * UInt64(found.f_frsize) : nil
     }
 
-    // MARK: Failing
+    // MARK: Errors
 
     func explained<Value>(_ doing: String, _ act: () throws(SystemError) -> Value) throws -> Value {
         do throws(SystemError) { return try act() } catch { throw failure(doing, error) }

@@ -1,10 +1,10 @@
 import ClusterModel
 import Glibc
 
-/// Holds an exclusive kernel lock on a folder while a body runs. It dies with the process; no child inherits it.
+/// Holds an exclusive kernel lock on a folder while a closure runs. The lock is released when the process exits and isn't inherited.
 public enum FolderLock {
-    /// Waits for the lock without blocking a thread. With `make`, a missing folder is made (mode 700), also when it was
-    /// removed while this waited; otherwise a missing folder is `.notFound`.
+    /// Waits for the lock without blocking a thread. With `make`, a missing folder is created with mode 700, even if it was removed during
+    /// the wait. Otherwise a missing folder throws `.notFound`.
     public static func with<Result: Sendable>(
         _ folder: String, make: Bool = false, waiting: (@Sendable () -> Void)? = nil, _ body: () async throws -> Result
     ) async throws -> Result {
@@ -27,7 +27,7 @@ public enum FolderLock {
                 hasWaited = true
                 try await RunContext.live.pause(.milliseconds(20))
             }
-            // Whoever held the lock before may have removed the folder: then this lock is of nothing.
+            // The previous holder may have removed the folder, which makes this lock meaningless.
             if try files.isCurrent(lock) { return lock }
         }
     }

@@ -1,11 +1,11 @@
 import Glibc
 
-/// A system call on a file that failed.
+/// The failure of a system call on a file.
 public struct SystemError: Error, CustomStringConvertible {
     public let path: String
     public let number: Int32
 
-    /// Takes the number that the last call of this thread left.
+    /// Uses the calling thread's current `errno`.
     public init(_ path: String) { self.init(path, errno) }
 
     public init(_ path: String, _ number: Int32) {
@@ -15,12 +15,12 @@ public struct SystemError: Error, CustomStringConvertible {
 
     public var isMissing: Bool { number == ENOENT || number == ENOTDIR }
 
-    /// In the system's words.
+    /// The strerror(3) text.
     public var reason: String { String(cString: strerror(number)) }
 
     public var description: String { "\(path): \(reason)" }
 
-    /// Makes the call again as long as a signal interrupts it; throws when it fails.
+    /// Runs a system call, retrying on EINTR, and throws if it fails.
     @discardableResult
     public static func check<Result: SignedInteger>(_ path: String, _ call: () -> Result) throws(SystemError) -> Result {
         while true {

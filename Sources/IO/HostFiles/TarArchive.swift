@@ -1,7 +1,6 @@
 import ClusterModel
 
-/// Writes the ustar format (POSIX.1-1988), the one that every reader knows. The same entries give the same bytes:
-/// all are as old as the epoch.
+/// Writes the widely supported ustar format (POSIX.1-1988). The output is reproducible, because every timestamp is the epoch.
 public struct TarArchive: Sendable {
     public enum Kind: UInt8, Sendable {
         case file = 0x30
@@ -13,11 +12,11 @@ public struct TarArchive: Sendable {
 
     public init() {}
 
-    /// The archive with the two empty blocks that end it.
+    /// The archive, including the two empty blocks that terminate it.
     public var finished: [UInt8] { bytes + [UInt8](repeating: 0, count: 1024) }
 
-    /// `path` is relative to the archive's root; folders end in no slash here. Throws `.failed` for a path or a link that
-    /// the format cannot hold (100 bytes, and 155 more for the folders before a slash). The owner goes by name, in 31 bytes.
+    /// Appends an entry. `path` is relative to the archive's root and has no trailing slash. Throws `.failed` if a field exceeds the
+    /// format's limits: 100 bytes for a path or link (plus 155 for a path's directory prefix) and 31 bytes for the owner's name.
     public mutating func append(
         _ kind: Kind, _ path: String, mode: UInt16, owner: String = "root", link: String = "", content: [UInt8] = []
     ) throws {
@@ -27,9 +26,9 @@ public struct TarArchive: Sendable {
                 .failed, doing: "writing a tar archive", cause: "a path or an owner is too long for the format: \(path), \(owner)")
         }
         var header = [UInt8](repeating: 0, count: 512)
-        // The checksum counts its own field as blanks.
+        // The checksum treats its own field as spaces.
         var sum = 8 * 0x20
-        // Most of a header is zeros, and without optimization a loop over all of it, or any generic one, is slow.
+        // A header is mostly zeros. In debug builds, looping over all of it or using generic algorithms is slow.
         func put(_ text: [UInt8], at offset: Int) {
             var index = 0
             while index < text.count {
@@ -60,7 +59,7 @@ public struct TarArchive: Sendable {
         bytes += [UInt8](repeating: 0, count: (512 - content.count % 512) % 512)
     }
 
-    /// A long path is cut at a slash. Nil when there is none at the right place.
+    /// Splits a long path at a slash. Returns nil if no split fits both fields.
     private static func split(_ path: [UInt8]) -> (prefix: [UInt8], name: [UInt8])? {
         if path.count <= 100 { return ([], path) }
         for slash in path.indices.dropLast() where path[slash] == 0x2F && slash <= 155 && path.count - slash - 1 <= 100 {
