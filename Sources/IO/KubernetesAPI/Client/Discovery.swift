@@ -1,25 +1,25 @@
-/// What the API serves, by group and version, as far as it was asked. Remembered for as long as the client lives.
+/// A cache of the resources that the API serves, by group and version. It is filled on demand and lives as long as the client.
 actor Discovery {
     typealias Read = @Sendable (_ groupPath: String) async throws -> [APIResource]
 
     private var known: [String: [APIResource]] = [:]
     private var reading: [String: Task<[APIResource], any Error>] = [:]
 
-    /// The resource of an object's kind; nil when the API serves no such kind. A kind that is not in a remembered list
-    /// is looked for once more, as definitions may have been added since.
+    /// Returns the resource for an object's kind, or nil if the API doesn't serve it. A cache miss refetches the list, because CRDs may
+    /// have been added since.
     func resource(of reference: ObjectReference, read: @escaping Read) async throws -> APIResource? {
         let groupPath = try APIPath.group(of: reference.apiVersion)
         if let resource = known[groupPath]?.first(where: { $0.isObject(ofKind: reference.kind) }) { return resource }
         return try await resources(at: groupPath, read).first { $0.isObject(ofKind: reference.kind) }
     }
 
-    /// All that a group's version serves, subresources included.
+    /// Returns all resources of a group version, including subresources.
     func resources(of groupPath: String, read: @escaping Read) async throws -> [APIResource] {
         if let resources = known[groupPath], !resources.isEmpty { return resources }
         return try await resources(at: groupPath, read)
     }
 
-    /// Reads a list; several askers at once share one request. A failure is not remembered.
+    /// Fetches a resource list. Concurrent callers share one request, and failures aren't cached.
     private func resources(at groupPath: String, _ read: @escaping Read) async throws -> [APIResource] {
         if let task = reading[groupPath] { return try await task.value }
         let task = Task { try await Self.servedOrNone { try await read(groupPath) } }

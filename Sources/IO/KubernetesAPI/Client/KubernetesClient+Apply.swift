@@ -2,7 +2,7 @@ public import ClusterModel
 import Foundation
 
 extension KubernetesClient {
-    /// An object of a namespaced kind that names no namespace goes to `default`.
+    /// Applies an object server-side. A namespaced object without a namespace goes to `default`.
     public func apply(_ object: JSONValue) async throws {
         try await reporting("applying \(ObjectReference.title(of: object))") {
             let request = try await application(of: object, [Self.force])
@@ -11,33 +11,33 @@ extension KubernetesClient {
         }
     }
 
-    /// Overwrites what others have set.
+    /// The query item that overwrites fields owned by other managers.
     private static let force = ("force", "true")
 
     private func application(of object: JSONValue, _ query: [(String, String)]) async throws -> APIRequest {
         let reference = try ObjectReference(of: object)
         return APIRequest(
             .patch, try await path(of: reference), query: [("fieldManager", Self.fieldManager)] + query,
-            // YAML by name, but JSON is YAML, and every version takes it.
+            // The content type says YAML, but JSON is valid YAML and every version accepts it.
             body: .init(type: "application/apply-patch+yaml", bytes: try object.canonicalBytes()), carriesSecret: reference.kind == "Secret"
         )
     }
 
     public func forecast(applying object: JSONValue) async throws -> ApplyForecast {
-        try await reporting("asking what applying \(ObjectReference.title(of: object)) would do") {
+        try await reporting("applying \(ObjectReference.title(of: object)) as a dry run") {
             var forecast = ApplyForecast()
-            // Where others have set fields, only a second request, which overwrites them, says what else is wrong.
+            // A field conflict hides other errors, so a second, forced request is needed to reveal them.
             for force in [[], [Self.force]] {
                 do {
                     let answer = try await send(try await application(of: object, [("dryRun", "All")] + force))
-                    // Objects can be large, and most were never kubectl's.
+                    // Objects can be large and most were never managed by kubectl, so search before decoding.
                     if answer.body.range(of: Data(ManagedFields.kubectl.utf8)) != nil {
                         let fields = ManagedFields.leaving(try answer.decoded(JSONValue.self), without: object)
                         forecast.overwritten += fields.map { "\($0) (\(ManagedFields.kubectl))" }
                     }
                     break
                 } catch KubernetesAPIError.refused(let failure) where failure.status == 409 && force.isEmpty {
-                    // Who set it stands in the first quotes: `conflict with "kubectl-edit" using apps/v1`.
+                    // The manager's name is the first quoted string: `conflict with "kubectl-edit" using apps/v1`.
                     forecast.overwritten = failure.causes.map { cause in
                         let words = cause.message?.split(separator: "\"", omittingEmptySubsequences: false) ?? []
                         return "\(cause.field ?? "")\(words.count > 2 ? " (\(words[1]))" : "")"
@@ -54,7 +54,7 @@ extension KubernetesClient {
     public func delete(_ object: JSONValue) async throws {
         try await reporting("deleting \(ObjectReference.title(of: object))") {
             let reference = try ObjectReference(of: object)
-            // What the API serves no more cannot be there.
+            // No object can exist if the API no longer serves its kind.
             guard let resource = try await resource(of: reference) else { return }
             var body: [String: JSONValue] = ["apiVersion": "v1", "kind": "DeleteOptions", "propagationPolicy": "Background"]
             if let uid = object["metadata"]?["uid"] { body["preconditions"] = ["uid": uid] }
@@ -64,7 +64,7 @@ extension KubernetesClient {
             do {
                 _ = try await unlessMissing { try await send(request) }
             } catch KubernetesAPIError.refused(let failure) where failure.status == 409 && body["preconditions"] != nil {
-                // Another one has its name now.
+                // The object was replaced by another with the same name.
             }
         }
     }
@@ -80,7 +80,7 @@ extension KubernetesClient {
         }
     }
 
-    /// The object's path, through the API's own list of what it serves.
+    /// Returns the object's API path, using discovery.
     func path(of reference: ObjectReference) async throws -> String {
         guard let resource = try await resource(of: reference) else {
             throw KubernetesAPIError.unserved("\(reference.apiVersion) \(reference.kind)")
@@ -88,7 +88,7 @@ extension KubernetesClient {
         return try APIPath.object(reference, resource)
     }
 
-    /// Nil when the API serves no such kind.
+    /// Returns nil if the API doesn't serve the kind.
     func resource(of reference: ObjectReference) async throws -> APIResource? {
         try await discovery.resource(of: reference) { try await self.readResources($0) }
     }

@@ -1,10 +1,10 @@
 import ClusterModel
 
 extension KubernetesClient {
-    /// How many events are told of, the newest.
+    /// The number of most recent events to report.
     static let toldEvents = 20
 
-    /// As `Warning FailedMount: the message`.
+    /// Returns an object's recent events, formatted like `Warning FailedMount: the message`.
     public func events(kind: String, name: String) async throws -> [String] {
         try await reporting("reading the events of \(kind) \(name)") {
             let selector = FieldSelector([("involvedObject.kind", kind), ("involvedObject.name", name)])

@@ -10,7 +10,7 @@ extension KubernetesClient {
         }
     }
 
-    /// From `policy/v1`, or `policy/v1beta1` where that is all there is.
+    /// Lists the budgets from `policy/v1`, falling back to `policy/v1beta1`.
     public func disruptionBudgets() async throws -> [DisruptionBudget] {
         try await reporting("listing the disruption budgets") {
             for version in Self.policyVersions {
@@ -23,8 +23,8 @@ extension KubernetesClient {
         }
     }
 
-    /// Not tried again by itself: "too many" is an answer here. Two budgets that cover one pod are an error of the server, as is a
-    /// leader of etcd that changes; only the former stays.
+    /// Evicts a pod without retrying, because a 429 is a meaningful result here. A 500 can mean that two budgets cover the pod or that etcd
+    /// is changing its leader. Only the former is permanent.
     public func evict(_ pod: PodObservation) async throws -> EvictionAnswer {
         try await reporting("evicting \(pod.title)") {
             let body: JSONValue = [
@@ -39,11 +39,11 @@ extension KubernetesClient {
             let failure = HTTPFailure(answer)
             switch failure.status {
             case 404 where failure.isMissingObject: return .gone
-            // The precondition on its uid: another pod has this name by now.
+            // The UID precondition failed, so another pod now has this name.
             case 409: return .gone
             case 429: return .blocked(reason: failure.message)
             case 500 where failure.message.contains("more than one PodDisruptionBudget"): return .impossible(reason: failure.message)
-            // Its namespace goes, and the pod with it.
+            // The namespace is being deleted, which also deletes the pod.
             case 403 where failure.message.contains("it is being terminated"): return .blocked(reason: failure.message)
             default: throw KubernetesAPIError.refused(failure)
             }
@@ -67,7 +67,7 @@ extension KubernetesClient {
 
     private static let policyVersions = ["policy/v1", "policy/v1beta1"]
 
-    /// The version of `Eviction` that the API says its pods take; 1.21 serves budgets in a newer one than evictions.
+    /// Returns the `Eviction` version that discovery reports. Kubernetes 1.21 serves budgets in a newer version than evictions.
     private func evictionVersion() async throws -> String {
         let core = try await discovery.resources(of: "/api/v1") { try await self.readResources($0) }
         let eviction = core.first { $0.name == "pods/eviction" }
@@ -76,7 +76,7 @@ extension KubernetesClient {
     }
 }
 
-/// `PodDisruptionBudget` of both versions, as far as it is read.
+/// The fields of a `PodDisruptionBudget` that Slipway reads, in either API version.
 struct DisruptionBudgetObject: Decodable, Sendable {
     struct Spec: Decodable, Sendable { var selector: LabelSelector? }
     struct Status: Decodable, Sendable { var disruptionsAllowed: Int? }

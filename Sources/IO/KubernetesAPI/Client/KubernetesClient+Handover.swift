@@ -2,11 +2,11 @@ import ClusterModel
 import Foundation
 
 extension KubernetesClient {
-    /// Makes fields Slipway's that `kubectl apply` has set. As long as they are kubectl's, too, no apply takes them away.
-    /// - Parameter answer: to an apply of the object.
-    /// - Returns: whether there were any. Then the object has to be applied again.
+    /// Takes ownership of the fields that `kubectl apply` set. An apply can't remove a field while kubectl co-owns it.
+    /// - Parameter answer: The response to an apply of the object.
+    /// - Returns: Whether any fields changed owner. If so, the object must be applied again.
     func takeOver(_ reference: ObjectReference, after answer: APIAnswer) async throws -> Bool {
-        // Objects can be large, and most were never kubectl's.
+        // Objects can be large and most were never managed by kubectl, so search before decoding.
         guard answer.body.range(of: Data(ManagedFields.kubectl.utf8)) != nil else { return false }
         var there = try answer.decoded(JSONValue.self)
         let isSecret = reference.kind == "Secret"
@@ -24,7 +24,7 @@ extension KubernetesClient {
                     APIRequest(.patch, path, query: [("fieldManager", Self.fieldManager)], body: body, carriesSecret: isSecret))
                 return true
             } catch KubernetesAPIError.refused(let failure) where failure.status == 409 && attempt < limits.attempts {
-                // Somebody has changed it since.
+                // The object changed since it was read.
                 there = try await send(APIRequest(.get, path, carriesSecret: isSecret)).decoded(JSONValue.self)
             }
         }

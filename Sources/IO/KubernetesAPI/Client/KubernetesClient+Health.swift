@@ -9,12 +9,12 @@ extension KubernetesClient {
         } catch let error as KubernetesAPIError {
             return APIHealth(status: .unreachable, details: [error.cause(server: transport.server)])
         } catch {
-            return APIHealth(status: .unreachable, details: ["not asked: the run was interrupted"])
+            return APIHealth(status: .unreachable, details: ["not checked: the run was interrupted"])
         }
     }
 
-    /// Asks once: who calls this polls. Once more only when the connection broke, as one from the pool does when the
-    /// server was restarted since.
+    /// Requests `/readyz` once, because callers poll. Retries only a broken connection, which happens to pooled connections after a server
+    /// restart.
     private func readiness() async throws -> APIAnswer {
         let request = APIRequest(.get, "/readyz", query: [("verbose", "")])
         do {

@@ -9,7 +9,7 @@ extension KubernetesClient {
             do {
                 found = try await list(NamedObject.self, at: path, query: [("labelSelector", label)], accepts: NamedObject.type)
             } catch KubernetesAPIError.refused(let failure) where failure.status == 404 {
-                // A version that this release does not serve yet, or any more.
+                // This Kubernetes release doesn't serve the API version.
                 return nil
             }
             return Set(
@@ -19,13 +19,13 @@ extension KubernetesClient {
         }
     }
 
-    /// Nil when the API says that it serves no such kind.
+    /// Returns nil if the API doesn't serve the kind.
     private func plural(of kind: ObjectKind) async throws -> String? {
         if let known = Self.plurals[kind.apiVersion]?[kind.kind] { return known }
         return try await resource(of: ObjectReference(apiVersion: kind.apiVersion, kind: kind.kind))?.name
     }
 
-    /// Of Kubernetes' own kinds that add-ons are made of, by API version. They never change, and to ask costs a request for each group.
+    /// The plurals of built-in kinds that add-ons use, by API version. They never change, and discovery costs one request per group.
     private static let plurals: [String: [String: String]] = [
         "v1": [
             "ConfigMap": "configmaps", "Namespace": "namespaces", "Secret": "secrets", "Service": "services",
@@ -42,7 +42,7 @@ extension KubernetesClient {
         "storage.k8s.io/v1": ["CSIDriver": "csidrivers", "StorageClass": "storageclasses"],
     ]
 
-    /// Of definitions and the like the rest can be megabytes.
+    /// An object reduced to its metadata. Full objects such as CRDs can be megabytes in size.
     private struct NamedObject: Decodable, Sendable {
         static let type = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json"
 
@@ -58,14 +58,14 @@ extension KubernetesClient {
     /// Items per page.
     static let pageSize = 500
 
-    /// All items of a list, read page by page.
+    /// Returns all items of a list, fetched page by page.
     func list<Item: Decodable & Sendable>(
         _ type: Item.Type, at path: String, query: [(String, String)] = [], accepts: String = "application/json"
     ) async throws -> [Item] {
         try await versionedList(type, at: path, query: query, accepts: accepts).items
     }
 
-    /// The same, with the resource version that a watch can start from.
+    /// Returns all items of a list and the resource version that a watch can start from.
     func versionedList<Item: Decodable & Sendable>(
         _ type: Item.Type, at path: String, query: [(String, String)] = [], accepts: String = "application/json"
     ) async throws -> (items: [Item], version: String?) {
@@ -80,7 +80,7 @@ extension KubernetesClient {
                 request.accepts = accepts
                 page = try await send(request).decoded(ListPage<Item>.self)
             } catch KubernetesAPIError.refused(let failure) where failure.status == 410 && next != nil {
-                // The list's snapshot was compacted away while it was being read: read it in one, which cannot expire.
+                // The list's snapshot was compacted while paging. Fetch it in a single request, which can't expire.
                 items = []
                 paging = []
                 next = nil
@@ -88,7 +88,7 @@ extension KubernetesClient {
             }
             items += page.items
             guard let following = page.next else { return (items, page.resourceVersion) }
-            guard following != next else { throw KubernetesAPIError.unreadable("a list that never ends") }
+            guard following != next else { throw KubernetesAPIError.unreadable("a list repeats its continue token") }
             next = following
         }
     }

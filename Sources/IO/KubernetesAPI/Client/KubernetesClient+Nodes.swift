@@ -8,14 +8,14 @@ extension KubernetesClient {
     }
 
     public func node(_ name: String) async throws -> NodeObservation? {
-        try await reporting("looking at the node", at: Address(.node, name)) {
+        try await reporting("reading the node", at: Address(.node, name)) {
             let request = APIRequest(.get, try APIPath.node(name))
             return try await unlessMissing { try await send(request).decoded(NodeObject.self).observation }
         }
     }
 
-    /// Lists without a merge key, such as `spec.taints`, are replaced whole by this kind of patch. Put
-    /// `metadata.resourceVersion` into the patch to have it refused when the node has changed since it was read.
+    /// Applies a strategic merge patch, which replaces lists without a merge key, such as `spec.taints`, entirely. Include
+    /// `metadata.resourceVersion` to have the patch rejected if the node changed since it was read.
     @discardableResult
     public func patchNode(_ name: String, _ patch: JSONValue) async throws -> NodeObservation? {
         try await reporting("changing the node", at: Address(.node, name)) {

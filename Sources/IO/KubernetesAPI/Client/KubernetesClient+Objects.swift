@@ -2,7 +2,7 @@ public import ClusterModel
 
 extension KubernetesClient {
     public func version() async throws -> String {
-        try await reporting("asking for the API's version") {
+        try await reporting("reading the API server's version") {
             try await send(APIRequest(.get, "/version")).decoded(VersionObject.self).gitVersion
         }
     }
@@ -13,8 +13,8 @@ extension KubernetesClient {
         }
     }
 
-    /// An empty patch: the API server writes nothing for it unless what is stored is not as it would write it now, for example encrypted
-    /// with an older key.
+    /// Sends an empty patch. The API server rewrites the object only if its stored form is outdated, for example encrypted with an older
+    /// key.
     public func rewrite(path: String) async throws {
         try await reporting("rewriting \(path)") {
             var request = try APIRequest(target: path)
@@ -25,8 +25,8 @@ extension KubernetesClient {
         }
     }
 
-    /// `path` as the API writes it, `/api/v1/namespaces/kube-system`; it may have a query. Nil also when the API does
-    /// not serve such objects at all.
+    /// Reads an API path such as `/api/v1/namespaces/kube-system`, which may include a query. Returns nil if the object doesn't exist or
+    /// the API doesn't serve its kind.
     public func get(path: String) async throws -> JSONValue? {
         try await reporting("reading \(path)") {
             let request = try APIRequest(target: path)

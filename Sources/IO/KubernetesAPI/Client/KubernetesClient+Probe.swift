@@ -9,7 +9,7 @@ extension KubernetesClient {
                 let request = APIRequest(
                     .post, try APIPath.pods(namespace: pod["metadata"]?["namespace"]?.text ?? "default"), query: [("dryRun", "All")],
                     body: .init(type: "application/json", bytes: try pod.canonicalBytes()))
-                // A webhook may take 30 seconds, and the API server's answer then names it.
+                // A webhook may take 30 seconds to time out, and only then does the API server's response name it.
                 answer = try await transport.exchange(request, within: limits.call * 3.5)
             case .kubelet(let node):
                 answer = try await transport.exchange(APIRequest(.get, "\(try APIPath.node(node))/proxy/healthz"), within: limits.call)

@@ -1,7 +1,7 @@
 import ClusterModel
 
 extension KubernetesClient {
-    /// Sends a request, again while that may help and time is left. Throws `KubernetesAPIError` for every answer but 2xx.
+    /// Sends a request and retries transient failures until the deadline. Throws `KubernetesAPIError` for any status other than 2xx.
     func send(_ request: APIRequest) async throws -> APIAnswer {
         let deadline = ContinuousClock.now + limits.call
         var attempt = 1
@@ -14,7 +14,7 @@ extension KubernetesClient {
                 return answer
             } catch let error as KubernetesAPIError where error.isTransient && attempt < limits.attempts {
                 let delay = error.retryAfter ?? .milliseconds(100 << attempt)
-                // An answer "later than you can wait" is the caller's to deal with, at once.
+                // If the delay would pass the deadline, fail now and let the caller decide.
                 guard ContinuousClock.now + delay < deadline else { throw error }
                 try await context.sleep(delay)
                 attempt += 1
@@ -22,7 +22,7 @@ extension KubernetesClient {
         }
     }
 
-    /// Runs a call of the public interface: failures become `SlipwayError`s that say what was being done.
+    /// Runs a public call and converts its failures to `SlipwayError`s that name the operation.
     func reporting<Value>(
         _ doing: String, at address: Address? = nil, _ work: () async throws -> Value
     ) async throws -> Value {
@@ -33,9 +33,9 @@ extension KubernetesClient {
         }
     }
 
-    /// The result, or nil when the API says that there is no such object.
+    /// Returns the result, or nil if the API reports that the object doesn't exist.
     ///
-    /// Only Kubernetes' own word counts: a bare 404 also comes from a server that has not installed its paths yet.
+    /// Only a Kubernetes `NotFound` status counts. A server that hasn't registered its paths yet also returns a bare 404.
     func unlessMissing<Value>(_ work: () async throws -> Value) async throws -> Value? {
         do {
             return try await work()

@@ -2,7 +2,7 @@ public import ClusterModel
 import Foundation
 
 extension KubernetesClient {
-    /// Takes a second unless it lists: the API sends the missed events at once, but that is the shortest watch that it offers.
+    /// Lists the nodes, or watches from `version`. A watch takes a second: the API sends missed events at once, but has no shorter timeout.
     public func nodeChanges(since version: String?) async throws -> NodeChanges? {
         try await reporting("listing the nodes") { () async throws -> NodeChanges? in
             guard let version else {
@@ -23,7 +23,7 @@ extension KubernetesClient {
         var object: NodeObject
     }
 
-    /// Nil if the stream is incomplete or has an error event, which is how the API reports an expired version.
+    /// Returns nil if the stream is incomplete or has an error event, which is how the API reports an expired version.
     private static func changes(in stream: Data, since version: String) -> NodeChanges? {
         var latest: [String: NodeEvent] = [:]
         var version: String? = version

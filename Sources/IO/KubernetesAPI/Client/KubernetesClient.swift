@@ -1,10 +1,9 @@
 public import ClusterModel
 
-/// The Kubernetes API as one identity: one connection pool, one client certificate.
+/// A Kubernetes API client with one connection pool and one client certificate.
 ///
-/// Every call gives up after `Limits.call` and throws `SlipwayError`, or `CancellationError` when its task is cancelled.
-/// All calls are idempotent, so each is tried again a few times, within the same limit, while the failure is transient:
-/// no connection, a connection that broke, 429 and 5xx.
+/// Every call times out after `Limits.call` and throws `SlipwayError`, or `CancellationError` if its task is cancelled. All calls are
+/// idempotent, so transient failures (no connection, a broken connection, 429 and 5xx) are retried a few times within that limit.
 ///
 /// Works with Kubernetes 1.20 and later.
 public final class KubernetesClient: ClusterAccess {
@@ -16,7 +15,7 @@ public final class KubernetesClient: ClusterAccess {
     let limits: Limits
     let context: RunContext
 
-    /// Connects to nothing yet. Throws when the endpoint's URL, certificates or key cannot be used.
+    /// Creates a client without connecting. Throws if the endpoint's URL, certificates or key are unusable.
     public init(endpoint: APIEndpoint, limits: Limits = Limits(), context: RunContext = .live) throws {
         do {
             transport = try APITransport(endpoint: endpoint, limits: limits)
@@ -28,20 +27,20 @@ public final class KubernetesClient: ClusterAccess {
         self.context = context
     }
 
-    /// Closes the connections; calls under way fail, and so does every later one. A second time does nothing.
+    /// Closes the connections, which fails all pending and later calls. Closing twice is harmless.
     public func close() async { await transport.close() }
 }
 
 extension KubernetesClient {
-    /// How long, how often and how much.
+    /// Timeouts, retry count and response size limit.
     public struct Limits: Sendable {
-        /// For one connection, TLS handshake included.
+        /// The timeout for connecting, including the TLS handshake.
         public var connect: Duration
-        /// For one call of the API (one page of a list), further attempts included.
+        /// The timeout for one API call or one page of a list, including retries.
         public var call: Duration
-        /// Attempts in all, at least 1.
+        /// The total number of attempts, at least 1.
         public var attempts: Int
-        /// Bytes of one answer.
+        /// The maximum response size in bytes.
         public var answerSize: Int
 
         public init(

@@ -1,20 +1,20 @@
 import Foundation
 
-/// An answer other than 2xx. Kubernetes explains most of them with an object of kind `Status`.
+/// A response with a status other than 2xx. Kubernetes explains most of them with a `Status` object.
 struct HTTPFailure: Sendable, Equatable {
     var status: Int
-    /// Kubernetes' own word, as `NotFound` or `Conflict`; empty when the answer was no `Status` object.
+    /// The Kubernetes reason, such as `NotFound` or `Conflict`. Empty if the response wasn't a `Status` object.
     var reason: String
     var message: String
-    /// What the message sums up, field by field.
+    /// The per-field details behind `message`.
     var causes: [StatusObject.Cause] = []
-    /// How long the server asks to wait.
+    /// The delay that the server requests before a retry.
     var retryAfter: Duration?
 
-    /// The object, as against the path, does not exist.
+    /// Whether the object doesn't exist, as opposed to the path not being served.
     var isMissingObject: Bool { status == 404 && reason == "NotFound" }
 
-    /// Too many requests, and the server's own troubles, but not "not implemented".
+    /// Whether a retry may help: true for 429 and for server errors other than 501 and unknown fields.
     var isTransient: Bool { status == 429 || status >= 500 && status != 501 && !isMisspelt }
 }
 
@@ -26,13 +26,13 @@ extension HTTPFailure: CustomStringConvertible {
 }
 
 extension HTTPFailure {
-    /// An object that is not valid, or cannot be changed so.
+    /// Whether the object or the change to it failed validation.
     var isInvalidObject: Bool { status == 422 || isMisspelt }
 
-    /// To an object that is applied with a field that its kind does not have, the API answers 500.
+    /// Whether an applied object has a field that its kind lacks, which the API reports as a 500.
     private var isMisspelt: Bool { status == 500 && message.contains("failed to create typed patch object") }
 
-    /// The causes, as `spec.template: field is immutable`, without the values, which can be whole objects as Go prints them.
+    /// The causes, such as `spec.template: field is immutable`. Long values are dropped, because they can be whole Go object dumps.
     var summary: String {
         let texts = causes.map { cause in
             let message = cause.message ?? ""
@@ -42,7 +42,7 @@ extension HTTPFailure {
         return texts.isEmpty ? message : texts.joined(separator: "; ")
     }
 
-    /// Whether fields that cannot change are all that is wrong with it.
+    /// Whether changes to immutable fields are the only problem.
     var isAboutFixedFields: Bool {
         isInvalidObject && !causes.isEmpty
             && causes.allSatisfy { cause in Self.fixed.contains { cause.message?.contains($0) == true } }
@@ -52,14 +52,14 @@ extension HTTPFailure {
     private static let longestCause = 200
     private static let longestMessage = 1000
 
-    /// - Parameter withholdingMessage: the request held a secret, which messages about malformed objects quote.
+    /// - Parameter withholdingMessage: Whether the request contained a secret, which errors about malformed objects may quote.
     init(_ answer: APIAnswer, withholdingMessage: Bool = false) {
         let object = try? JSONDecoder().decode(StatusObject.self, from: answer.body)
         let explanation = object.flatMap { $0.kind == "Status" ? $0 : nil }
         status = answer.status
         reason = explanation?.reason ?? ""
         let seconds = answer.retryAfter.flatMap { Int($0) } ?? explanation?.details?.retryAfterSeconds
-        // A date, which HTTP allows here, is not sent by Kubernetes; a day is as good as for ever.
+        // HTTP also allows a date here, but Kubernetes never sends one. A day is longer than any caller waits.
         retryAfter = seconds.flatMap { $0 > 0 ? .seconds(min($0, 86_400)) : nil }
         if withholdingMessage {
             message = "the API's message is withheld, because it may quote the secret"

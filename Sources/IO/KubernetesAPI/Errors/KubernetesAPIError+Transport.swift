@@ -6,7 +6,7 @@ import NIOPosix
 import NIOSSL
 
 extension KubernetesAPIError {
-    /// What the libraries throw, in words for a person.
+    /// Translates an error from the networking libraries into a user-facing one.
     init(transport error: any Error, limits: KubernetesClient.Limits) {
         switch error {
         case let error as HTTPClientError: self.init(error, limits: limits)
@@ -19,8 +19,8 @@ extension KubernetesAPIError {
             }
             self.init(transport: cause, limits: limits)
         case is NIOSSLError, is BoringSSLError, is NIOSSLExtraError: self.init(tls: error)
-        case is HTTPParserError: self = .interrupted("what came back was not HTTP, or was cut off")
-        case ChannelError.connectTimeout: self = .unreachable("no connection within the time for it")
+        case is HTTPParserError: self = .interrupted("the response was not HTTP or was truncated")
+        case ChannelError.connectTimeout: self = .unreachable("connecting timed out")
         default: self = .interrupted("the connection broke: \(error)")
         }
     }
@@ -30,7 +30,7 @@ extension KubernetesAPIError {
         case .connectTimeout, .tlsHandshakeTimeout, .getConnectionFromPoolTimeout:
             self = .unreachable("connecting timed out; nothing answers there")
         case .deadlineExceeded, .readTimeout, .writeTimeout: self = .timedOut(limits.call)
-        case .remoteConnectionClosed: self = .interrupted("the connection was closed before the answer was complete")
+        case .remoteConnectionClosed: self = .interrupted("the connection was closed before the response was complete")
         case .alreadyShutdown, .cancelled: self = .closed
         default: self = .impossible(error.shortDescription)
         }
@@ -45,7 +45,7 @@ extension KubernetesAPIError {
         }
     }
 
-    /// The library gives a stack of OpenSSL's error names, and alerts of the other side among them.
+    /// Translates a TLS error. The library reports a stack of OpenSSL error names, which includes the peer's alerts.
     private init(tls error: any Error) {
         switch error {
         case NIOSSLError.uncleanShutdown:

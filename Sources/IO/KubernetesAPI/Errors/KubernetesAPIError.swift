@@ -1,22 +1,22 @@
-/// Why a call of the API failed, before it is known what the call was for.
+/// The cause of a failed API call, without the context of the operation.
 enum KubernetesAPIError: Error, Sendable, Equatable {
-    /// No connection came about.
+    /// No connection could be established.
     case unreachable(String)
-    /// One side does not accept the other's certificate, or the other side speaks no TLS.
+    /// One side rejected the other's certificate, or the server doesn't speak TLS.
     case untrusted(String)
-    /// Nothing, or not all, came within the time.
+    /// The complete response didn't arrive in time.
     case timedOut(Duration)
-    /// The connection broke, or what came was not HTTP.
+    /// The connection broke, or the response wasn't HTTP.
     case interrupted(String)
-    /// The API answered, with a status other than 2xx.
+    /// The API responded with a status other than 2xx.
     case refused(HTTPFailure)
-    /// The answer is not what Kubernetes answers.
+    /// The response isn't a valid Kubernetes response.
     case unreadable(String)
-    /// The answer has more bytes than are accepted.
+    /// The response exceeds the size limit.
     case tooLarge(Int)
-    /// The API knows no such kind of object.
+    /// The API doesn't serve this kind of object.
     case unserved(String)
-    /// The request cannot be made at all.
+    /// The request is invalid and can't be sent.
     case impossible(String)
     /// The client was closed.
     case closed
@@ -30,6 +30,6 @@ enum KubernetesAPIError: Error, Sendable, Equatable {
         }
     }
 
-    /// How long the API asks to wait before the next attempt.
+    /// The delay that the API requests before the next attempt.
     var retryAfter: Duration? { if case .refused(let failure) = self { failure.retryAfter } else { nil } }
 }

@@ -1,9 +1,9 @@
 import Foundation
 
-/// One answer of the API, read to its end.
+/// A complete API response.
 struct APIAnswer: Sendable {
     var status: Int
-    /// The header `Retry-After`.
+    /// The `Retry-After` header.
     var retryAfter: String?
     var body: Data
 
@@ -25,7 +25,7 @@ struct APIAnswer: Sendable {
 }
 
 extension DecodingError {
-    /// Where and what, without the value: it is not ours to show.
+    /// The location and kind of the error. The value is omitted because it may be sensitive.
     fileprivate var place: String {
         func text(_ path: [any CodingKey], _ problem: String) -> String {
             let place = path.map { $0.intValue.map(String.init) ?? $0.stringValue }.joined(separator: ".")

@@ -1,7 +1,7 @@
 import ClusterModel
 
-/// Paths of the API. Names become path segments here and nowhere else: an empty name in a path would make a request
-/// on one object a request on all of them.
+/// Builds API paths. Names become path segments only here, because an empty name would turn a request for one object into a request for all
+/// of them.
 enum APIPath {
     static let nodes = "/api/v1/nodes"
     static let events = "/api/v1/events"
@@ -18,7 +18,7 @@ enum APIPath {
         "\(try pods(namespace: pod.namespace))/\(try segment(pod.name))"
     }
 
-    /// `/api/v1` or `/apis/GROUP/VERSION`.
+    /// Returns `/api/v1` or `/apis/GROUP/VERSION`.
     static func group(of apiVersion: String) throws -> String {
         let parts = try apiVersion.split(separator: "/", omittingEmptySubsequences: false).map { try segment(String($0)) }
         switch parts.count {
@@ -28,7 +28,7 @@ enum APIPath {
         }
     }
 
-    /// All objects of a kind, in all namespaces.
+    /// Returns the path that lists a kind across all namespaces.
     static func list(_ apiVersion: String, plural: String) throws -> String {
         "\(try group(of: apiVersion))/\(try segment(plural))"
     }
@@ -39,7 +39,7 @@ enum APIPath {
         return "\(group)\(place)/\(try segment(resource.name))/\(try segment(reference.name))"
     }
 
-    /// By the rules that Kubernetes itself has for names in paths.
+    /// Validates a name with Kubernetes' rules for path segments and percent-encodes it.
     private static func segment(_ name: String) throws -> String {
         guard !name.isEmpty, name != ".", name != "..", !name.contains("/"), !name.contains("%") else {
             throw KubernetesAPIError.impossible("'\(name)' cannot be a name in an API path")

@@ -1,4 +1,4 @@
-/// One request of the API. Every request that is made so is idempotent: a POST of an eviction names the pod's uid.
+/// An API request. Every request is idempotent, including the POST of an eviction, which names the pod's UID.
 struct APIRequest: Sendable {
     enum Method: String, Sendable {
         case get = "GET"
@@ -16,12 +16,12 @@ struct APIRequest: Sendable {
     /// Path and query, percent-encoded.
     var target: String
     var body: Body?
-    /// The kind of answer that is asked for.
+    /// The value of the `Accept` header.
     var accepts = "application/json"
-    /// What the server says of it may quote a secret, so it must not be repeated.
+    /// Whether the server's error message may quote a secret and must therefore be withheld.
     var carriesSecret: Bool
 
-    /// `path` is percent-encoded already, the query's values are not.
+    /// Creates a request from a percent-encoded `path` and query values that aren't encoded yet.
     init(_ method: Method, _ path: String, query: [(String, String)] = [], body: Body? = nil, carriesSecret: Bool = false) {
         self.method = method
         let items = query.map { name, value in value.isEmpty ? name : "\(name)=\(value.percentEncoded)" }
@@ -30,7 +30,7 @@ struct APIRequest: Sendable {
         self.carriesSecret = carriesSecret
     }
 
-    /// A plain read of a target from outside.
+    /// Creates a GET request for a caller-supplied path and query, after validating them.
     init(target: String) throws {
         let legal = target.utf8.allSatisfy { (0x21...0x7e).contains($0) && !"\"#<>\\^`{|}".utf8.contains($0) }
         guard target.hasPrefix("/"), legal else { throw KubernetesAPIError.impossible("'\(target)' is not a valid API path") }
@@ -39,7 +39,7 @@ struct APIRequest: Sendable {
 }
 
 extension String {
-    /// All but the unreserved characters of RFC 3986 percent-encoded.
+    /// The string with everything but RFC 3986's unreserved characters percent-encoded.
     var percentEncoded: String {
         let digits = Array("0123456789ABCDEF")
         return utf8.reduce(into: "") { text, byte in

@@ -6,11 +6,11 @@ import NIOHTTP1
 import NIOSSL
 import Synchronization
 
-/// One request, one answer, in bounded time and size. Knows HTTP and TLS, but nothing of Kubernetes.
+/// Performs single HTTPS requests with time and size limits. It has no knowledge of Kubernetes objects.
 final class APITransport: Sendable {
-    /// `https://ADDRESS:PORT` of each.
+    /// The servers, each as `https://ADDRESS:PORT`.
     private let servers: [String]
-    /// Of several, the one that was ready when they were last asked; nil once it has failed.
+    /// The server that was ready at the last check, if there are several. Reset to nil when it fails.
     private let chosen = Mutex<String?>(nil)
     private let http: HTTPClient
     private let limits: KubernetesClient.Limits
@@ -27,27 +27,27 @@ final class APITransport: Sendable {
             return server
         }
         var configuration = HTTPClient.Configuration(tlsConfiguration: try TLSConfiguration.identity(of: endpoint))
-        // With HTTP/2 all calls share one connection, and one that died silently (a machine gone, an address moved)
-        // holds them all up. With HTTP/1.1 a call that times out takes its connection with it.
+        // With HTTP/2 all calls share one connection, so a silently dead one (a deleted machine, a moved address) blocks them all. With
+        // HTTP/1.1 a call that times out discards its connection.
         configuration.httpVersion = .http1Only
-        // The identity goes to the endpoint and nowhere else.
+        // Never present the client certificate to anything but the endpoint.
         configuration.redirectConfiguration = .disallow
         configuration.proxy = nil
         configuration.timeout.connect = TimeAmount(limits.connect)
-        // The name in the URL stays what the certificate is checked for.
+        // The certificate is still verified against the name in the URL.
         configuration.dnsOverride = overrides
-        // Further attempts are the client's to make: here "connection refused" has to come out at once.
+        // `KubernetesClient` handles retries, so "connection refused" must surface immediately.
         configuration.connectionPool.retryConnectionEstablishment = false
         configuration.connectionPool.idleTimeout = .seconds(30)
         http = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
         self.limits = limits
     }
 
-    /// For messages.
+    /// The server's URL for messages, or all URLs if none is chosen.
     var server: String { chosen.withLock { $0 } ?? servers.joined(separator: ", ") }
 
     deinit {
-        // The library stops the program when a client is dropped while open; whoever forgot to close us loses nothing.
+        // AsyncHTTPClient traps if a client is released without being shut down.
         guard !isClosed.withLock({ $0 }) else { return }
         http.shutdown { _ in }
     }
@@ -57,19 +57,18 @@ final class APITransport: Sendable {
             defer { closed = true }
             return closed
         }
-        // It throws only for a client that was closed already.
+        // This throws only if the client is already shut down.
         if !wasClosed { try? await http.shutdown() }
     }
 
-    /// Sends a request and reads the whole answer, whatever its status. Throws `KubernetesAPIError`, or
-    /// `CancellationError`.
+    /// Sends a request and reads the whole response, whatever its status. Throws `KubernetesAPIError` or `CancellationError`.
     func exchange(_ request: APIRequest, within time: Duration) async throws -> APIAnswer {
         if servers.count == 1, let only = servers.first { return try await exchange(request, with: only, within: time) }
         let deadline = ContinuousClock.now + time
         let server = if let known = chosen.withLock({ $0 }) { known } else { try await choose(within: min(time, limits.connect)) }
         var isServed = false
         defer {
-            // Another request may have chosen another server meanwhile, which stays.
+            // Keep a different server that another request chose in the meantime.
             chosen.withLock { chosen in
                 if chosen == nil || chosen == server { chosen = isServed ? server : nil }
             }
@@ -79,7 +78,7 @@ final class APITransport: Sendable {
         return answer
     }
 
-    /// Asks all at once, so that a silent one costs no time: the first that is ready, or else one that can say why it is not.
+    /// Returns the first ready server, or else any that responds. Probes run concurrently, so an unresponsive server causes no delay.
     private func choose(within time: Duration) async throws -> String {
         try await withThrowingTaskGroup(of: (server: String, answer: Result<APIAnswer, KubernetesAPIError>).self) { group in
             for server in servers {
@@ -110,7 +109,7 @@ final class APITransport: Sendable {
         guard !isClosed.withLock({ $0 }) else { throw KubernetesAPIError.closed }
         guard time > .zero else { throw KubernetesAPIError.timedOut(limits.call) }
         do {
-            // The library's deadline ends with the answer's head; ours has to hold for the body, too.
+            // The library's deadline covers only the response head, but the limit must also cover the body.
             let answer = try await race(against: time) { try await self.exchange(request, with: server, by: .now() + TimeAmount(time)) }
             guard let answer else { throw KubernetesAPIError.timedOut(limits.call) }
             return answer
@@ -138,7 +137,7 @@ final class APITransport: Sendable {
     }
 }
 
-/// The result of `work`, or nil when `time` is over first; `work` is then cancelled and has ended.
+/// Returns the result of `work`, or nil on timeout, after cancelling `work` and waiting for it to finish.
 private func race<Value: Sendable>(
     against time: Duration, _ work: @escaping @Sendable () async throws -> Value
 ) async throws -> Value? {

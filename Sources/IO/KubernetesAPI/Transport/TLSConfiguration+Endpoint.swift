@@ -3,8 +3,8 @@ import NIOCore
 import NIOSSL
 
 extension TLSConfiguration {
-    /// Trusts the endpoint's authority and no other, verifies the server's address, and shows the client certificate.
-    /// Throws when a PEM cannot be read or key and certificate do not belong together.
+    /// Returns a configuration that trusts only the endpoint's CA, verifies the server's address and presents the client certificate.
+    /// Throws if a PEM is unreadable or the key doesn't match the certificate.
     static func identity(of endpoint: APIEndpoint) throws -> TLSConfiguration {
         func certificates(_ pem: String, of owner: String) throws -> [NIOSSLCertificate] {
             guard let certificates = try? NIOSSLCertificate.fromPEMBytes(Array(pem.utf8)), !certificates.isEmpty else {
@@ -21,7 +21,7 @@ extension TLSConfiguration {
         configuration.trustRoots = .certificates(try certificates(endpoint.authority, of: "authority"))
         configuration.certificateChain = try certificates(endpoint.certificate, of: "client").map { .certificate($0) }
         configuration.privateKey = .privateKey(key)
-        // HTTP says itself where an answer ends; a silent peer's farewell is not worth waiting the usual five seconds for.
+        // HTTP delimits its own responses, so there's no need to wait the default five seconds for a silent peer's close_notify.
         configuration.shutdownTimeout = .milliseconds(500)
         guard (try? NIOSSLContext(configuration: configuration)) != nil else {
             throw KubernetesAPIError.impossible("the client's certificate and private key do not belong together")

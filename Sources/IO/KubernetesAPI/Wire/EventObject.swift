@@ -1,4 +1,4 @@
-/// `Event` of core/v1, as far as it is read. Old and new writers of events fill different times.
+/// The fields of a core/v1 `Event` that Slipway reads. Old and new event writers set different timestamps.
 struct EventObject: Decodable, Sendable {
     struct Series: Decodable, Sendable {
         var lastObservedTime: String?
@@ -13,7 +13,7 @@ struct EventObject: Decodable, Sendable {
     var eventTime: String?
     var series: Series?
 
-    /// A time in UTC that orders as text. Without the `Z`, times with and without fractions compare rightly.
+    /// A UTC timestamp that sorts as text. Dropping the `Z` makes times with and without fractions compare correctly.
     var lastSeen: String {
         let times = [series?.lastObservedTime, lastTimestamp, eventTime, firstTimestamp, metadata.creationTimestamp]
         let time = times.compactMap(\.self).first { !$0.isEmpty } ?? ""

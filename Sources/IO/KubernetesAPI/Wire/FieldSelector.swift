@@ -1,4 +1,4 @@
-/// Requirements on fields, all of which have to hold.
+/// A field selector whose requirements must all match.
 struct FieldSelector {
     let text: String
 
@@ -6,7 +6,7 @@ struct FieldSelector {
         text = requirements.map { "\($0.field)=\(Self.escaped($0.value))" }.joined(separator: ",")
     }
 
-    /// The three characters that Kubernetes' parser gives a meaning to.
+    /// Escapes the three characters that are special to Kubernetes' selector parser.
     private static func escaped(_ value: String) -> String {
         value.reduce(into: "") { text, character in
             if #"\,="#.contains(character) { text.append("\\") }

@@ -2,14 +2,14 @@ import ClusterModel
 import Foundation
 
 extension JSONValue {
-    /// The same bytes for the same value.
+    /// Encodes the value as deterministic JSON.
     func canonicalBytes() throws -> [UInt8] {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         do {
             return Array(try encoder.encode(self))
         } catch {
-            throw KubernetesAPIError.impossible("the object holds a number that JSON cannot write")
+            throw KubernetesAPIError.impossible("the object contains a number that JSON cannot represent")
         }
     }
 }

@@ -1,7 +1,7 @@
 /// One page of any list.
 struct ListPage<Item: Decodable>: Decodable {
     var items: [Item]
-    /// What to ask with for the next page; nil on the last.
+    /// The continue token for the next page, or nil on the last page.
     var next: String?
     var resourceVersion: String?
 
@@ -11,7 +11,7 @@ struct ListPage<Item: Decodable>: Decodable {
     init(from decoder: any Decoder) throws {
         let container = try decoder.container(keyedBy: CodingKeys.self)
         let metadata = try container.nestedContainer(keyedBy: MetadataKeys.self, forKey: .metadata)
-        // Go writes an empty list as null. A key that is missing is another matter: this is no list.
+        // Go encodes an empty list as null. A missing key is an error, because then the response isn't a list.
         items = try container.decode([Item]?.self, forKey: .items) ?? []
         resourceVersion = try metadata.decodeIfPresent(String.self, forKey: .resourceVersion)
         let token = try metadata.decodeIfPresent(String.self, forKey: .next)

@@ -1,12 +1,12 @@
 import ClusterModel
 import Foundation
 
-/// Who has set which fields of an object, as its `metadata.managedFields` say.
+/// Helpers for `metadata.managedFields`, which records the manager of each field.
 enum ManagedFields {
-    /// The name that `kubectl apply` has without `--server-side`.
+    /// The manager name of `kubectl apply` without `--server-side`.
     static let kubectl = "kubectl-client-side-apply"
 
-    /// The entries, with all that `kubectl apply` has set given to another manager. Nil when there is nothing to give.
+    /// Returns the entries with kubectl's fields transferred to `manager`, or nil if kubectl owns none.
     static func handedOver(_ entries: [JSONValue], to manager: String) -> [JSONValue]? {
         func isKubectl(_ entry: JSONValue) -> Bool {
             entry["manager"]?.text == kubectl && entry["operation"] == "Update" && entry["subresource"] == nil
@@ -16,7 +16,7 @@ enum ManagedFields {
         }
         guard let newest = entries.first(where: isKubectl) else { return nil }
         var own = (entries.first(where: isOurs) ?? newest).members
-        // Fields of another version of the API have other names.
+        // Field names differ between API versions.
         let theirs = entries.first { isKubectl($0) && $0["apiVersion"] == own["apiVersion"] }
         own["manager"] = .string(manager)
         own["operation"] = "Apply"
@@ -24,13 +24,13 @@ enum ManagedFields {
         return [.object(own)] + entries.filter { !isKubectl($0) && !isOurs($0) }
     }
 
-    /// Fields that `kubectl apply` was told to set and `object` leaves out, as `.data.b`: they go when all that it has set becomes Slipway's.
+    /// Returns the fields, such as `.data.b`, that `kubectl apply` set and `object` omits. They are removed once Slipway owns them.
     static func leaving(_ there: JSONValue, without object: JSONValue) -> [String] {
         let annotation = there["metadata"]?["annotations"]?["kubectl.kubernetes.io/last-applied-configuration"]?.text
         guard handedOver(there["metadata"]?["managedFields"]?.elements ?? [], to: "") != nil, let annotation,
             var applied = (try? JSONDecoder().decode(JSONValue.self, from: Data(annotation.utf8)))?.members
         else { return [] }
-        // The rest is the API's own.
+        // The API server manages the status and the remaining metadata.
         applied["status"] = nil
         applied["metadata"] = .object((applied["metadata"]?.members ?? [:]).filter { ["labels", "annotations"].contains($0.key) })
         return lacking(.object(applied), in: object, at: "")
@@ -48,7 +48,7 @@ enum ManagedFields {
         }
     }
 
-    /// A field that is only a part of the way to others has no `.` in it, and one that has nothing below it is empty.
+    /// Merges two field sets. A leaf is an empty object, and a field with children is itself owned only if it has a `.` key.
     private static func union(_ left: JSONValue?, _ right: JSONValue?) -> JSONValue? {
         guard let left, let right else { return left ?? right }
         if left == right { return left }

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// `Node` of core/v1, as far as it is read. Whatever a node may lack while it registers is optional.
+/// The fields of a core/v1 `Node` that Slipway reads. Fields that may be missing during registration are optional.
 struct NodeObject: Decodable, Sendable {
     struct Spec: Decodable, Sendable {
         struct TaintObject: Decodable, Sendable {
@@ -36,7 +36,7 @@ struct NodeObject: Decodable, Sendable {
 }
 
 extension NodeObject {
-    /// Addresses are the IP ones, not the names. Taints with effects that Slipway does not know are left out.
+    /// The node as an observation, with IP addresses only and without taints whose effect is unknown.
     var observation: NodeObservation {
         NodeObservation(
             name: metadata.name, providerID: spec?.providerID, podCIDR: spec?.podCIDR, labels: metadata.labels ?? [:],

@@ -1,4 +1,4 @@
-/// `ObjectMeta` of meta/v1, as far as it is read.
+/// The fields of a meta/v1 `ObjectMeta` that Slipway reads.
 struct ObjectMetadata: Decodable, Sendable {
     var name: String
     var namespace: String?

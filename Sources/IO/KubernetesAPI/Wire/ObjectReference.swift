@@ -1,13 +1,13 @@
 import ClusterModel
 
-/// Which object a JSON document describes.
+/// The identity of the object that a JSON document describes.
 struct ObjectReference: Sendable, Equatable {
     var apiVersion: String
     var kind: String
     var name: String
     var namespace: String?
 
-    /// A kind of object, and no particular one.
+    /// Creates a reference to a kind rather than to a specific object.
     init(apiVersion: String, kind: String) {
         self.apiVersion = apiVersion
         self.kind = kind
@@ -23,7 +23,7 @@ struct ObjectReference: Sendable, Equatable {
         namespace = object["metadata"]?["namespace"]?.text
     }
 
-    /// As `Deployment kube-system/coredns`, with what there is.
+    /// Returns a title such as `Deployment kube-system/coredns`, omitting missing parts.
     static func title(of object: JSONValue) -> String {
         let metadata = object["metadata"]
         let path = [metadata?["namespace"]?.text, metadata?["name"]?.text].compactMap(\.self).joined(separator: "/")

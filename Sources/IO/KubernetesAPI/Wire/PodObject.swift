@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// `Pod` of core/v1, as far as it is read.
+/// The fields of a core/v1 `Pod` that Slipway reads.
 struct PodObject: Decodable, Sendable {
     struct Spec: Decodable, Sendable {
         struct Volume: Decodable, Sendable {
@@ -57,7 +57,7 @@ struct PodObject: Decodable, Sendable {
         var state: State?
         var lastState: State?
 
-        /// Nil unless it has just failed or is waiting to restart.
+        /// The last crash, if the container has just failed or is waiting to restart.
         var crash: PodObservation.Crash? {
             let failure = state?.terminated?.exitCode.flatMap { $0 == 0 ? nil : $0 }
             let code = state?.waiting?.reason == "CrashLoopBackOff" ? lastState?.terminated?.exitCode : failure
@@ -73,14 +73,14 @@ struct PodObject: Decodable, Sendable {
 extension PodObject {
     private var containers: [Container] { (status?.initContainerStatuses ?? []) + (status?.containerStatuses ?? []) }
 
-    /// Of the first container that says why it waits; that others are not begun yet explains nothing.
+    /// The reason of the first waiting container that has a message. Containers that merely haven't started explain nothing.
     private var waiting: String? {
         containers.compactMap(\.state?.waiting).first { $0.message?.isEmpty == false }.map {
             [$0.reason, $0.message].compactMap(\.self).joined(separator: ": ")
         }
     }
 
-    /// Nil for an ordinary pod that has a node.
+    /// Scheduling details, or nil for an ordinary pod that has a node.
     private var details: PodObservation.Details? {
         let hasPriority = ["system-cluster-critical", "system-node-critical"].contains(spec?.priorityClassName)
         // One-off tasks, such as the helper pods of a volume provisioner, are never ready.

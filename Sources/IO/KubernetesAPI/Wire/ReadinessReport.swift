@@ -1,8 +1,8 @@
 import ClusterModel
 
-/// What `/readyz?verbose` says when it is not ready.
+/// The parsed response of `/readyz?verbose` from a server that isn't ready.
 struct ReadinessReport {
-    /// The failing checks, as `etcd failed`; never empty.
+    /// The failing checks, such as `etcd failed`. Never empty.
     let failures: [String]
 
     init(_ answer: APIAnswer) {

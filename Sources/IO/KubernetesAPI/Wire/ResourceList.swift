@@ -1,14 +1,14 @@
-/// `APIResourceList` of meta/v1: what one group and version serves.
+/// A meta/v1 `APIResourceList`: the resources of one group version.
 struct ResourceList: Decodable, Sendable {
     var resources: [APIResource]
 }
 
 struct APIResource: Decodable, Sendable, Equatable {
-    /// The plural of the path; `pods/log` is a subresource.
+    /// The plural name used in paths. A name like `pods/log` is a subresource.
     var name: String
     var namespaced: Bool
     var kind: String
-    /// Where they differ from the list's own, as with a subresource that takes objects of another group.
+    /// The group and version, set only if they differ from the list's, as for a subresource that takes another group's objects.
     var group: String?
     var version: String?
 

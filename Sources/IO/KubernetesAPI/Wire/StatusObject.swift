@@ -1,11 +1,11 @@
-/// `Status` of meta/v1, as far as it is read.
+/// The fields of a meta/v1 `Status` that Slipway reads.
 struct StatusObject: Decodable {
     struct Details: Decodable {
         var retryAfterSeconds: Int?
         var causes: [Cause]?
     }
 
-    /// What is wrong with one field.
+    /// A problem with one field.
     struct Cause: Decodable, Sendable, Equatable {
         var field: String?
         var message: String?

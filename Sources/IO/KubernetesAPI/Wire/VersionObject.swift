@@ -1,5 +1,5 @@
-/// The answer of `/version`, as far as it is read.
+/// The fields of the `/version` response that Slipway reads.
 struct VersionObject: Decodable, Sendable {
-    /// With its leading `v`.
+    /// The version, including the leading `v`.
     var gitVersion: String
 }

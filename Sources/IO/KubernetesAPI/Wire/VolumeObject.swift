@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// `PersistentVolume` of core/v1, as far as it says where it can be.
+/// The fields of a core/v1 `PersistentVolume` that determine which nodes can use it.
 struct VolumeObject: Decodable, Sendable {
     struct Spec: Decodable, Sendable {
         struct Claim: Decodable, Sendable {
@@ -14,7 +14,7 @@ struct VolumeObject: Decodable, Sendable {
         var persistentVolumeReclaimPolicy: String?
     }
 
-    /// A node fits that fulfils all of one term.
+    /// A selector that matches a node if all requirements of any one term match.
     struct Selector: Decodable, Sendable { var nodeSelectorTerms: [Term] }
     struct Term: Decodable, Sendable {
         var matchExpressions: [Expression]?
@@ -34,7 +34,7 @@ struct VolumeObject: Decodable, Sendable {
 }
 
 extension VolumeObject {
-    /// Nil if no claim has it, or every node can reach it.
+    /// Returns nil if the volume is unclaimed or reachable from every node.
     func bound(among nodes: [NodeObservation]) -> BoundVolume? {
         // A released volume still names its claim. Its data matters only if the owner chose to retain it.
         guard status?.phase != "Released" || spec.persistentVolumeReclaimPolicy == "Retain", let claim = spec.claimRef,
