@@ -1,17 +1,17 @@
 internal import CLibSSH2
 internal import Glibc
 
-/// Carries bytes between a channel and a socket of this machine. No more is read from either side than can be passed on, so a slow
-/// side only closes this channel's window. Used on its carrier's thread.
+/// Forwards bytes between an SSH channel and a local socket. It reads no more than it can pass on, so a slow side stalls only this
+/// channel's window. Use it only on the `ChannelCarrier` thread.
 final class CarriedChannel {
-    /// Bytes on their way in one direction, in memory that does not move: libssh2 may want the same again.
+    /// The buffer for one direction. Its address is stable, because libssh2 may need the same pointer on a retry.
     private struct Pipe {
         private static let size = 64 << 10
         let memory = UnsafeMutableRawBufferPointer.allocate(byteCount: Pipe.size, alignment: 16)
         private var pending = 0..<0
 
         var isEmpty: Bool { pending.isEmpty }
-        /// What was not passed on yet.
+        /// The bytes that haven't been forwarded yet.
         var rest: UnsafeRawBufferPointer { UnsafeRawBufferPointer(rebasing: memory[pending]) }
         mutating func fill(_ count: Int) { pending = 0..<count }
         mutating func pass(_ count: Int) { pending = pending.lowerBound + count..<pending.upperBound }
@@ -19,11 +19,11 @@ final class CarriedChannel {
 
     let handle: OpaquePointer
     let socket: Int32
-    /// Whoever had the other end wants nothing more.
+    /// Whether the socket's peer has hung up.
     var isSocketHungUp = false
     private var outgoing = Pipe()
     private var incoming = Pipe()
-    /// Each direction ends by itself: a client may end its own and still wait for the answer.
+    /// The directions close independently, because a client may half-close and still wait for the response.
     private var isOutgoingEnded = false
     private var isIncomingEnded = false
     private var isBroken = false
@@ -42,7 +42,7 @@ final class CarriedChannel {
 
     var isEnded: Bool { isBroken || (isOutgoingEnded && isIncomingEnded) }
 
-    /// Whether its next turn reads what has come in on the session.
+    /// Whether the next `move` reads incoming session data.
     var readsSession: Bool { wantsIncoming || !outgoing.isEmpty }
 
     var socketEvents: Int16 {
@@ -52,7 +52,7 @@ final class CarriedChannel {
         return events
     }
 
-    /// Calls for other channels read this one's packets, too, and then nothing on the session's socket tells of them.
+    /// Whether progress is possible without polling. Calls for other channels also read this one's packets off the session's socket.
     var hasBufferedWork: Bool {
         if !outgoing.isEmpty, libssh2_channel_window_write_ex(handle, nil) > 0 { return true }
         guard wantsIncoming else { return false }
@@ -63,20 +63,20 @@ final class CarriedChannel {
 
     private var wantsIncoming: Bool { incoming.isEmpty && !isIncomingEnded }
 
-    /// One buffer each way, so that a busy channel leaves the others their turn.
-    /// - Throws: when the whole session is at its end.
+    /// Forwards at most one buffer in each direction, so that a busy channel can't starve the others.
+    /// - Throws: An error if the whole session failed.
     func move(by carrier: ChannelCarrier) throws {
         guard isSocketHungUp else {
             _ = try moveOut(carrier)
             if !isBroken { try moveIn(carrier) }
             return
         }
-        // Its last words go out as far as they can at once.
+        // Flush as much remaining data as possible without waiting.
         while try moveOut(carrier) {}
         isBroken = true
     }
 
-    /// - Returns: whether a buffer was passed on to its end.
+    /// - Returns: Whether a buffer was forwarded completely.
     private func moveOut(_ carrier: ChannelCarrier) throws -> Bool {
         guard !isOutgoingEnded else { return false }
         let channel = handle
@@ -126,7 +126,7 @@ final class CarriedChannel {
         if errno != EAGAIN, errno != EINTR { isBroken = true }
     }
 
-    /// False when the call would block or this channel is closed.
+    /// Returns false if the call would block or the channel is closed.
     private func succeeded(_ status: Int, _ carrier: ChannelCarrier) throws -> Bool {
         switch status {
         case 0...:

@@ -2,8 +2,7 @@ internal import CLibSSH2
 internal import ClusterModel
 internal import Glibc
 
-/// One session of a gateway: opens channels for its requests, carries their bytes and closes them, without ever waiting for a single
-/// one. Used on one thread.
+/// One session of a gateway. It opens, forwards and closes channels without ever blocking on any one of them. Use it on a single thread.
 final class ChannelCarrier {
     private let session: SSHSession
     private let gateway: Gateway
@@ -22,17 +21,17 @@ final class ChannelCarrier {
         self.options = options
     }
 
-    /// Returns when the session is closed: it broke, was told to stop, or is of no more use.
+    /// Runs until the session breaks, is stopped or is no longer needed, then closes it.
     func run() {
         var failure: any Error = ConnectionFailure(reason: "the connection to it was closed")
         do {
             repeat { try carry() } while isOfUse
         } catch is DeadlinePassed {
-            failure = ConnectionFailure(reason: "it takes no more data")
+            failure = ConnectionFailure(reason: "it stopped accepting data")
         } catch {
             failure = error
         }
-        // Before anybody hears of the end and asks again.
+        // Retire first, so that callers that see the failure don't retry on this session.
         gateway.retire(waiter.wakeUp)
         session.close()
         opening?.request.fail(failure)
@@ -41,13 +40,13 @@ final class ChannelCarrier {
 
     private var isOfUse: Bool {
         guard channels.isEmpty else { return true }
-        // Closing the session is the only way to give an open up.
+        // Closing the session is the only way to cancel a pending open.
         if let opening { return opening.request.isWaiting || Deadline.now < opening.since + Gateway.patience }
         return !isRetired && Deadline.now < lastUse + options.idleLimit
     }
 
-    /// Gives everything one turn, then waits for news. The open comes last: any call may read its answer off the socket, and unlike
-    /// a channel's data that cannot be asked for.
+    /// Services every channel once, then waits for events. The pending open goes last, because any call may consume its reply from the
+    /// socket and, unlike for channel data, there is no way to check for that.
     private func carry() throws {
         try waiter.check()
         closing = try closing.filter { channel in
@@ -65,7 +64,7 @@ final class ChannelCarrier {
         try wait(hasWork: hasOpenEnded || !ended.isEmpty || channels.contains { $0.hasBufferedWork })
     }
 
-    /// - Returns: whether an open came to its end, good or bad.
+    /// - Returns: Whether an open finished, successfully or not.
     private func advanceOpen() throws -> Bool {
         if opening == nil, !isRetired, let next = gateway.nextRequest(for: waiter.wakeUp) {
             next.begin()
@@ -75,7 +74,7 @@ final class ChannelCarrier {
         let handle = session.handle
         var opened: OpaquePointer?
         let status = try whole {
-            // The originator is for the host's log only.
+            // The originator address appears only in the host's log.
             opened = libssh2_channel_direct_tcpip_ex(handle, request.address.description, Int32(request.port), "127.0.0.1", 0)
             return opened == nil ? Int(libssh2_session_last_errno(handle)) : 0
         }
@@ -85,7 +84,7 @@ final class ChannelCarrier {
             if let socket = request.grant() { channels.append(CarriedChannel(opened, socket: socket)) } else { closing.append(opened) }
             return true
         }
-        // Anything but the host's own no: its answer may still come, and would spoil a later open.
+        // Unless the host explicitly refused, its reply may still arrive and would corrupt a later open.
         if status != Int(LIBSSH2_ERROR_CHANNEL_FAILURE) {
             isRetired = true
             gateway.retire(waiter.wakeUp)
@@ -94,8 +93,8 @@ final class ChannelCarrier {
         return true
     }
 
-    /// Repeats a call for as long as a packet of it is half sent: libssh2 allows no other one before. This waits for the gateway's
-    /// sshd, which reads on however slow a channel is.
+    /// Repeats a call until its packet is fully sent, because libssh2 allows no other call before that. This waits only for the gateway's
+    /// sshd, which keeps reading even if a channel is slow.
     func whole(_ call: () -> Int) throws -> Int {
         while true {
             let status = call()
@@ -108,14 +107,14 @@ final class ChannelCarrier {
 
     private func wait(hasWork: Bool) throws {
         var due = Deadline.now + options.keepAliveInterval
-        // libssh2 never repeats a keep-alive that was half sent, so there must be room for it.
+        // libssh2 never retries a partially sent keep-alive, so send one only if the socket is writable.
         var room = pollfd(fd: session.descriptor, events: Int16(POLLOUT), revents: 0)
         if poll(&room, 1, 0) > 0 { due = try session.keepAlive() }
         let awaitsAnswer = opening != nil || !closing.isEmpty
         if awaitsAnswer { due = min(due, .now + Gateway.tick) }
         if channels.isEmpty, opening == nil { due = min(due, lastUse + options.idleLimit) }
 
-        // What no call of the next turn would read must not wake it.
+        // Poll for input only if the next iteration would read it.
         var events = SSHSession.hangUp
         if awaitsAnswer || channels.contains(where: { $0.readsSession }) { events |= Int16(POLLIN) }
         var descriptors = [

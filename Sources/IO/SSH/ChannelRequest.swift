@@ -2,7 +2,7 @@ internal import ClusterModel
 internal import Glibc
 internal import Synchronization
 
-/// The wish to have a socket of this machine carried to a port behind a gateway. It owns the socket until it is answered, once.
+/// A request to forward a local socket to a port behind a gateway. It owns the socket until it completes, which happens only once.
 final class ChannelRequest: Sendable {
     let address: IPv4Address
     let port: UInt16
@@ -11,7 +11,7 @@ final class ChannelRequest: Sendable {
     private let result = Mutex<Result<Void, any Error>?>(nil)
     private let beginning = Mutex<Deadline?>(nil)
 
-    /// - Parameter wakeUp: is signalled with the answer.
+    /// - Parameter wakeUp: Signalled when the request completes.
     init(address: IPv4Address, port: UInt16, socket: Int32, wakeUp: WakeUp) {
         self.address = address
         self.port = port
@@ -21,15 +21,15 @@ final class ChannelRequest: Sendable {
 
     var outcome: Result<Void, any Error>? { result.withLock { $0 } }
     var isWaiting: Bool { outcome == nil }
-    /// When the gateway was asked; nil while the request waits for a login or for its turn.
+    /// When the open was sent to the gateway. Nil while the request is queued or waits for a login.
     var begun: Deadline? { beginning.withLock { $0 } }
 
     func begin() { beginning.withLock { $0 = Deadline.now } }
 
-    /// - Returns: the socket, now the caller's to close; nil when nobody waits any more.
+    /// - Returns: The socket, which the caller must close, or nil if the request was abandoned.
     func grant() -> Int32? { answer(.success(())) ? socket : nil }
 
-    /// Also how whoever asked gives up. Does nothing after an answer.
+    /// Fails or abandons the request. Does nothing if it has already completed.
     func fail(_ error: any Error) {
         if answer(.failure(error)) { Glibc.close(socket) }
     }

@@ -1,30 +1,30 @@
 internal import ClusterModel
 internal import Glibc
 
-/// What goes to a command's standard input.
+/// The source of a command's standard input.
 enum CommandInput: Sendable {
     case bytes([UInt8])
-    /// A file of this machine.
+    /// A local file.
     case file(path: String)
 }
 
-/// A file of this machine cannot be read, or holds something else than was said.
+/// A local file is unreadable or doesn't have the expected content.
 struct LocalFileFailure: Error {
     let path: String
     let reason: String
 }
 
-/// Gives out a command's standard input piece by piece from memory that does not move: libssh2 wants the same pointer
-/// again when it could not send at once. Used on one thread.
+/// Supplies a command's standard input in chunks. The buffer's address is stable, because libssh2 needs the same pointer when it retries a
+/// send. Use it on a single thread.
 final class InputReader {
-    /// Four of libssh2's largest packets: that stays in the processor's cache from the read to the cipher, and leaves no rest to send.
+    /// The size of four maximum libssh2 packets. It stays in the CPU cache between reading and encrypting, and leaves no partial packet.
     private static let chunk = 4 * 32_700
 
     private let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: InputReader.chunk, alignment: 16)
     private var filled = 0
     private var sent = 0
 
-    /// What goes ahead of the input, then what is in memory.
+    /// The prologue, followed by any in-memory input.
     private var memory: [ArraySlice<UInt8>]
     private var file: (descriptor: Int32, path: String)?
     private(set) var prologueLeft: Int
@@ -38,7 +38,7 @@ final class InputReader {
             memory.append(bytes[...])
         case .file(let path):
             let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-            // All members have their values, so `deinit` runs when this throws.
+            // All properties are initialized, so `deinit` runs if this throws.
             guard descriptor >= 0 else { throw LocalFileFailure(path: path, reason: SystemFailure.text(errno)) }
             file = (descriptor, path)
         }
@@ -49,7 +49,7 @@ final class InputReader {
         buffer.deallocate()
     }
 
-    /// What is to be sent next; the same memory until `advance` is called. Nil at the end.
+    /// Returns the next bytes to send, or nil at the end. Returns the same memory until `advance` is called.
     /// - Throws: `LocalFileFailure`
     func pending() throws -> UnsafeRawBufferPointer? {
         if sent == filled {

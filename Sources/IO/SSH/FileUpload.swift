@@ -1,16 +1,16 @@
 internal import ClusterModel
 internal import Crypto
 
-/// One file on its way to a host.
+/// The upload of one file to a host.
 struct FileUpload {
-    /// Exit status of the script when what arrived is not what was sent.
+    /// The script's exit status for a checksum mismatch.
     private static let corrupted: Int32 = 86
-    /// Files up to this size are flushed to the disk before they are renamed: they are configuration, and a host that
-    /// loses its power must not come back with an empty one. What is bigger (binaries) is checked by digest later.
+    /// Files up to this size are synced to disk before the rename. They are configuration, which a power failure must not leave empty.
+    /// Larger files are binaries, whose digests are checked later.
     private static let flushLimit = 1 << 20
 
-    /// sshd hands the input over through a pipe of 64 kB, and keeps what does not fit in a buffer that it copies whenever it grows. That
-    /// took a sixth of an upload's processor time. 1031 is F_SETPIPE_SZ, and 1 MB what Linux allows everybody.
+    /// Enlarges the stdin pipe. sshd uses a 64 kB pipe and keeps the overflow in a buffer that it copies on every growth, which costs a
+    /// sixth of an upload's CPU time. 1031 is F_SETPIPE_SZ, and 1 MB is Linux's limit for unprivileged users.
     private static let widenPipe = "perl -e 'fcntl STDIN, 1031, 1 << 20' 2>/dev/null || :"
 
     private let host: HostEndpoint
@@ -20,7 +20,7 @@ struct FileUpload {
     private let script: String
     private var doing: String { "uploading \(path)" }
 
-    /// - Throws: `SlipwayError` for a path or mode that no file can have.
+    /// - Throws: `SlipwayError` if the path or mode is invalid.
     init(_ content: HostFileContent, to path: String, mode: UInt16, on host: HostEndpoint) throws {
         self.host = host
         self.path = path
@@ -47,8 +47,7 @@ struct FileUpload {
             input = .file(path: file)
             isFlushed = false
         }
-        // OpenSSL, where it is, takes longer to start and less time for a large file. It reads the file again: behind `tee` it costs
-        // more.
+        // OpenSSL, if installed, starts more slowly but hashes large files faster. Reading the file again is cheaper than using `tee`.
         script = """
             set -eu
             umask 022
@@ -77,12 +76,12 @@ struct FileUpload {
         RemoteCommand(doing: doing, script: script, input: input, host: host, timeout: timeout)
     }
 
-    /// - Throws: `SlipwayError` when the script did not do it.
+    /// - Throws: `SlipwayError` if the script failed.
     func check(_ result: HostResult) throws {
         guard result.exitStatus != 0 else { return }
-        // The host checks every upload. Only when that fails is it worth finding out which side has the wrong bytes.
+        // The host verifies every upload, so hash the local file only after a mismatch, to find out which side is wrong.
         if result.exitStatus == Self.corrupted, case .file(let file) = input, let found = try? Self.digest(of: input), found != sha256 {
-            throw command(timeout: .zero).failure(LocalFileFailure(path: file, reason: "its SHA-256 is \(found), expected was \(sha256)"))
+            throw command(timeout: .zero).failure(LocalFileFailure(path: file, reason: "its SHA-256 is \(found), expected \(sha256)"))
         }
         let lines = result.errorText.lastLines()
         throw SlipwayError(
@@ -103,7 +102,7 @@ struct FileUpload {
 }
 
 extension String {
-    /// The last lines, oldest first, for the log of an error.
+    /// Returns the last lines, oldest first, for an error's log.
     func lastLines(_ count: Int = 20) -> [String] {
         split(whereSeparator: \.isNewline).suffix(count).map(String.init)
     }

@@ -2,21 +2,21 @@ internal import ClusterModel
 internal import Foundation
 internal import Synchronization
 
-/// A host that forwards connections: the queue of requests for channels, and the sessions that serve it, each on a thread of its own.
+/// A host that forwards connections. Holds the queue of channel requests and the sessions that serve it, each on its own thread.
 ///
-/// One session serves all, since sshd drops logins beyond `MaxStartups`. But libssh2 opens one channel at a time and cannot give an
-/// open up, so while one hangs on a silent host a further session takes the requests behind it.
+/// One session normally serves all requests, because sshd drops logins beyond `MaxStartups`. But libssh2 opens one channel at a time and
+/// can't cancel an open, so while one hangs on an unresponsive host, an extra session takes the queued requests.
 final class Gateway: Sendable {
-    /// How often those who wait for a channel call `addSessionIfNeeded`.
+    /// The interval at which callers that wait for a channel call `addSessionIfNeeded`.
     static let tick: Duration = .milliseconds(200)
-    /// An open that takes longer is taken to hang.
+    /// The time after which an open is considered hung.
     static let patience: Duration = .seconds(1)
 
     private enum Phase: Equatable {
         case loggingIn
         case free
         case opening(since: Deadline)
-        /// Carries what it has and takes nothing new.
+        /// The session keeps forwarding its channels but accepts no new requests.
         case retired
 
         var servesSoon: Bool {
@@ -35,7 +35,7 @@ final class Gateway: Sendable {
 
     private struct State {
         var queue: [ChannelRequest] = []
-        /// By their `wakeUp`.
+        /// The sessions, keyed by their `wakeUp`.
         var sessions: [ObjectIdentifier: Member] = [:]
         var lastFailure: (reason: String, attempts: Int)?
         var isStopping = false
@@ -45,17 +45,17 @@ final class Gateway: Sendable {
         var logins: Int { sessions.values.filter { $0.phase == .loggingIn }.count }
     }
 
-    /// Everybody who waited for a login has given up.
+    /// Thrown when every request that waited for a login has been abandoned.
     private struct Unwanted: Error {}
 
-    /// Names the host, also in errors.
+    /// The command that identifies the host, also in errors.
     let command: RemoteCommand
     private let connector: SSHConnector
     private let state = Mutex(State())
 
     init(_ command: RemoteCommand, connector: SSHConnector) {
         var command = command
-        // Only those who pass through it are ever told of a failed login.
+        // Login failures are reported only to callers that connect through this host.
         command.isForJumpHost = true
         self.command = command
         self.connector = connector
@@ -71,12 +71,12 @@ final class Gateway: Sendable {
         if isAccepted { addSessionIfNeeded() } else { request.fail(WorkerStopped()) }
     }
 
-    /// Begins a login when requests wait that no session will take soon.
+    /// Starts a login if requests are waiting and no session will take them soon.
     func addSessionIfNeeded() {
         do {
             let added: WakeUp? = try state.withLock { state in
                 state.queue.removeAll { !$0.isWaiting }
-                // Two at once only once the host has let one in: further silent hosts may wait in the queue.
+                // Allow two concurrent logins only after one has succeeded. The queue may hold more unresponsive hosts.
                 let limit = state.sessions.count > state.logins ? 2 : 1
                 guard !state.isStopping, !state.servesSoon, state.logins < min(limit, state.queue.count) else { return nil }
                 let wakeUp = try WakeUp()
@@ -90,16 +90,16 @@ final class Gateway: Sendable {
         }
     }
 
-    /// Why there is no session yet; nil when there is one.
+    /// The reason why no session is logged in yet, or nil if one is.
     var unfinishedLogin: (reason: String, attempts: Int)? {
-        let silence = command.host.via.isEmpty ? "no answer in time" : "no answer in time, from it or from a jump host before it"
+        let silence = command.host.via.isEmpty ? "no response in time" : "no response in time from it or from a jump host before it"
         return state.withLock { state -> (reason: String, attempts: Int)? in
             guard state.sessions.count == state.logins else { return nil }
             return state.lastFailure ?? (reason: silence, attempts: 1)
         }
     }
 
-    /// Closes all sessions with their channels. Does not wait for it.
+    /// Starts closing all sessions and their channels, without waiting.
     func requestStop() {
         state.withLock { state in
             state.isStopping = true
@@ -108,7 +108,7 @@ final class Gateway: Sendable {
         failQueue(WorkerStopped())
     }
 
-    /// As `requestStop`, and returns when all of it is done.
+    /// Closes all sessions and their channels, and waits until they are closed.
     func stop() async {
         requestStop()
         await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
@@ -130,7 +130,7 @@ final class Gateway: Sendable {
 
     // MARK: On a session's thread
 
-    /// The next request, for a session that has no open under way.
+    /// Returns the next request for a session that has no pending open.
     func nextRequest(for wakeUp: WakeUp) -> ChannelRequest? {
         state.withLock { state -> ChannelRequest? in
             state.queue.removeAll { !$0.isWaiting }
@@ -151,7 +151,7 @@ final class Gateway: Sendable {
             let session = try logIn(waiter)
             ChannelCarrier(session, gateway: self, waiter: waiter, options: connector.options).run()
         } catch is Unwanted {
-            // Whoever has come since gets a new login.
+            // Requests that arrived since then trigger a new login.
         } catch {
             if !state.withLock({ $0.servesSoon }) { failQueue(error) }
         }
@@ -164,7 +164,7 @@ final class Gateway: Sendable {
         for continuation in waiting { continuation.resume() }
     }
 
-    /// With a budget of its own: the caller that it was begun for may have less time than those who join.
+    /// Logs in with a separate time budget, because the caller that triggered the login may have less time than later ones.
     private func logIn(_ waiter: Waiter) throws -> SSHSession {
         var attempts = ConnectAttempts(command: command, start: .now, deadline: .now + connector.options.connectBudget)
         attempts.onFailure = { reason, count in

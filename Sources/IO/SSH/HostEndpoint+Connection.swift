@@ -1,10 +1,10 @@
 internal import ClusterModel
 
 extension HostEndpoint {
-    /// Whether a connection that was made for one serves the other.
+    /// Returns whether both endpoints can use the same connection.
     func sharesConnection(with other: HostEndpoint) -> Bool { connection == other.connection }
 
-    /// Without what changes from call to call. A person's host is the same one whatever it is called at the moment.
+    /// The endpoint without its per-call fields. A user-provided host keeps its identity when its machine name changes.
     private var connection: HostEndpoint {
         var copy = self
         copy.precondition = nil

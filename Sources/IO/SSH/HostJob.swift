@@ -1,7 +1,7 @@
 internal import ClusterModel
 internal import Synchronization
 
-/// One call on its way through a worker's queue. Answers its caller exactly once.
+/// A call in a worker's queue. It resumes its caller exactly once.
 final class HostJob: Sendable {
     private enum Phase {
         case new
@@ -16,7 +16,7 @@ final class HostJob: Sendable {
 
     init(_ command: RemoteCommand) { self.command = command }
 
-    /// Takes the caller's continuation. False when the caller was cancelled already, and told so.
+    /// Stores the caller's continuation. If the job is already cancelled, resumes it with `CancellationError` and returns false.
     func submit(_ continuation: CheckedContinuation<HostResult, any Error>) -> Bool {
         let isWanted = phase.withLock { phase in
             if case .cancelledBeforeSubmission = phase {
@@ -30,7 +30,7 @@ final class HostJob: Sendable {
         return isWanted
     }
 
-    /// False when nobody waits for it any more.
+    /// Marks the job as running. Returns false if its caller no longer waits for it.
     func begin() -> Bool {
         phase.withLock { phase in
             guard case .waiting(let continuation) = phase else { return false }
@@ -39,7 +39,7 @@ final class HostJob: Sendable {
         }
     }
 
-    /// A call that waits for its turn ends at once; one that runs is ended by its worker.
+    /// Cancels a queued job immediately. A running job is stopped by its worker.
     func cancel() {
         let waiting: CheckedContinuation<HostResult, any Error>? = phase.withLock { phase in
             switch phase {

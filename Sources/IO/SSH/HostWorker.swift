@@ -2,10 +2,9 @@ internal import ClusterModel
 internal import Foundation
 internal import Synchronization
 
-/// The thread that owns one host's connection, and the queue of calls in front of it. The thread lives as long as there
-/// is a connection or something to do.
+/// The thread that owns one host's connection, and its queue of calls. The thread runs while there is a connection or work to do.
 final class HostWorker: Sendable {
-    /// What calls must have in common to share a connection.
+    /// The fields that must match for calls to share a connection.
     struct Key: Hashable {
         let address: IPv4Address
         let port: UInt16
@@ -26,7 +25,7 @@ final class HostWorker: Sendable {
         var queue: [HostJob] = []
         var isThreadRunning = false
         var isStopping = false
-        /// How many callers hold it, with a job in the queue or about to be.
+        /// The number of callers that have queued a job or are about to.
         var claims = 0
         var whenStopped: [CheckedContinuation<Void, Never>] = []
     }
@@ -63,16 +62,16 @@ final class HostWorker: Sendable {
     func claim() { state.withLock { $0.claims += 1 } }
     func release() { state.withLock { $0.claims -= 1 } }
 
-    /// Without a connection, and nobody is about to use it.
+    /// Whether the worker has no connection and no caller is about to use it.
     var isAtRest: Bool { state.withLock { $0.claims == 0 && !$0.isThreadRunning } }
 
-    /// Ends what runs, closes the connection and lets the thread end. Does not wait for it.
+    /// Asks the thread to stop the running job, close the connection and exit. Doesn't wait.
     func requestStop() {
         state.withLock { $0.isStopping = true }
         wakeUp.signal()
     }
 
-    /// As `requestStop`, and returns when all of it is done.
+    /// Calls `requestStop` and waits for the thread to exit.
     func stop() async {
         requestStop()
         await withCheckedContinuation { continuation in
@@ -132,8 +131,8 @@ final class HostWorker: Sendable {
         for continuation in waiting { continuation.resume() }
     }
 
-    /// Without a connection and without work the thread is to stop; it says so under the same lock that `enqueue` looks
-    /// under, so no job is left behind.
+    /// Returns the thread's next action. With no connection and no work, the thread marks itself stopped under the lock that `enqueue`
+    /// takes, so no job is stranded.
     private func next(hasSession: Bool) -> Next {
         state.withLock { state in
             if state.isStopping { return .stop }
@@ -144,7 +143,7 @@ final class HostWorker: Sendable {
         }
     }
 
-    /// Waits for work, keeping the connection alive. False when the connection is to be closed.
+    /// Waits for work while keeping the connection alive. Returns false if the connection should be closed.
     private func rest(_ session: SSHSession, since idleSince: Deadline) -> Bool {
         let end = idleSince + options.idleLimit
         do {
@@ -186,8 +185,7 @@ final class HostWorker: Sendable {
         }
     }
 
-    /// Connects where needed and runs the command; again on a new connection when the old one turns out to be dead
-    /// before the script began.
+    /// Connects if needed and runs the command. Retries on a new connection if the old one proves dead before the script starts.
     private func execute(
         _ command: RemoteCommand, _ waiter: Waiter, _ session: inout SSHSession?
     ) throws -> (HostResult, SSHSession.RunningCommand) {
@@ -196,7 +194,7 @@ final class HostWorker: Sendable {
         var attempt = ConnectAttempts(command: command, start: start, deadline: min(deadline, start + options.connectBudget))
         while true {
             if let open = session, open.isHungUp || !open.host.sharesConnection(with: command.host) {
-                // An identity that changed, or another machine name for the same address, gets a connection of its own.
+                // A changed identity, or another machine name at the same address, needs a new connection.
                 open.close()
                 session = nil
             }

@@ -2,13 +2,13 @@ internal import ClusterModel
 internal import Glibc
 internal import Synchronization
 
-/// Reaches hosts directly, or by a channel through the hosts on the way to them. Each of those is logged in to and has its host
-/// key checked as every other; what it forwards is the next one's own encrypted connection.
+/// Connects to hosts directly or through jump hosts. Each jump host gets the usual login and host key check, and forwards the next hop's
+/// own encrypted connection.
 final class JumpTransport: SSHTransport {
     private struct Answered: Error {}
 
     private let gateways = Mutex<[Gateway]>([])
-    /// People's hosts that have accepted a connection.
+    /// The user-provided hosts that have accepted a connection.
     private let heard = Mutex<Set<HostWorker.Key>>([])
 
     func connect(to host: HostEndpoint, options: SSHOptions, waiter: Waiter, until deadline: Deadline) throws -> Int32 {
@@ -31,8 +31,8 @@ final class JumpTransport: SSHTransport {
     }
 
     /// - Parameters:
-    ///   - patience: how long a jump host may try the host; nil: until the deadline.
-    ///   - tried: is set to when the host itself was tried, if it came to that.
+    ///   - hostTimeout: How long a jump host may try to reach the host, or nil to try until the deadline.
+    ///   - tried: Set to the time of the attempt on the host itself, if one was made.
     private func reach(
         _ host: HostEndpoint, _ options: SSHOptions, _ waiter: Waiter, until deadline: Deadline, patience: Duration?,
         tried: inout Deadline?
@@ -64,13 +64,13 @@ final class JumpTransport: SSHTransport {
                 throw TransportFailure(reason: "\(jumpHost.machine) cannot connect to \(host.address) port \(host.port): \(failure.reason)")
             }
             guard var shared = error as? SlipwayError, shared.address == command.address else { throw error }
-            // The login may have been begun for another host.
+            // The shared login may have been started for another host.
             shared.doing = command.doing
             throw shared
         }
     }
 
-    /// The one for the command's host.
+    /// Returns the gateway for the command's host, creating it if needed.
     func gateway(for command: RemoteCommand, options: SSHOptions) -> Gateway {
         gateways.withLock { gateways in
             if let known = gateways.first(where: { $0.command.host.sharesConnection(with: command.host) }) { return known }
@@ -80,7 +80,7 @@ final class JumpTransport: SSHTransport {
         }
     }
 
-    /// They are the caller's to stop; later connections get new ones.
+    /// Removes and returns the gateways, which the caller must stop. Later connections create new ones.
     func takeGateways() -> [Gateway] {
         gateways.withLock { gateways in
             defer { gateways = [] }

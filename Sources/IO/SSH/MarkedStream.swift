@@ -1,14 +1,14 @@
 internal import CLibSSH2
 
-/// One of a script's two output streams: takes bytes as they come and gives what stands between the markers.
+/// One of a script's two output streams. It accumulates bytes and keeps those between the markers.
 struct MarkedStream {
     struct LimitExceeded: Error {}
 
-    /// What was written so far, markers and what was ahead of them removed.
+    /// The output so far, without the markers and anything before the `begin` marker.
     private(set) var bytes: [UInt8] = []
-    /// The number that came with the `begin` marker: the process that leads the script's group.
+    /// The PID of the script's process group leader, from the `begin` marker.
     private(set) var leader: Int32?
-    /// The script's exit status, once its `end` marker came.
+    /// The script's exit status, once the `end` marker has arrived.
     private(set) var status: Int32?
 
     private let begin: [UInt8]
@@ -23,7 +23,7 @@ struct MarkedStream {
         self.limit = limit
     }
 
-    /// - Throws: `LimitExceeded`. What came until then stays.
+    /// - Throws: `LimitExceeded`. The bytes received so far are kept.
     mutating func append(_ new: UnsafeRawBufferPointer) throws {
         guard status == nil else { return }
         bytes.append(contentsOf: new)
@@ -39,7 +39,7 @@ struct MarkedStream {
         if bytes.count > limit { throw LimitExceeded() }
     }
 
-    /// A marker with its number and the end of its line, wherever it begins.
+    /// Finds a marker followed by a number and a newline. The marker may start in the middle of a line.
     private mutating func findLine(_ marker: [UInt8]) -> (Range<Int>, Int32)? {
         while let start = Self.find(marker, in: bytes, from: scanned) {
             scanned = start

@@ -1,7 +1,7 @@
 internal import Glibc
 
-/// The methods that a host's sshd offers, read from its first packet (RFC 4253, section 7.1), which is not encrypted.
-/// libssh2 says only that nothing fits; this says what is there, so that the user is told the true reason.
+/// The algorithms that a host's sshd offers, read from its unencrypted first packet (RFC 4253, section 7.1). libssh2 reports only that
+/// negotiation failed, so this is needed to tell the user why.
 struct MethodOffer {
     let keyExchanges: [String]
     let hostKeys: [String]
@@ -11,8 +11,8 @@ struct MethodOffer {
 
     struct Unreadable: Error {}
 
-    /// Reads it from a connected socket, which it closes.
-    /// - Throws: `Unreadable`, `DeadlinePassed` or what the waiter throws.
+    /// Reads the offer from a connected socket, then closes the socket.
+    /// - Throws: `Unreadable`, `DeadlinePassed` or the waiter's error.
     init(over descriptor: Int32, waiter: Waiter, until deadline: Deadline) throws {
         defer { Glibc.close(descriptor) }
         let banner = Array("SSH-2.0-slipway\r\n".utf8)
@@ -32,7 +32,7 @@ struct MethodOffer {
         throw Unreadable()
     }
 
-    /// Nil when not all of it is there yet.
+    /// Returns nil if the packet is incomplete.
     init?(_ received: [UInt8]) {
         var rest = received[...]
         while true {

@@ -1,6 +1,6 @@
 internal import ClusterModel
 
-/// What people are told when the login to a host of their own fails: the remedy is in their spec, their agent or on the host.
+/// Errors for failed logins to user-provided hosts. The fix is in the user's spec, in their agent or on the host.
 extension RemoteCommand {
     func personalMismatch(_ found: HostKeyMismatch) -> SlipwayError {
         let kind = found.isEd25519 ? "ed25519" : "ecdsa"
@@ -10,24 +10,24 @@ extension RemoteCommand {
         let field = "`hostKey: \"\(found.presented)\"`"
         guard !host.acceptedFingerprints.isEmpty else {
             return slipway(
-                .refused, "\(role)its host key is not known: it shows \(found.presented)",
+                .refused, "\(role)its host key is not known: it presents \(found.presented)",
                 hint: "\(compare), and if it is the same, add \(field) to \(line)")
         }
         let known = host.acceptedFingerprints.joined(separator: " or ")
         return slipway(
-            .refused, "\(role)its host key is not the known one: it shows \(found.presented), known is \(known)",
-            hint: "something else may answer at \(host.address); if \(place) was reinstalled, \(compare) and put \(field) on \(line)")
+            .refused, "\(role)its host key does not match: it presents \(found.presented), expected \(known)",
+            hint: "another machine may be using \(host.address); if \(place) was reinstalled, \(compare) and put \(field) on \(line)")
     }
 
-    /// - Parameter remarks: why other keys were not offered.
+    /// - Parameter skipReasons: The reasons why other keys weren't offered.
     func personalRefusal(offered: [String], remarks: [String]) -> SlipwayError {
         let keys = offered.joined(separator: ", ")
-        let what = offered.isEmpty ? "there is no key to log in with as \(host.user)" : "it does not let \(host.user) in with \(keys)"
-        let fields = isForJumpHost ? "; a jump host's own `identity` and `user` stand on its line under `via`" : ""
+        let what = offered.isEmpty ? "there is no key to log in with as \(host.user)" : "it rejects the login as \(host.user) with \(keys)"
+        let fields = isForJumpHost ? "; for a jump host, set `identity` and `user` on its line under `via`" : ""
         return slipway(
             .failed, role + ([what] + remarks).joined(separator: "; "),
-            hint: "give the agent an ed25519 or ECDSA key that \(host.user) may log in with (`ssh-add`), "
-                + "or name the key as `login.identity` or another user as `login.user` in the spec\(fields)")
+            hint: "add an ed25519 or ECDSA key that is authorized for \(host.user) to the agent (`ssh-add`), "
+                + "or set `login.identity` or `login.user` in the spec\(fields)")
     }
 
     private var role: String { isForJumpHost ? "it is a jump host, and " : "" }

@@ -6,7 +6,7 @@ internal import Foundation
 struct PublicKeyBlob: Equatable {
     let bytes: [UInt8]
 
-    /// As `ssh-ed25519`.
+    /// The key type, such as `ssh-ed25519`.
     var type: String? {
         var fields = SSHFields(bytes)
         return fields.text()
@@ -14,6 +14,6 @@ struct PublicKeyBlob: Equatable {
 
     var isRSA: Bool { type?.hasPrefix("ssh-rsa") == true }
 
-    /// As OpenSSH prints it.
+    /// The fingerprint in OpenSSH's format.
     var fingerprint: String { SHA256.hash(data: bytes).sshFingerprint }
 }

@@ -1,57 +1,56 @@
 internal import ClusterModel
 
-/// A script with its input, bound for a host.
+/// A script and its input, to be run on a host.
 struct RemoteCommand: Sendable {
-    /// What it is, for errors.
+    /// A description of the operation, for errors.
     var doing: String
     var script: String
     var input: CommandInput
     var host: HostEndpoint
-    /// Counts from the moment the host's connection is free for it.
+    /// The time limit, measured from when the host's connection becomes available to this command.
     var timeout: Duration
-    /// The host is only on the way to the one that was asked for.
+    /// Whether the host is only a hop on the route to the target host.
     var isForJumpHost = false
 
     var address: Address { Address(.host, host.machine) }
 
-    /// The script behind its host's precondition, which gets none of the input.
+    /// The script, preceded by the host's precondition, which can't read the input.
     var guardedScript: String {
         guard let precondition = host.precondition else { return script }
         return "{ :\n\(precondition)\n} </dev/null\n\(script)"
     }
 
-    /// - Throws: `SlipwayError` for what can be known to fail without asking the host.
+    /// - Throws: `SlipwayError` for problems that can be detected without connecting.
     func check() throws {
         guard !guardedScript.utf8.contains(0) else {
-            throw SlipwayError(.bug, at: address, doing: doing, cause: "the script holds a NUL character, which no shell can read")
+            throw SlipwayError(.bug, at: address, doing: doing, cause: "the script contains a NUL character, which no shell can read")
         }
         if let personal = host.personal {
             if case .password(let password)? = personal.sudo, password.reveal().contains(where: { [0, 10, 13].contains($0) }) {
-                throw slipway(.failed, "the password for sudo holds a line break or a NUL character, so sudo cannot read it")
+                throw slipway(.failed, "the password for sudo contains a line break or a NUL character, so sudo cannot read it")
             }
-            // Only the host can tell its key, and only the agent which keys there are to offer.
+            // The host key is checked on connection, and only the agent knows which login keys exist.
             return
         }
         guard !host.acceptedFingerprints.isEmpty, host.acceptedFingerprints.allSatisfy({ $0.hasPrefix("SHA256:") }) else {
             throw SlipwayError(
-                .refused, at: address, doing: doing, cause: "no host key is pinned for this machine (SHA256:...), so it cannot be known",
+                .refused, at: address, doing: doing, cause: "no host key is pinned for this machine (SHA256:...), so it cannot be verified",
                 hint: "run the same command again; if that does not help, replace the machine")
         }
         do { _ = try SSHIdentity(host.identity) } catch let error as SlipwayError { throw error.at(address) }
     }
 }
 
-/// How a script travels and comes back.
+/// The framing of a script and its output.
 ///
-/// It goes over standard input, ahead of the command's own input, so it shows in no list of processes and may be as
-/// long as it likes. Its end tells whether all of it arrived: a part of a script is never run. What is written before the
-/// `begin` marker (by the user's shell profile) is dropped. Its status comes back by an `end` marker on both streams,
-/// since the SSH exit status is 0 for a channel that died, and since a child that the script leaves behind would hold
-/// the streams open.
+/// The script is sent on standard input, ahead of the command's own input, so it stays out of process listings and has no length limit. A
+/// trailing token proves that it arrived in full, so a truncated script never runs. Output before the `begin` marker, such as from a shell
+/// profile, is dropped. The status is returned in an `end` marker on both streams, because the SSH exit status of a dead channel is 0 and a
+/// leftover child process would keep the streams open.
 struct RemoteScript {
-    /// What sshd is asked to run. Standard input must begin with `prologue`.
+    /// The command that sshd runs. Standard input must begin with `prologue`.
     let command: String
-    /// The script in its travelling form, behind the password if sudo wants one.
+    /// The framed script, preceded by the password if sudo needs one.
     let prologue: [UInt8]
     let markers: ScriptMarkers
 
@@ -59,11 +58,10 @@ struct RemoteScript {
         markers = ScriptMarkers(token: token)
         let travelling = Array("\(script)\n#\(token)".utf8)
         prologue = (sudo?.input ?? []) + travelling
-        // The marker's own status says nothing about how the script's shell is called: `eval` in a subshell keeps an
-        // `exit` or a syntax error from taking the marker with it.
-        // `timeout` kills only as long as this shell lives. So after SIGTERM it outlasts the script, whose children may still tidy up
-        // or ignore the signal, and then kills the group. It also outlasts its own "Terminated" on a connection that is gone. The
-        // subshell has none of these traps.
+        // Running `eval` in a subshell keeps an `exit` or a syntax error in the script from skipping the end marker.
+        // `timeout` can kill only while this shell is alive. After SIGTERM the shell therefore outlives the script, whose children may
+        // still be cleaning up or ignoring the signal, and then kills the group. It also survives writing "Terminated" to a closed
+        // connection. The subshell has none of these traps.
         let inner = """
             trap : PIPE
             trap 'trap "" TERM; sleep \(Self.graceSeconds); kill -KILL 0' TERM
@@ -76,8 +74,8 @@ struct RemoteScript {
             echo "\(ScriptMarkers.end) $slipway_token $slipway_status"
             echo "\(ScriptMarkers.end) $slipway_token $slipway_status" >&2
             """
-        // `timeout` ends what is left when nobody is there any more to do it. It leads the process group, so one signal
-        // to it ends all of it; it sends SIGKILL to what ignores SIGTERM.
+        // `timeout` stops the script if Slipway is no longer there to do so. It leads the process group, so one signal to it stops
+        // everything. It sends SIGKILL to processes that ignore SIGTERM.
         let outer = """
             PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C.UTF-8
             export PATH LC_ALL
@@ -89,13 +87,13 @@ struct RemoteScript {
         command = Self.shell(outer, sudo: sudo)
     }
 
-    /// From SIGTERM to SIGKILL.
+    /// The delay between SIGTERM and SIGKILL.
     private static let graceSeconds = 5
 
-    /// Longer than the caller waits, so that it is the caller who says that the time is over.
+    /// Returns the remote timeout, which exceeds the caller's so that the caller is the one to report it.
     static func remoteSeconds(_ timeout: Duration) -> Int64 { max(0, timeout.components.seconds) + 10 }
 
-    /// Ends the process group that `timeout` leads. The user cannot signal what runs as root.
+    /// Returns a command that stops the process group that `timeout` leads. It needs sudo if the script runs as root.
     static func termination(of leader: Int32, sudo: PersonalLogin.Sudo? = nil) -> String { shell("kill -TERM \(leader)", sudo: sudo) }
 
     private static func shell(_ lines: String, sudo: PersonalLogin.Sudo?) -> String {
@@ -104,8 +102,8 @@ struct RemoteScript {
     }
 }
 
-/// Lines that frame a script's output. The token is random, so no output holds one by chance; and not even a script that
-/// prints the host's list of processes prints one, since word and token stand apart in what the host is asked to run.
+/// The lines that frame a script's output. The token is random, so output can't contain a marker by chance. Even a process listing contains
+/// none, because the remote command keeps the marker word and the token apart.
 struct ScriptMarkers {
     static let begin = "slipway-begin"
     static let end = "slipway-end"

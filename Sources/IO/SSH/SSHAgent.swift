@@ -1,17 +1,17 @@
 internal import CLibSSH2
 
-/// A person's agent, for the time of one login. It must be closed before its session is.
+/// A connection to the user's SSH agent for one login. It must be closed before its session.
 struct SSHAgent {
     struct Key {
         let blob: PublicKeyBlob
-        /// Belongs to the agent's handle.
+        /// The libssh2 entry, which is owned by the agent's handle.
         let entry: UnsafeMutablePointer<libssh2_agent_publickey>
     }
 
     let handle: OpaquePointer
     let keys: [Key]
 
-    /// Nil when no agent answers at that socket.
+    /// Returns nil if no agent responds on the socket.
     init?(at path: String, for session: SSHSession) {
         guard let handle = libssh2_agent_init(session.handle) else { return nil }
         libssh2_agent_set_identity_path(handle, path)

@@ -1,11 +1,11 @@
 internal import ClusterModel
 
-/// The attempts of one call to get a connection that works, and the time it has for them.
+/// Tracks one call's connection attempts and their deadline.
 struct ConnectAttempts {
     let command: RemoteCommand
     let start: Deadline
     let deadline: Deadline
-    /// Hears why an attempt failed and how many there were, for those who wait for this connection with less time.
+    /// Called with the reason and attempt count after each failure, for callers that wait on this connection with an earlier deadline.
     var onFailure: ((String, Int) -> Void)?
     private(set) var count = 0
     private var lastReason = "there was no time left to try"
@@ -19,10 +19,9 @@ struct ConnectAttempts {
 
     mutating func begin() { count += 1 }
 
-    /// Waits before the next attempt: longer each time, up to two seconds, and not for the same time as others that
-    /// were turned away at the same moment.
-    /// - Parameter mayBoot: whether there was not even a TCP connection, as to a machine that boots.
-    /// - Throws: `SlipwayError` when no time is left for one.
+    /// Waits before the next attempt, with exponential backoff of up to two seconds and jitter.
+    /// - Parameter mayBoot: Whether even the TCP connection failed, as it does while a machine boots.
+    /// - Throws: `SlipwayError` if no time is left for another attempt.
     mutating func pause(after reason: String, mayBoot: Bool = false, _ waiter: Waiter) throws {
         lastReason = reason
         onFailure?(reason, count)
@@ -32,30 +31,30 @@ struct ConnectAttempts {
         try waiter.sleep(until: next)
     }
 
-    /// In seconds. Pauses that double spare a busy sshd, but would find a booting machine up to its whole boot time late.
+    /// Returns the maximum pause in seconds. Doubling spares a busy sshd, but could notice a booting machine a whole boot time late.
     static func longestPause(after count: Int, waited: Duration, mayBoot: Bool) -> Double {
         let doubled: Double = min(2.0, 0.1 * Double(1 << min(max(0, count - 1), 5)))
         let seconds: Double = waited / Duration.seconds(1)
         return mayBoot ? min(doubled, max(0.1, seconds / 4)) : doubled
     }
 
-    /// As `pause`, but the attempts end once they have together taken about as long as one may.
+    /// Waits before the next attempt, but gives up once all attempts together have taken about `connectTimeout`.
     mutating func pause(after failure: NoAnswer, connectTimeout: Duration, _ waiter: Waiter) throws {
         let since = firstUnanswered ?? failure.since
         firstUnanswered = since
         lastReason = failure.reason
         let waited: Duration = Deadline.now - since
-        // All hosts behind a jump host would fail with it.
+        // Keep trying a jump host, because every host behind it would fail too.
         guard command.isForJumpHost || waited < connectTimeout * 0.8 else { throw unreachable }
         try pause(after: failure.reason, waiter)
     }
 
-    /// - Throws: `SlipwayError` when the time is over.
+    /// - Throws: `SlipwayError` if the deadline has passed.
     func checkTime() throws {
         if Deadline.now >= deadline { throw unreachable }
     }
 
-    /// - Throws: what went wrong before, `SlipwayError`, when it was the end of the time that ended this attempt.
+    /// Throws the previous failure as a `SlipwayError` if the deadline cut this attempt short.
     func checkCutOff() throws {
         if count > 1, Deadline.now + .seconds(2) >= deadline { throw unreachable }
     }
@@ -65,13 +64,13 @@ struct ConnectAttempts {
     }
 }
 
-/// Makes connections that are logged in.
+/// Opens authenticated sessions.
 struct SSHConnector: Sendable {
     let options: SSHOptions
     let transport: any SSHTransport
 
-    /// Tries until there is a connection or no time is left. What time does not fix ends it at once.
-    /// - Throws: `SlipwayError`, or what the waiter throws.
+    /// Retries until it connects or the deadline passes. Permanent errors are thrown immediately.
+    /// - Throws: `SlipwayError` or the waiter's error.
     func connect(_ attempts: inout ConnectAttempts, _ waiter: Waiter) throws -> SSHSession {
         var hostKeys = HostKeyPreference.any
         var firstMismatch: HostKeyMismatch?
@@ -82,7 +81,7 @@ struct SSHConnector: Sendable {
             do {
                 return try attempt(command, hostKeys, waiter, until: attempts.deadline)
             } catch let mismatch as HostKeyMismatch {
-                // The pin may be that of the host's ECDSA key.
+                // The pinned fingerprint may belong to the host's ECDSA key.
                 guard hostKeys == .any, mismatch.isEd25519, !command.host.acceptedFingerprints.isEmpty else {
                     throw command.mismatch(firstMismatch ?? mismatch)
                 }
@@ -98,7 +97,7 @@ struct SSHConnector: Sendable {
             } catch let failure as NoAnswer {
                 try attempts.pause(after: failure, connectTimeout: options.connectTimeout, waiter)
             } catch let error as SlipwayError where error.code == .unreachable {
-                // Of a host on the way, which may only have had too little time left.
+                // The error comes from a jump host, which may simply have run out of time.
                 try attempts.checkCutOff()
                 throw error
             }
@@ -119,7 +118,7 @@ struct SSHConnector: Sendable {
     }
 
     private func open(_ command: RemoteCommand, _ waiter: Waiter, until deadline: Deadline) throws -> Int32 {
-        // Each host on the way is connected to and logged in to.
+        // Allow time to connect and log in to each jump host.
         let time = options.connectTimeout + (options.connectTimeout + options.handshakeTimeout) * command.host.via.count
         do {
             return try transport.connect(to: command.host, options: options, waiter: waiter, until: min(deadline, .now + time))
@@ -147,7 +146,7 @@ struct SSHConnector: Sendable {
         if offer.isRSAOnly {
             return command.slipway(
                 .failed,
-                "key exchange failed: the host offers only an RSA host key (\(keys)), and \(library) knows RSA only with SHA-1, "
+                "key exchange failed: the host offers only an RSA host key (\(keys)), and \(library) supports RSA only with SHA-1, "
                     + "which is not accepted", hint: "give the host an ed25519 host key (ssh-keygen -A) and restart its sshd")
         }
         return command.slipway(

@@ -1,42 +1,42 @@
 internal import ClusterModel
 
-/// The connection cannot be made or used now. Trying again may help.
+/// The connection can't be established or used right now. A retry may help.
 struct ConnectionFailure: Error {
     let reason: String
 }
 
-/// The connection broke, or the host ended the command, after the script may have begun.
+/// The connection broke, or the host stopped the command, after the script may have started.
 struct CommandBroken: Error {
     let reason: String
     let log: [String]
 }
 
-/// The command did not end within its time.
+/// The command didn't finish in time.
 struct CommandTimedOut: Error {
     let log: [String]
 }
 
-/// The command wrote more than is kept.
+/// The command's output exceeded the limit.
 struct OutputLimitExceeded: Error {
     let log: [String]
 }
 
-/// sudo ended without starting the script. Never tried again: wrong passwords lock accounts.
+/// sudo exited without starting the script. This is never retried, because wrong passwords lock accounts.
 struct SudoRefused: Error {
     let log: [String]
 }
 
-/// The host's key is another one than the pinned one.
+/// The host's key doesn't match the pinned one.
 struct HostKeyMismatch: Error {
     let presented: String
     let isEd25519: Bool
 }
 
-/// The worker was told to stop.
+/// The worker was stopped.
 struct WorkerStopped: Error {}
 
 extension RemoteCommand {
-    /// What the caller is told, for anything that can go wrong while the command is applied.
+    /// Converts any error from running the command into the error that the caller receives.
     func failure(_ error: any Error) -> any Error {
         switch error {
         case let error as SlipwayError:
@@ -45,24 +45,24 @@ extension RemoteCommand {
             return error
         case let error as CommandBroken:
             return slipway(
-                .failed, "the connection broke after the script had begun, so whether it ended is not known: \(error.reason)",
+                .failed, "the connection broke after the script had started, so its result is unknown: \(error.reason)",
                 hint: "run the same command again", log: error.log, retry: .transient)
         case let error as CommandTimedOut:
             return slipway(
                 .failed, "timed out after \(timeout.text)",
-                hint: "look at the host: slipway ssh CLUSTER \(host.machine)", log: error.log)
+                hint: "inspect the host: slipway ssh CLUSTER \(host.machine)", log: error.log)
         case let error as OutputLimitExceeded:
-            return slipway(.failed, "the command writes more output than is kept, and was ended", log: error.log)
+            return slipway(.failed, "the command exceeded the output limit and was stopped", log: error.log)
         case let error as SudoRefused:
-            let words = error.log.isEmpty ? "it gives no reason" : error.log.suffix(3).joined(separator: "; ")
+            let words = error.log.isEmpty ? "no reason given" : error.log.suffix(3).joined(separator: "; ")
             return slipway(
-                .failed, "sudo does not run commands as root for \(host.user): \(words)",
-                hint: "check that \(host.user) may run any command with sudo, without a terminal, or name another `login.user` in the spec",
+                .failed, "sudo refuses to run commands as root for \(host.user): \(words)",
+                hint: "check that \(host.user) may run any command with sudo, without a terminal, or set another `login.user` in the spec",
                 log: error.log)
         case let error as LocalFileFailure:
             return slipway(.failed, "the local file \(error.path) cannot be used: \(error.reason)", hint: "fetch or build the file again")
         case is WorkerStopped:
-            return slipway(.tryAgain, "the connections to the hosts were closed meanwhile", hint: "run the same command again")
+            return slipway(.tryAgain, "the SSH connections were closed during the operation", hint: "run the same command again")
         default:
             return slipway(.bug, "\(error)")
         }
@@ -72,7 +72,7 @@ extension RemoteCommand {
         let count = attempts == 1 ? "one attempt" : "\(attempts) attempts"
         return slipway(
             .unreachable, "\(host.address) port \(host.port) cannot be reached (\(count) in \(time.text)): \(reason)",
-            hint: "check that the machine runs and that its SSH port is reachable from here", retry: .transient)
+            hint: "check that the machine is running and that its SSH port is reachable from here", retry: .transient)
     }
 
     func mismatch(_ found: HostKeyMismatch) -> SlipwayError {
@@ -80,7 +80,7 @@ extension RemoteCommand {
         return slipway(
             .refused,
             "the host key is \(found.presented), but the one pinned for this machine is \(host.acceptedFingerprints.joined(separator: " or "))",
-            hint: "something else may answer in the machine's place: find out what runs at \(host.address); "
+            hint: "another machine may be using this address: check what is running at \(host.address); "
                 + "if the machine was reinstalled by other means, replace it")
     }
 
@@ -92,7 +92,7 @@ extension RemoteCommand {
 }
 
 extension Duration {
-    /// As `15 s` or `0.5 s`.
+    /// The duration formatted like `15 s` or `0.5 s`.
     var text: String {
         let tenths = (self / .milliseconds(100)).rounded()
         let seconds = Int(tenths / 10)

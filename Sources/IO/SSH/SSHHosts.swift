@@ -1,22 +1,19 @@
 public import ClusterModel
 internal import Synchronization
 
-/// Commands and files on machines over SSH.
+/// Runs commands and uploads files on machines over SSH.
 ///
-/// Each host has one connection, made at the first call, kept for the next ones, and used on one thread of its own:
-/// calls to the same host are applied one after the other in the order they came, calls to different hosts at the
-/// same time. A call's timeout counts from the moment it is its turn. No call blocks a thread of Swift's cooperative pool.
-/// Hosts behind the same jump host share the login to it.
+/// Each host has one connection, which is opened on first use, reused, and served by a dedicated thread. Calls to the same host run in FIFO
+/// order, and calls to different hosts run concurrently. A call's timeout starts when it leaves the queue. No call blocks a thread of
+/// Swift's cooperative pool. Hosts behind the same jump host share one login to it.
 ///
-/// All errors are `SlipwayError`s that name the host, but for `CancellationError` when the calling task is cancelled.
-/// Transient ones: the host cannot be reached within the connect budget (`.unreachable`), or the connection broke
-/// after the script had begun (`.failed`: whether it ended is not known, so only what is safe to repeat is repeated).
-/// Permanent ones: another host key than the pinned one (`.refused`), a login or a key exchange that cannot succeed, a
-/// time that is over, output beyond the limit.
+/// Calls throw a `SlipwayError` that names the host, or `CancellationError` if the task is cancelled.
+/// - Transient errors: the host is unreachable within the connect budget (`.unreachable`), or the connection broke after the script started
+///   (`.failed`). In that case the result is unknown, so repeat only idempotent scripts.
+/// - Permanent errors: a host key mismatch (`.refused`), a failed login or key exchange, a timeout, or too much output.
 ///
-/// A script runs by `/bin/sh` with the locale `C.UTF-8`, without `set -e`. When its call is cancelled, runs out of time
-/// or writes too much, its process group on the host is ended; when this process dies, it ends on the host a
-/// little after the call's timeout at the latest.
+/// Scripts run in `/bin/sh` with the `C.UTF-8` locale and without `set -e`. If a call is cancelled, times out or writes too much, its
+/// process group on the host is terminated. If this process dies, the script is terminated shortly after the call's timeout at the latest.
 public final class SSHHosts: HostAccess {
     private let options: SSHOptions
     private let transport: any SSHTransport
@@ -28,7 +25,7 @@ public final class SSHHosts: HostAccess {
         self.init(options: options, transport: nil)
     }
 
-    /// - Parameter transport: nil for TCP, through jump hosts where there are some.
+    /// - Parameter transport: The transport to use, or nil for TCP through any configured jump hosts.
     init(options: SSHOptions, transport: (any SSHTransport)?) {
         let jumps = JumpTransport()
         self.options = options
@@ -75,7 +72,7 @@ public final class SSHHosts: HostAccess {
         for worker in workers { worker.requestStop() }
         for listener in takeListeners() { await listener.stop() }
         for worker in workers { await worker.stop() }
-        // Last, since the workers end their scripts through them.
+        // Stop the gateways last, because the workers need them to terminate their scripts.
         let gateways = jumps.takeGateways()
         for gateway in gateways { gateway.requestStop() }
         for gateway in gateways { await gateway.stop() }
@@ -95,7 +92,7 @@ public final class SSHHosts: HostAccess {
                 worker.claim()
                 return worker
             }
-            // Hosts come and go over the life of a cluster; what is left of those that went is let go here.
+            // Drop idle workers, so that those of deleted hosts don't accumulate.
             workers = workers.filter { !$0.value.isAtRest }
             let worker = try HostWorker(options: options, transport: transport)
             worker.claim()

@@ -1,14 +1,14 @@
 internal import ClusterModel
 internal import Foundation
 
-/// A user's private key, looked into far enough to know that libssh2 can log in with it.
+/// A private key, parsed just enough to verify that libssh2 can log in with it.
 struct SSHIdentity {
     /// The file's content, as libssh2 reads it.
     let privateKey: [UInt8]
-    /// The public half as a line of `authorized_keys`, taken from the private key file.
+    /// The public key as an `authorized_keys` line, taken from the private key file.
     let publicKey: [UInt8]
 
-    /// - Throws: `SlipwayError`, permanent, that says why the key does not serve.
+    /// - Throws: A permanent `SlipwayError` that explains why the key is unusable.
     init(_ secret: Secret) throws {
         privateKey = secret.reveal()
         let (cipher, blob) = try Self.header(of: privateKey)
@@ -21,7 +21,7 @@ struct SSHIdentity {
         publicKey = Array("\(type) \(Data(blob.bytes).base64EncodedString())".utf8)
     }
 
-    /// The public half, which a passphrase does not hide. Nil for a file in another format than OpenSSH's own.
+    /// Returns the public key, which is readable even with a passphrase, or nil if the file isn't in OpenSSH format.
     static func publicHalf(of secret: Secret) -> PublicKeyBlob? { (try? header(of: secret.reveal()))?.blob }
 
     private static func header(of file: [UInt8]) throws -> (cipher: String, blob: PublicKeyBlob) {
@@ -52,7 +52,7 @@ struct SSHIdentity {
     }
 }
 
-/// Reads the length-prefixed fields that SSH's wire and key formats are made of.
+/// Reads the length-prefixed fields of SSH's wire and key formats.
 struct SSHFields {
     private let bytes: [UInt8]
     private var position = 0

@@ -1,21 +1,21 @@
-/// Limits and intervals of the connections to hosts.
+/// Timeouts and limits for SSH connections.
 public struct SSHOptions: Sendable {
-    /// How long one call may spend on getting a connection, all attempts and the waiting between them together.
-    /// A call's own timeout ends it earlier. Those who wait for a machine to boot call again.
+    /// The total time that one call may spend connecting, including retries and pauses. The call's own timeout can shorten it. Callers that
+    /// wait for a machine to boot must call again.
     public var connectBudget: Duration
-    /// How long one attempt waits for the TCP connection. A person's host that has not accepted one yet gets about this long for all
-    /// attempts together, unless it is a jump host.
+    /// The TCP connect timeout of one attempt. For a user-provided host that has never accepted a connection and isn't a jump host, it is
+    /// also roughly the limit for all attempts together.
     public var connectTimeout: Duration
-    /// How long one attempt waits for banner, key exchange, host key and login together, and how long an open
-    /// connection may take to begin a command before it is taken for dead.
+    /// The timeout for the banner, key exchange, host key check and login together. An open connection that takes longer than this to start
+    /// a command is considered dead.
     public var handshakeTimeout: Duration
-    /// How often a keep-alive is sent while nothing else is.
+    /// The interval between keep-alives on an idle connection.
     public var keepAliveInterval: Duration
-    /// A connection whose peer acknowledges nothing for this long is dead.
+    /// The time without acknowledgements after which a connection is considered dead.
     public var deadPeerTimeout: Duration
-    /// A connection that was not used for this long is closed.
+    /// The time after which an unused connection is closed.
     public var idleLimit: Duration
-    /// How many bytes a script may write to its output and to its error output, each.
+    /// The maximum number of bytes that a script may write to each of stdout and stderr.
     public var outputLimit: Int
 
     public init(

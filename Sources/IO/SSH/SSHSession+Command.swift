@@ -3,10 +3,10 @@ internal import ClusterModel
 internal import Glibc
 
 extension SSHSession {
-    /// Room for what is read at once.
+    /// The size of the read buffer.
     private static let readSize = 64 << 10
 
-    /// A script on its way.
+    /// The state of a script that is being run.
     final class RunningCommand {
         let script: RemoteScript
         let sudo: PersonalLogin.Sudo?
@@ -25,7 +25,7 @@ extension SSHSession {
             errorOutput = MarkedStream(script.markers, limit: limit)
         }
 
-        /// The host runs no script before it has the last byte of it.
+        /// Whether the script may have started. The host runs it only after receiving its last byte.
         var mayHaveBegun: Bool { input.prologueLeft == 0 }
         var leader: Int32? { output.leader ?? errorOutput.leader }
         var log: [String] { String(decoding: errorOutput.bytes.suffix(8 << 10), as: UTF8.self).lastLines() }
@@ -36,9 +36,9 @@ extension SSHSession {
         }
     }
 
-    /// Runs a script to its end. Its channel stays open: `finish` closes it, `abandon` after an error.
-    /// - Throws: `ConnectionFailure` when the script has certainly not begun; `CommandBroken`, `OutputLimitExceeded`,
-    ///   `SudoRefused`, `LocalFileFailure`, `DeadlinePassed`, or what the waiter throws.
+    /// Runs a script to completion and leaves its channel open. Call `finish` afterwards, or `abandon` after an error.
+    /// - Throws: `ConnectionFailure` if the script definitely hasn't started. Otherwise `CommandBroken`, `OutputLimitExceeded`,
+    ///   `SudoRefused`, `LocalFileFailure`, `DeadlinePassed` or the waiter's error.
     func execute(
         _ running: RunningCommand, waiter: Waiter, beginBy beginDeadline: Deadline, until deadline: Deadline
     ) throws -> HostResult {
@@ -49,7 +49,7 @@ extension SSHSession {
                 try start(running.script.command, on: channel, waiter, until: beginDeadline)
                 return try pump(running, channel, waiter, until: deadline)
             } catch is DeadlinePassed where !running.mayHaveBegun && beginDeadline < deadline {
-                throw ConnectionFailure(reason: "the host does not answer on an open connection")
+                throw ConnectionFailure(reason: "the host does not respond on an open connection")
             }
         } catch let error as ConnectionFailure where running.mayHaveBegun {
             throw CommandBroken(reason: error.reason, log: running.log)
@@ -58,8 +58,8 @@ extension SSHSession {
         }
     }
 
-    /// Closes the channel of a command that has ended.
-    /// - Throws: `ConnectionFailure` or `DeadlinePassed`; then the connection is of no use any more.
+    /// Closes the channel of a finished command.
+    /// - Throws: `ConnectionFailure` or `DeadlinePassed`, after which the connection is unusable.
     func finish(_ running: RunningCommand, waiter: Waiter, until deadline: Deadline) throws {
         guard let channel = running.channel else { return }
         running.channel = nil
@@ -67,13 +67,13 @@ extension SSHSession {
         guard status == 0 else { throw ConnectionFailure(reason: failureText(status)) }
     }
 
-    /// Ends what a command has left running on the host, then closes the connection.
+    /// Terminates the command's remaining processes on the host, then closes the connection.
     func abandon(_ running: RunningCommand, wakeUp: WakeUp) {
         defer { close() }
         guard let leader = running.leader, !isSendUnfinished, !isHungUp else { return }
         let waiter = Waiter(wakeUp: wakeUp, check: {})
         let deadline = Deadline.now + .seconds(running.sudo == nil ? 2 : 5)
-        // Best effort: the host ends the script by itself when its time is over.
+        // This is best effort, because the remote timeout stops the script anyway.
         guard let channel = try? openChannel(waiter, until: deadline),
             (try? start(RemoteScript.termination(of: leader, sudo: running.sudo), on: channel, waiter, until: deadline)) != nil
         else { return }
@@ -108,7 +108,7 @@ extension SSHSession {
         guard status == 0 else { throw ConnectionFailure(reason: failureText(status)) }
     }
 
-    /// Moves input and output until both streams have brought their end marker.
+    /// Transfers input and output until both streams have delivered their end marker.
     private func pump(
         _ running: RunningCommand, _ channel: OpaquePointer, _ waiter: Waiter, until deadline: Deadline
     ) throws -> HostResult {
@@ -124,21 +124,22 @@ extension SSHSession {
             if let result = running.result { return result }
             guard outputCount + errorCount == 0 else { continue }
 
-            // Every call above may have read packets that another one was waiting for. Nothing of them is left on the
-            // socket to wake poll(2), so look before waiting.
+            // Any call above may have consumed packets meant for another one. Those can't wake poll(2), so check for queued data before
+            // waiting.
             var queued: UInt = 0
             libssh2_channel_window_read_ex(channel, &queued, nil)
             guard queued == 0 else { continue }
             if libssh2_channel_eof(channel) != 0 {
                 if running.sudo != nil, running.leader == nil { throw SudoRefused(log: running.log) }
-                throw CommandBroken(reason: "the host ended it before it could tell its status\(ending(of: channel))", log: running.log)
+                throw CommandBroken(
+                    reason: "the script was terminated before it reported its status\(ending(of: channel))", log: running.log)
             }
             if isInputOpen, libssh2_channel_window_write_ex(channel, nil) > 0 { continue }
             try waitForSocket(waiter, until: deadline)
         }
     }
 
-    /// Sends until the host's window is full or the input is at its end.
+    /// Sends until the host's window is full or the input is exhausted.
     /// - Returns: Whether there is more to send.
     private func send(_ input: InputReader, to channel: OpaquePointer, _ waiter: Waiter, until deadline: Deadline) throws -> Bool {
         while let pending = try input.pending() {
@@ -155,15 +156,15 @@ extension SSHSession {
             default:
                 throw ConnectionFailure(reason: failureText(Int32(count)))
             }
-            // Output must not wait for a long input.
+            // Return to reading, so that a long input doesn't block the output.
             if libssh2_channel_window_write_ex(channel, nil) == 0 { return true }
         }
         _ = try sendingWhole(waiter, until: deadline) { Int(libssh2_channel_send_eof(channel)) }
         return false
     }
 
-    /// Reads one stream until there is nothing more for now.
-    /// - Returns: How many bytes came.
+    /// Reads the data that is currently available on one stream.
+    /// - Returns: The number of bytes read.
     private func receive(
         _ stream: Int32, from channel: OpaquePointer, _ buffer: UnsafeMutableRawBufferPointer, _ waiter: Waiter, until deadline: Deadline,
         _ take: (UnsafeRawBufferPointer) throws -> Void
@@ -186,7 +187,7 @@ extension SSHSession {
         return total
     }
 
-    /// What is known about how the host's process ended, to be put at a sentence's end.
+    /// Returns the remote process's signal or exit status as a suffix for a message.
     private func ending(of channel: OpaquePointer) -> String {
         var signal: UnsafeMutablePointer<CChar>?
         libssh2_channel_get_exit_signal(channel, &signal, nil, nil, nil, nil, nil)

@@ -2,7 +2,7 @@ internal import CLibSSH2
 internal import ClusterModel
 
 extension SSHSession {
-    /// Which of a person's keys are offered, in their order, and why others are not.
+    /// The user's keys to offer, in order, and the reasons for skipping the others.
     private struct KeyChoice {
         enum Source {
             case memory(SSHIdentity)
@@ -13,10 +13,10 @@ extension SSHSession {
         var remarks: [String] = []
     }
 
-    /// Logs in with a person's own keys.
-    /// - Throws: `SlipwayError` when none is let in; `ConnectionFailure`, `DeadlinePassed`, or what the waiter throws.
+    /// Logs in with the user's own keys.
+    /// - Throws: `SlipwayError` if no key is accepted, `ConnectionFailure`, `DeadlinePassed` or the waiter's error.
     func logIn(as personal: PersonalLogin, _ command: RemoteCommand, _ waiter: Waiter, until deadline: Deadline) throws {
-        // An agent that hangs cannot be interrupted, so it is not asked where the named key does without it.
+        // A hung agent can't be interrupted, so skip it if the configured key works without it.
         let needsAgent = personal.namedIdentity == nil || (try? SSHIdentity(host.identity)) == nil
         var agent: SSHAgent?
         if needsAgent, let path = personal.agent { agent = SSHAgent(at: path, for: self) }
@@ -30,7 +30,7 @@ extension SSHSession {
             if status == 0 { return }
             let isRefused = status == LIBSSH2_ERROR_AUTHENTICATION_FAILED || status == LIBSSH2_ERROR_PUBLICKEY_UNVERIFIED
             let isUnreadable = status == LIBSSH2_ERROR_FILE || status == LIBSSH2_ERROR_AGENT_PROTOCOL
-            if !isRefused, !isUnreadable, offered.isEmpty { throw ConnectionFailure(reason: "no login: \(failureText(status))") }
+            if !isRefused, !isUnreadable, offered.isEmpty { throw ConnectionFailure(reason: "login failed: \(failureText(status))") }
             offered.append(key.name)
             if isUnreadable { remarks.append("\(key.name) cannot sign: \(failureText(status))") }
             guard isRefused || isUnreadable, !isHungUp else {
@@ -77,10 +77,10 @@ extension SSHSession {
                     choice.keys.append((name: name, source: .agent(agent, key)))
                 }
             }
-            // The file alone was of no use, but the agent makes up for that.
+            // The key file is unusable on its own, but the agent holds the key.
             if personal.namedIdentity != nil, !choice.keys.isEmpty { choice.remarks = [] }
         } else if personal.namedIdentity == nil || identity == nil {
-            choice.remarks.append(personal.agent.map { "no agent answers at \($0)" } ?? "there is no agent (SSH_AUTH_SOCK)")
+            choice.remarks.append(personal.agent.map { "no agent responds at \($0)" } ?? "there is no agent (SSH_AUTH_SOCK)")
         }
         if let identity { choice.keys.append((name: ownName, source: .memory(identity))) }
         return choice

@@ -3,14 +3,14 @@ internal import ClusterModel
 internal import Foundation
 internal import Glibc
 
-/// A connection that is logged in. Made, used and closed on one thread.
+/// An authenticated SSH connection. Create, use and close it on a single thread.
 final class SSHSession {
     let host: HostEndpoint
     let handle: OpaquePointer
     let descriptor: Int32
     private var isClosed = false
 
-    /// Takes the socket over, also when it throws.
+    /// Takes ownership of the socket, even if it throws.
     private init(host: HostEndpoint, descriptor: Int32) throws {
         guard LibSSH2.initialisation == 0, let handle = libssh2_session_init_ex(nil, nil, nil, nil) else {
             Glibc.close(descriptor)
@@ -21,9 +21,9 @@ final class SSHSession {
         self.descriptor = descriptor
     }
 
-    /// Shakes hands over a connected socket, which it takes over, checks the host key and logs in.
-    /// - Throws: `ConnectionFailure`, `HostKeyMismatch`, `NoCommonMethod`, `DeadlinePassed`, `SlipwayError` for a login that
-    ///   is refused, or what the waiter throws.
+    /// Takes ownership of a connected socket, performs the handshake, checks the host key and logs in.
+    /// - Throws: `ConnectionFailure`, `HostKeyMismatch`, `NoCommonMethod`, `DeadlinePassed`, `SlipwayError` for a rejected login, or the
+    ///   waiter's error.
     static func open(
         over descriptor: Int32, to command: RemoteCommand, hostKeys: HostKeyPreference, options: SSHOptions, waiter: Waiter,
         until deadline: Deadline
@@ -37,13 +37,13 @@ final class SSHSession {
             session.close()
             throw error
         }
-        // Without asking for replies: nothing reads them while the connection is idle. The peer's TCP acknowledges.
+        // Don't request replies, because nothing reads them on an idle connection. TCP acknowledgements are enough.
         let (seconds, _) = options.keepAliveInterval.components
         libssh2_keepalive_config(session.handle, 0, UInt32(clamping: max(2, seconds)))
         return session
     }
 
-    /// Key exchange found nothing that both sides speak.
+    /// The key exchange found no algorithm that both sides support.
     struct NoCommonMethod: Error {}
 
     private func shakeHands(_ hostKeys: HostKeyPreference, _ waiter: Waiter, until deadline: Deadline) throws {
@@ -55,14 +55,14 @@ final class SSHSession {
         }
         let status = try repeating(waiter, until: deadline) { libssh2_session_handshake(handle, descriptor) }
         if status == LIBSSH2_ERROR_KEX_FAILURE { throw NoCommonMethod() }
-        guard status == 0 else { throw ConnectionFailure(reason: "no SSH handshake: \(failureText(status))") }
+        guard status == 0 else { throw ConnectionFailure(reason: "the SSH handshake failed: \(failureText(status))") }
     }
 
     private func checkHostKey() throws {
         var count = 0
         var type: Int32 = 0
         guard let key = libssh2_session_hostkey(handle, &count, &type) else {
-            throw ConnectionFailure(reason: "the host shows no host key")
+            throw ConnectionFailure(reason: "the host presents no host key")
         }
         let fingerprint = PublicKeyBlob(bytes: Array(UnsafeRawBufferPointer(start: key, count: count))).fingerprint
         guard host.acceptedFingerprints.contains(fingerprint) else {
@@ -78,16 +78,16 @@ final class SSHSession {
             return
         case LIBSSH2_ERROR_AUTHENTICATION_FAILED, LIBSSH2_ERROR_PUBLICKEY_UNVERIFIED:
             throw command.slipway(
-                .failed, "the host does not let \(host.user) in with this key",
+                .failed, "the host rejects the login as \(host.user) with this key",
                 hint: "check that the machine has the cluster's key in the authorized_keys of \(host.user)")
         case LIBSSH2_ERROR_FILE:
             throw command.slipway(.failed, "libssh2 cannot read the key to log in with: \(failureText(status))")
         default:
-            throw ConnectionFailure(reason: "no login: \(failureText(status))")
+            throw ConnectionFailure(reason: "login failed: \(failureText(status))")
         }
     }
 
-    /// - Returns: libssh2's status; 0 when the host lets the user in.
+    /// - Returns: libssh2's status, which is 0 if the login succeeded.
     func offer(_ identity: SSHIdentity, _ waiter: Waiter, until deadline: Deadline) throws -> Int32 {
         try host.user.withCString { user in
             try identity.publicKey.withUnsafeBytes { publicKey in
@@ -104,7 +104,7 @@ final class SSHSession {
 
     // MARK: Calls
 
-    /// Repeats a call for as long as it says that it would block, waiting for the socket between.
+    /// Repeats a call while it returns EAGAIN, waiting for the socket in between.
     func repeating(_ waiter: Waiter, until deadline: Deadline, _ call: () -> Int32) throws -> Int32 {
         while true {
             let status = call()
@@ -113,8 +113,8 @@ final class SSHSession {
         }
     }
 
-    /// Repeats a call for as long as a packet of it is only half sent: libssh2 allows no other call before. That it would
-    /// block for want of something to read is an answer here.
+    /// Repeats a call until its packet is fully sent, because libssh2 allows no other call before that. An EAGAIN caused by a lack of input
+    /// is returned to the caller.
     func sendingWhole(_ waiter: Waiter, until deadline: Deadline, _ call: () -> Int) throws -> Int {
         while true {
             let status = call()
@@ -128,7 +128,7 @@ final class SSHSession {
         var events: Int16 = 0
         if directions & LIBSSH2_SESSION_BLOCK_OUTBOUND != 0 { events |= Int16(POLLOUT) }
         if directions & LIBSSH2_SESSION_BLOCK_INBOUND != 0 || events == 0 { events |= Int16(POLLIN) }
-        // While something is half sent a keep-alive may not be sent, and is of no use.
+        // A keep-alive is neither allowed nor useful while a packet is partially sent.
         guard !isSendUnfinished else { return try waiter.wait(for: descriptor, events, until: deadline) }
         while true {
             let next = try keepAlive()
@@ -147,20 +147,20 @@ final class SSHSession {
         var seconds: Int32 = 0
         let status = libssh2_keepalive_send(handle, &seconds)
         guard status == 0 else { throw ConnectionFailure(reason: failureText(status)) }
-        // 0 means that none is configured yet: during the handshake.
+        // 0 means that keep-alives aren't configured yet, which is the case during the handshake.
         return .now + .seconds(seconds > 0 ? Int(seconds) : 3600)
     }
 
-    /// True when the peer has closed the connection or it broke. Finds out without reading from it.
+    /// Whether the peer closed the connection or it broke. Checking doesn't read any data.
     var isHungUp: Bool {
         var descriptors = [pollfd(fd: descriptor, events: Self.hangUp, revents: 0)]
         return poll(&descriptors, 1, 0) > 0 && descriptors[0].revents != 0
     }
 
-    /// The poll(2) event for a peer that has closed its side (Linux's POLLRDHUP, which Swift does not see).
+    /// Linux's POLLRDHUP, the poll(2) event for a peer that has closed its side. Swift doesn't import it.
     static let hangUp: Int16 = 0x2000
 
-    /// What went wrong in the last call, in the library's words.
+    /// Returns libssh2's message for the last error.
     func failureText(_ status: Int32) -> String {
         var message: UnsafeMutablePointer<CChar>?
         var length: Int32 = 0
@@ -169,16 +169,16 @@ final class SSHSession {
         return "\(String(cString: message)) (libssh2 error \(status))"
     }
 
-    // MARK: The end
+    // MARK: Closing
 
-    /// Says good-bye where that is possible at once, and gives everything back. Never waits for the peer.
+    /// Sends a disconnect if that can't block, and frees all resources. Never waits for the peer.
     func close() {
         guard !isClosed else { return }
         isClosed = true
         if !isSendUnfinished {
             _ = libssh2_session_disconnect_ex(handle, SSH_DISCONNECT_BY_APPLICATION, "", "")
         }
-        // After this nothing that libssh2 still wants to send or read can block.
+        // After the shutdown, libssh2's remaining reads and writes can't block.
         shutdown(descriptor, Int32(SHUT_RDWR))
         for _ in 0..<100 where libssh2_session_free(handle) != LIBSSH2_ERROR_EAGAIN { break }
         Glibc.close(descriptor)

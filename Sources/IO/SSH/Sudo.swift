@@ -1,7 +1,7 @@
 internal import ClusterModel
 
 extension PersonalLogin.Sudo {
-    /// What stands before a command. `-k` makes sudo read the password even if it remembers one, so that it is never left to the script.
+    /// The sudo prefix for a command. `-k` makes sudo read the password even if it is cached, so the script never receives it.
     var commandPrefix: String {
         switch self {
         case .withoutPassword: "sudo -n "
@@ -9,7 +9,7 @@ extension PersonalLogin.Sudo {
         }
     }
 
-    /// What standard input begins with.
+    /// The bytes that must precede all other standard input.
     var input: [UInt8] {
         switch self {
         case .withoutPassword: []

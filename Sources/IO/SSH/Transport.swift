@@ -3,22 +3,22 @@ internal import Glibc
 
 /// Opens the byte stream that an SSH connection runs over: a TCP connection, or a channel through a jump host.
 protocol SSHTransport: Sendable {
-    /// A connected, non-blocking, close-on-exec socket that is now the caller's to close.
-    /// - Throws: `TransportFailure`, `NoAnswer`, `DeadlinePassed`, or what the waiter throws.
+    /// Returns a connected, non-blocking, close-on-exec socket that the caller must close.
+    /// - Throws: `TransportFailure`, `NoAnswer`, `DeadlinePassed` or the waiter's error.
     func connect(to host: HostEndpoint, options: SSHOptions, waiter: Waiter, until deadline: Deadline) throws -> Int32
 }
 
-/// Why there is no byte stream. Trying again may help.
+/// The byte stream couldn't be opened. A retry may help.
 struct TransportFailure: Error {
     let reason: String
 }
 
-/// Why there is no byte stream to a person's host that has never given one. Such a host is not on its way up, as a new machine is.
+/// A user-provided host that has never accepted a connection is unreachable. Unlike a new machine, it isn't assumed to be booting.
 struct NoAnswer: Error {
-    static let silence = "no answer to the TCP connection"
+    static let silence = "the TCP connection timed out"
 
     let reason: String
-    /// When the host itself was tried: the login to a jump host does not count.
+    /// When the host itself was tried, excluding the time spent logging in to a jump host.
     let since: Deadline
 }
 
@@ -29,8 +29,7 @@ struct TCPTransport: SSHTransport {
         guard descriptor >= 0 else { throw TransportFailure(reason: SystemFailure.text(errno)) }
         do {
             set(descriptor, TCP_NODELAY, 1)
-            // Ends a connection whose peer is gone without a word; keep-alives see to it that there is something to
-            // acknowledge.
+            // Drop the connection if the peer silently disappears. Keep-alives ensure that there is always something to acknowledge.
             set(descriptor, TCP_USER_TIMEOUT, options.deadPeerTimeout.pollMilliseconds)
             try connect(descriptor, to: host)
             try waiter.wait(for: descriptor, Int16(POLLOUT), until: deadline)

@@ -3,7 +3,7 @@ internal import Foundation
 internal import Glibc
 internal import Synchronization
 
-/// A port of this machine's 127.0.0.1 whose connections are handed to a host's gateway, for a port of the host's own 127.0.0.1.
+/// Listens on a local loopback port and forwards its connections through a host's gateway to a loopback port on that host.
 final class TunnelListener: Sendable {
     private struct State {
         var isStopping = false
@@ -24,7 +24,7 @@ final class TunnelListener: Sendable {
 
     var host: HostEndpoint { command.host }
 
-    /// Listens at once. `start` must follow: it is the thread that closes the port.
+    /// Starts listening immediately. The caller must call `start`, because the thread is what closes the port.
     init(to remotePort: UInt16, _ command: RemoteCommand, jumps: JumpTransport, options: SSHOptions) throws {
         let wakeUp = try WakeUp()
         let listening = try Self.listenOnLoopback(command)
@@ -44,7 +44,7 @@ final class TunnelListener: Sendable {
         wakeUp.signal()
     }
 
-    /// Returns when the port is closed. Connections that are carried end with their gateway.
+    /// Closes the port and waits until it is closed. Forwarded connections last until their gateway stops.
     func stop() async {
         requestStop()
         await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
@@ -73,7 +73,7 @@ final class TunnelListener: Sendable {
         guard isBound, Glibc.listen(descriptor, 128) == 0 else {
             let reason = SystemFailure.text(errno)
             Glibc.close(descriptor)
-            throw command.slipway(.failed, "no port of 127.0.0.1 can be listened on: \(reason)")
+            throw command.slipway(.failed, "cannot listen on a port of 127.0.0.1: \(reason)")
         }
         return (descriptor, UInt16(bigEndian: address.sin_port))
     }
@@ -112,7 +112,7 @@ final class TunnelListener: Sendable {
     private func acceptOne() -> ChannelRequest? {
         let accepted = Glibc.accept(descriptor, nil, nil)
         guard accepted >= 0 else {
-            // Without descriptors to spare the connection stays in the queue, and poll(2) would return at once for ever.
+            // Without free descriptors the connection stays in the backlog, and the poll(2) loop would spin.
             if errno == EMFILE || errno == ENFILE { _ = poll(nil, 0, Gateway.tick.pollMilliseconds) }
             return nil
         }

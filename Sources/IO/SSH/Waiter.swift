@@ -3,18 +3,17 @@ internal import Glibc
 
 typealias Deadline = ContinuousClock.Instant
 
-/// The time a wait was allowed is over.
+/// A wait reached its deadline.
 struct DeadlinePassed: Error {}
 
-/// Waits in poll(2), for as long as the work it waits for is still wanted.
+/// A cancellable wait in poll(2).
 struct Waiter {
     let wakeUp: WakeUp
-    /// Throws when the work is no longer wanted. Whoever changes its answer signals `wakeUp`.
+    /// Throws if the work was cancelled. Code that changes its result must signal `wakeUp`.
     let check: () throws -> Void
 
-    /// Waits until one of `events` (or an error, which the next call on the descriptor tells) is there.
-    /// Without a descriptor it sleeps.
-    /// - Throws: `DeadlinePassed`, or what `check` throws.
+    /// Waits for one of `events`, or for an error that the next call on the descriptor will report. Sleeps if there is no descriptor.
+    /// - Throws: `DeadlinePassed` or the error from `check`.
     func wait(for descriptor: Int32?, _ events: Int16, until deadline: Deadline) throws {
         while true {
             try check()
@@ -38,7 +37,7 @@ struct Waiter {
 }
 
 extension Duration {
-    /// Rounded up, so that a wait does not end just before its time; a day at most.
+    /// The duration as a poll(2) timeout, capped at a day and rounded up so that a wait doesn't end early.
     var pollMilliseconds: Int32 {
         let (seconds, attoseconds) = components
         guard seconds < 86_400 else { return 86_400_000 }

@@ -4,7 +4,7 @@ internal import Glibc
 
 /// Wakes a thread that waits in poll(2), from any other thread.
 final class WakeUp: Sendable {
-    /// Readable once `signal` was called, until `clear`.
+    /// An eventfd that is readable from `signal` until `clear`.
     let descriptor: Int32
 
     init() throws {
@@ -28,7 +28,7 @@ final class WakeUp: Sendable {
     }
 }
 
-/// The C library's words for its error numbers.
+/// The C library's messages for `errno` values.
 enum SystemFailure {
     static func text(_ number: Int32) -> String {
         var buffer = [CChar](repeating: 0, count: 256)
