@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// A message of Protocol Buffers without its schema: whoever reads or writes it knows the numbers.
+/// A Protocol Buffers message without a schema. Callers address its fields by number.
 public typealias ProtobufMessage = [ProtobufField]
 
 public struct ProtobufField: Sendable, Equatable {
@@ -26,8 +26,8 @@ public struct ProtobufField: Sendable, Equatable {
 }
 
 extension Array where Element == ProtobufField {
-    /// Passes over fields of a fixed width, which no caller reads.
-    /// - Throws: `.usage` for bytes that are no message.
+    /// Decodes a message, skipping fixed-width fields, which no caller reads.
+    /// - Throws: `.usage` if the bytes aren't a valid message.
     public init(decoding bytes: [UInt8]) throws {
         var reader = Reader(rest: bytes[...])
         var fields: [ProtobufField] = []
@@ -72,7 +72,7 @@ extension Array where Element == ProtobufField {
         return bytes
     }
 
-    /// As the format has it, the last one counts, and one that is absent is 0.
+    /// Returns an int32 field. As protobuf specifies, the last occurrence wins and a missing field is 0.
     public func int32(_ number: UInt64) -> Int {
         guard let field = self.last(where: { $0.number == number }), case .varint(let value) = field.value else { return 0 }
         return Int(Int32(truncatingIfNeeded: value))
@@ -80,7 +80,7 @@ extension Array where Element == ProtobufField {
 
     public func text(_ number: UInt64) -> String { String(decoding: contents(number).last ?? [], as: UTF8.self) }
 
-    /// - Throws: `.usage` for one that is no message.
+    /// - Throws: `.usage` if a value isn't a valid message.
     public func messages(_ number: UInt64) throws -> [ProtobufMessage] { try contents(number).map { try ProtobufMessage(decoding: $0) } }
 
     private func contents(_ number: UInt64) -> [[UInt8]] {

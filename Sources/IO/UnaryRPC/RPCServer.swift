@@ -6,33 +6,34 @@ import NIOHTTP2
 import NIOPosix
 import Synchronization
 
-/// Answers unary gRPC calls on a unix socket, without TLS and compression. Only its user can reach the socket.
+/// Serves unary gRPC calls on a Unix socket, without TLS or compression. Only the socket's owner can connect.
 public struct RPCServer: Sendable {
-    /// Runs on an event loop, so it must not wait. Returns nil for a method that it does not have.
+    /// A request handler. It runs on an event loop, so it must not block. Returns nil for an unknown method.
     public typealias Answer = @Sendable (_ path: String, _ request: ProtobufMessage) throws -> ProtobufMessage?
 
     private let channel: any Channel
     private let connections: Connections
 
-    /// Takes the place of a socket that nobody listens at.
-    /// - Throws: `.refused` for a folder that others can enter, `.exists` when somebody listens there; what the system throws.
+    /// Starts listening, replacing a stale socket file.
+    /// - Throws: `.refused` if other users can access the folder, `.exists` if another process is listening, or a system error.
     public init(path: String, answer: @escaping Answer) async throws {
         let files = FileManager.default
         let doing = "listening at \(path)"
         let folder = URL(fileURLWithPath: path).deletingLastPathComponent().resolvingSymlinksInPath().path
         try files.createDirectory(atPath: folder, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
-        // The socket is there before its mode can be set.
+        // The folder must be private, because the socket exists before its mode can be set.
         var about = stat()
         guard lstat(folder, &about) == 0, about.st_uid == geteuid(), about.st_mode & 0o077 == 0 else {
-            throw SlipwayError(.refused, doing: doing, cause: "others can enter \(folder)", hint: "name a folder of your own with mode 700")
+            throw SlipwayError(
+                .refused, doing: doing, cause: "other users can access \(folder)", hint: "use a folder that you own, with mode 700")
         }
         guard path.utf8.count <= 107 else {
-            throw SlipwayError(.usage, doing: doing, cause: "a socket's path has at most 107 bytes", hint: "name a shorter folder")
+            throw SlipwayError(.usage, doing: doing, cause: "a socket path is limited to 107 bytes", hint: "use a shorter path")
         }
         let group = MultiThreadedEventLoopGroup.singleton
         if let other = try? await ClientBootstrap(group: group).connect(unixDomainSocketPath: path).get() {
             other.close(promise: nil)
-            throw SlipwayError(.exists, doing: doing, cause: "another process listens there", hint: "end it, or name another folder")
+            throw SlipwayError(.exists, doing: doing, cause: "another process listens there", hint: "stop it, or use another folder")
         }
         let connections = Connections()
         self.connections = connections
@@ -57,7 +58,7 @@ public struct RPCServer: Sendable {
         try pipeline.addHandler(NIOCloseOnErrorHandler())
     }
 
-    /// Removes the socket, too, and hangs up: a client dials again only then, and so finds the next server.
+    /// Removes the socket and closes all connections. Clients redial, and find the next server, only once they are disconnected.
     public func close() async {
         try? await channel.close().get()
         for connection in connections.end() { try? await connection.close().get() }
@@ -65,7 +66,7 @@ public struct RPCServer: Sendable {
 }
 
 private final class Connections: Sendable {
-    /// Nil after the end.
+    /// The open connections, or nil after the server is closed.
     private let channels = Mutex<[ObjectIdentifier: any Channel]?>([:])
 
     func add(_ connection: any Channel) throws {
@@ -89,12 +90,12 @@ private final class Connections: Sendable {
     private func remove(_ id: ObjectIdentifier) { channels.withLock { _ = $0?.removeValue(forKey: id) } }
 }
 
-/// One stream: headers and a message, which gets headers, a message and trailers.
+/// Handles one stream: reads headers and a message, then responds with headers, a message and trailers.
 private final class Call: ChannelInboundHandler {
     typealias InboundIn = HTTP2Frame.FramePayload
     typealias OutboundOut = HTTP2Frame.FramePayload
 
-    /// gRPC's usual limit.
+    /// gRPC's default message size limit.
     private static let largest = 4 << 20
 
     private let answer: RPCServer.Answer
@@ -135,7 +136,7 @@ private final class Call: ChannelInboundHandler {
                 trailers = ["grpc-status": "0"]
             }
         } catch {
-            let failure = SlipwayError(wrapping: error, doing: "answering")
+            let failure = SlipwayError(wrapping: error, doing: "handling the request")
             trailers = ["grpc-status": "\(Self.status(of: failure))", "grpc-message": Self.escaped("\(failure)")]
         }
         context.writeAndFlush(wrapOutboundOut(.headers(HTTP2Frame.FramePayload.Headers(headers: trailers, endStream: true))), promise: nil)
@@ -159,7 +160,7 @@ private final class Call: ChannelInboundHandler {
         }
     }
 
-    /// With percent signs, as gRPC wants its messages.
+    /// Percent-encodes a status message, as gRPC requires.
     private static func escaped(_ text: String) -> String {
         var escaped = ""
         for byte in text.utf8.prefix(1000) {
