@@ -5,7 +5,7 @@ public import NIOCore
 import NIOHTTP1
 import Synchronization
 
-/// One client for each way to the servers: directly, or through a proxy of the environment. A client knows one proxy only.
+/// One HTTP client per route: direct, or through a proxy from the environment. An `HTTPClient` supports only a single proxy.
 public final class HTTPClients: Sendable {
     private enum Way { case direct, plain, secure }
 
@@ -18,16 +18,16 @@ public final class HTTPClients: Sendable {
         self.proxies = proxies
     }
 
-    /// A client may not go without having been shut down; one that was closed does not mind the second time.
+    /// Shuts down the clients, which AsyncHTTPClient requires before release. A second shutdown is harmless.
     deinit { for client in clients.withLock({ Array($0.values) }) { client.shutdown { _ in } } }
 
     public func close() async {
-        // The only error says that it was closed already.
+        // This throws only if the client is already shut down.
         for client in clients.withLock({ Array($0.values) }) { try? await client.shutdown() }
     }
 
-    /// Sends the request on the way that leads to its address, and says who asks: some servers refuse those who do not.
-    /// - Parameter deadline: until when the answer has to begin.
+    /// Sends the request over the route for its URL. Sets a user agent, because some servers reject requests without one.
+    /// - Parameter deadline: The time by which the response must begin.
     public func execute(_ request: HTTPClientRequest, deadline: NIODeadline) async throws -> HTTPClientResponse {
         var request = request
         request.headers.replaceOrAdd(name: "user-agent", value: "slipway/\(SlipwayVersion.text)")
