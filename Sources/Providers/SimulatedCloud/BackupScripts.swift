@@ -2,26 +2,26 @@ import Bootstrap
 import ClusterModel
 import Foundation
 
-/// The scripts that copy etcd's data and put a copy back, as far as they can be told from outside.
+/// Simulates the observable behavior of the etcd backup and restore scripts.
 enum BackupScripts {
     private static let data = "/var/lib/etcd"
     private static let mark = "restored-"
 
-    /// Whether it changes a machine; nil for any other script.
+    /// Returns whether a backup script changes the machine, or nil for any other script.
     static func changes(_ script: String) -> Bool? {
         if ["snapshot save", "snapshot restore", "aside=before-"].contains(where: { script.has($0) }) { return true }
         let reads = ["-printf '%f %s", "sha256sum /var/lib/slipway", "status=none", "test -e \(data)/member/\(mark)", "before-*/member"]
         return reads.contains { script.has($0) } ? false : nil
     }
 
-    /// Short, for a log; nil for any other script.
+    /// Returns a short label for the log, or nil for any other script.
     static func label(_ script: String) -> String? {
         if script.has("snapshot save") { return "copy etcd's data" }
         if script.has("snapshot restore") { return "unpack a copy of etcd's data" }
         return script.has("mv restored/member") ? "put a copy of etcd's data in place" : nil
     }
 
-    /// Nil for any other script.
+    /// Simulates a backup script. Returns nil for any other script.
     static func answer(
         _ script: String, on machine: inout SimulatedWorld.Machine, _ etcd: inout SimulatedEtcd,
         _ contents: inout SimulatedWorld.Contents, isLast: Bool, _ moment: Moment
@@ -78,7 +78,7 @@ enum BackupScripts {
         return said("")
     }
 
-    /// Etcd adds to the copy's own revision, where it can.
+    /// Simulates unpacking a backup. Like etcd, it raises the backup's revision if the version supports that.
     private static func unpack(_ script: String, name: String, _ machine: inout SimulatedWorld.Machine) -> HostResult {
         let own = name.split(separator: "-").last.flatMap { Int($0) } ?? 0
         let floor = script.firstMatch(of: /raise=\$\(\((\d+) - revision/).flatMap { Int($0.1) } ?? 0
@@ -90,7 +90,7 @@ enum BackupScripts {
 }
 
 extension SimulatedWorld {
-    /// What etcd keeps of a cluster.
+    /// The cluster objects that etcd stores.
     public struct ObjectsOfEtcd: Codable, Sendable, Equatable {
         var nodes: [NodeObservation]
         var pods: [PodObservation]

@@ -1,6 +1,6 @@
 import Synchronization
 
-/// What was asked of the simulated world, in order.
+/// The calls made to the simulator, in order.
 public final class CallHistory: Sendable {
     private let entries = Mutex<[String]>([])
 
@@ -10,6 +10,6 @@ public final class CallHistory: Sendable {
     public func clear() { entries.withLock { $0 = [] } }
     public var all: [String] { entries.withLock { $0 } }
 
-    /// The entries that begin so.
+    /// Returns the entries with this prefix.
     public func all(_ prefix: String) -> [String] { all.filter { $0.hasPrefix(prefix) } }
 }

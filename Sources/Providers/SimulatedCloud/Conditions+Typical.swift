@@ -1,6 +1,6 @@
 extension Conditions {
-    /// As measured with local machines on two cores, Kubernetes 1.20.2 and a cluster of two machines. They do not slow each
-    /// other down here, as machines on one host do.
+    /// Returns latencies measured with a two-machine local cluster on two cores and Kubernetes 1.20.2. Unlike real machines on one host,
+    /// simulated ones don't slow each other down.
     public static func typical(seed: UInt64 = 1) -> Conditions {
         func about(_ seconds: Double, _ sigma: Double = 0.2) -> Latency { .logNormal(median: seconds, sigma: sigma) }
         return Conditions(

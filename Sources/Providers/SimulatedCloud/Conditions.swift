@@ -1,12 +1,12 @@
 import Foundation
 
-/// How the simulated world behaves beyond doing what it is told: at once and without a fault unless said otherwise.
+/// The simulator's latencies and fault rates. By default, calls are instant and never fail.
 public struct Conditions: Codable, Sendable, Equatable {
-    /// The same seed, the same draws, in whatever order the calls come.
+    /// The random seed. The same seed gives the same draws regardless of call order.
     public var seed: UInt64
-    /// What is absent takes no time.
+    /// The latency of each kind of work. Work without an entry takes no time.
     public var latencies: [SimulatedWork: Latency]
-    /// Seconds by which what the cloud says of itself is behind.
+    /// The number of seconds by which the cloud's reads lag behind its writes.
     public var lag: Double
     public var faults: FaultRates
 
@@ -19,7 +19,7 @@ public struct Conditions: Codable, Sendable, Equatable {
 
     public static let instant = Conditions()
 
-    /// Seconds that this takes for the subject when it happens for the first time.
+    /// Returns the seconds that the work takes the first time it happens for the subject.
     public func firstDraw(of work: SimulatedWork, for subject: String) -> Double {
         let now = Date(timeIntervalSince1970: 0)
         let moment = Moment(now: now, conditions: self, dice: Dice(seed: seed))
@@ -27,15 +27,15 @@ public struct Conditions: Codable, Sendable, Equatable {
     }
 }
 
-/// The probability, for each call, that it goes wrong in one of these ways.
+/// The per-call probability of each kind of fault.
 public struct FaultRates: Codable, Sendable, Equatable {
-    /// Refused for being one too many; nothing was done.
+    /// The call is rate limited and has no effect.
     public var throttled: Double
-    /// The other side broke (5xx) before it did anything.
+    /// The server fails with a 5xx before doing anything.
     public var serverError: Double
-    /// No answer, and nothing was done.
+    /// The call times out and has no effect.
     public var lostRequest: Double
-    /// No answer, though it was done.
+    /// The call takes effect, but its response is lost.
     public var lostAnswer: Double
 
     public init(throttled: Double = 0, serverError: Double = 0, lostRequest: Double = 0, lostAnswer: Double = 0) {
@@ -45,7 +45,7 @@ public struct FaultRates: Codable, Sendable, Equatable {
         self.lostAnswer = lostAnswer
     }
 
-    /// All four alike, together this probable.
+    /// Returns equal rates for all four faults that add up to `probability`.
     public static func evenly(_ probability: Double) -> FaultRates {
         let each = probability / 4
         return FaultRates(throttled: each, serverError: each, lostRequest: each, lostAnswer: each)
@@ -57,7 +57,7 @@ enum Fault: Sendable {
 }
 
 extension FaultRates {
-    /// - Parameter number: even over 0..<1.
+    /// - Parameter number: A uniform random number in 0..<1.
     func fault(at number: Double) -> Fault? {
         var left = number
         for (fault, rate) in [

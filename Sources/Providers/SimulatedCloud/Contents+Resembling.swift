@@ -2,8 +2,8 @@ import Bootstrap
 public import ClusterModel
 
 extension SimulatedWorld.Contents {
-    /// A world that looks as a cluster was seen. A machine that is off or did not answer is taken to be as it should be, and
-    /// to answer once it is started.
+    /// Creates contents that match an observed cluster. A stopped or unreachable machine is assumed to be in its desired state and to
+    /// respond once it is started.
     public init(resembling observation: Observation, state: ClusterState) {
         self.init()
         let cluster = state.identity
@@ -49,7 +49,7 @@ extension SimulatedWorld.Contents {
             made.append(record.name)
         }
         made.sort()
-        // Every control plane node with data is a member with a vote.
+        // Every control plane node with etcd data is a voting member.
         for name in made where machines[name]?.hasEtcdData == true {
             guard let address = machines[name]?.record.address else { continue }
             machines[name]?.etcdID = networks[cluster.uid]?.etcd.adopt(name, url: EtcdFormation.peerURL("\(address)"))

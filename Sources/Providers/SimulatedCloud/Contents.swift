@@ -10,36 +10,36 @@ extension SimulatedWorld {
         public var tags: [String: String]
         /// Machine name by pod range.
         public var routes: [String: String] = [:]
-        /// The machines that the API's endpoint leads to, sorted; nil for a network without one.
+        /// The sorted names of the machines behind the API endpoint, or nil if the network has no endpoint.
         public var endpointMachines: [String]?
-        /// Whether it has neither an endpoint nor a shared address.
+        /// Whether the cluster runs on user-provided hosts, with neither an endpoint nor a shared address.
         var isOnHosts: Bool?
-        /// As `CloudObservation.Network.parts`.
+        /// The value for `CloudObservation.Network.parts`.
         public var parts: [String: String]?
-        /// Nodes have no address outside: logins to them lead through a bastion.
+        /// Whether nodes lack public addresses, so that logins go through a bastion.
         public var isPrivate: Bool?
         public var nodes: [NodeObservation] = []
         public var pods: [PodObservation] = []
         public var budgets: [Budget] = []
-        /// When pods that start are ready, and those that end are gone, by uid.
+        /// The time at which each starting pod becomes ready or each terminating pod is deleted, by UID.
         var podTimes: [String: Date]?
-        /// How many pods were ever made.
+        /// The total number of pods ever created.
         public var podsMade = 0
-        /// By `KIND/NAMESPACE/NAME`, or `KIND/NAME` where the kind has no namespaces.
+        /// The API objects by `KIND/NAMESPACE/NAME`, or by `KIND/NAME` for cluster-scoped kinds.
         public var objects: [String: JSONValue] = [:]
-        /// The same as they were when Slipway last applied them.
+        /// The objects as Slipway last applied them.
         var appliedObjects: [String: JSONValue]?
-        /// It stands for a real cluster whose objects nobody has read: any namespace may be there.
+        /// Whether this mirrors a real cluster whose objects weren't read, so that any namespace may exist.
         var hasUnseenObjects: Bool?
         public var boundVolumes: [BoundVolume]?
         public var etcd = SimulatedEtcd()
-        /// What its API servers count.
+        /// The API servers' metrics output.
         public var metrics: String?
         /// Why the API refuses to create pods.
         public var podRefusal: String?
     }
 
-    /// A budget and how many of its pods must stay ready.
+    /// A disruption budget and the number of its pods that must stay ready.
     public struct Budget: Codable, Sendable, Equatable {
         public var budget: DisruptionBudget
         public var minAvailable: Int
@@ -51,52 +51,52 @@ extension SimulatedWorld {
         public var files: [String: SimulatedFile] = [:]
         public var services: [NodeService: String] = [:]
         public var enabled: Set<NodeService> = []
-        /// The release that kubelet was started with: it goes on with that, whatever becomes of the file.
+        /// The release that kubelet was started with. It keeps running that release even if the binary changes.
         public var kubeletRelease: String?
         public var hasEtcdData = false
-        /// Its member's number in `Network.etcd`, once it has started.
+        /// The ID of its member in `Network.etcd`, once started.
         public var etcdID: UInt64?
-        /// By how many revisions its member is behind the others.
+        /// The number of revisions by which its etcd member lags behind the others.
         public var etcdLag: Int?
-        /// Whether its member has found a quorum since it started. Before, it answers nobody; afterwards it goes on without one.
+        /// Whether its etcd member has found a quorum since starting. It responds only from then on, even if the quorum is lost again.
         var hasFoundQuorum: Bool?
         public var damagedFiles: Set<String> = []
         public var specDigest: String?
-        /// In seconds since 1970.
+        /// The earliest certificate expiry as a Unix time.
         public var certificatesUntil: Int?
-        /// From when on nobody takes the certificates of its etcd and its API server; nil for as long as anybody looks.
+        /// When its etcd and API server certificates stop being accepted, or nil if they never do.
         public var servesUntil: Date?
-        /// Whether kubelet, which renews its own certificate while it runs, was off for as long as that lasts.
+        /// Whether kubelet was stopped for so long that its self-renewed client certificate expired.
         public var hasOldKubeletClient: Bool?
-        /// The notes of the last delivery: which secrets it was made with, and the release of Slipway.
+        /// The secrets mark and the Slipway release recorded by the last delivery.
         public var secrets: String?
         public var release: String?
         public var hasPauseImage = false
-        /// Those of add-ons.
+        /// The imported add-on images.
         public var images: Set<String>?
-        /// What it keeps for the day on which the state store is lost, with its digest; in no file.
+        /// The recovery bundle, which is never written to a file, and its digest.
         public var recoveryKit = InMemory<Secret>()
         public var recoveryDigest: String?
         public var boots = 1
-        /// Set to make logins fail: a machine that hangs.
+        /// Whether the machine hangs, which makes logins fail.
         public var hangs = false
         /// Faults that only a probe can find.
         public var faults: Set<HiddenFault>?
-        /// Fingerprint of the host key that it serves; nil for the one in its tag.
+        /// The fingerprint of the host key that it presents, or nil for the one in its tag.
         public var servedHostKey: String?
-        /// A host key of its own that is not in use yet, as its public half.
+        /// The public half of a self-generated host key that isn't active yet.
         public var stagedHostKey: String?
-        /// The one of its own that is.
+        /// The public half of the active self-generated host key.
         public var ownHostKey: String?
-        /// When it lets the first one in, if it did not at once.
+        /// When it starts accepting logins, or nil if it does so immediately.
         public var bootedAt: Date?
-        /// When a unit is healthy that was started, if it was not at once.
+        /// When each started unit becomes healthy. Units without an entry are healthy immediately.
         public var healthyAt: [NodeService: Date] = [:]
-        /// When its node is ready.
+        /// When its node becomes ready.
         public var joinedAt: Date?
     }
 
-    /// A value that is not written into the world's file: then it is gone with its process.
+    /// A value that isn't saved to the simulator's file, so it is lost when the process exits.
     public struct InMemory<Value: Sendable & Equatable>: Codable, Sendable, Equatable {
         public var value: Value?
 
@@ -109,23 +109,23 @@ extension SimulatedWorld {
     }
 
     public struct Contents: Codable, Sendable, Equatable {
-        /// By the cluster's uid.
+        /// The networks by cluster UID.
         public var networks: [String: Network] = [:]
-        /// By name. A cloud may have several of one name, and each after the first has a longer key.
+        /// The machines by name. A cloud allows duplicate names, so each duplicate has a `+` appended to its key.
         public var machines: [String: Machine] = [:]
-        /// Every machine that was ever made, in order.
+        /// The names of all machines ever created, in order.
         public var made: [String] = []
         /// Hosts that fail the checks before a claim.
         public var unfitHosts: [IPv4Address]?
         /// Hosts that are copies of one disk. Each passes the checks alone.
         public var clonedHosts: [IPv4Address]?
-        /// What the asset source lists for each of its releases.
+        /// The component versions that the asset source lists for each of its releases.
         public var mirrorVersions: MirrorVersions?
         /// Binaries that reject a flag, as `VERSION/NAME`.
         public var incompatibleBinaries: [String]?
-        /// What copies of etcd's data hold, by name.
+        /// The contents of etcd backups, by name.
         var copies: [String: SimulatedWorld.ObjectsOfEtcd]?
-        /// What the cloud looked like before each of the last changes, for readers that are behind.
+        /// Snapshots from before each recent change, which serve lagging reads.
         var earlier: [Earlier] = []
         var index = ContentsIndex()
 
@@ -133,7 +133,7 @@ extension SimulatedWorld {
     }
 
     struct Earlier: Codable, Sendable, Equatable {
-        /// When it ceased to look so.
+        /// When the snapshot stopped being current.
         var until: Date
         var networks: [String: Network]
         var machines: [String: Machine]
@@ -143,14 +143,14 @@ extension SimulatedWorld {
 extension SimulatedWorld.Contents {
     func controlPlane(_ cluster: ClusterIdentity) -> [SimulatedWorld.Machine] { machines(.controlPlane, of: cluster) }
 
-    /// Keeps how the cloud looks for those who read it later than now.
+    /// Saves a snapshot of the cloud for lagging reads.
     mutating func remember(at now: Date, lag: Double) {
         guard lag > 0 else { return }
         earlier.removeAll { $0.until.addingTimeInterval(lag) <= now }
         earlier.append(SimulatedWorld.Earlier(until: now, networks: networks, machines: machines))
     }
 
-    /// What the cloud says of a cluster: the truth of `lag` seconds ago.
+    /// Returns the cluster as it was `lag` seconds ago.
     /// - Parameter names: the machines to include, or nil for all.
     func observation(of cluster: ClusterIdentity, only names: Set<String>? = nil, now: Date, lag: Double) -> CloudObservation {
         let past = lag > 0 ? earlier.first { $0.until.addingTimeInterval(lag) > now } : nil
@@ -159,7 +159,7 @@ extension SimulatedWorld.Contents {
         let machines = (names?.compactMap { all[$0] } ?? Array(all.values)).filter { $0.cluster == cluster }.map(\.record).sorted {
             $0.name < $1.name
         }
-        // Nodes on hosts reach every API server by themselves.
+        // Nodes on hosts connect to every API server directly.
         let isOnHosts = network?.isOnHosts == true
         return CloudObservation(
             network: network.map { .init(record: $0.record, isUp: $0.isUp, tags: $0.tags, parts: $0.parts) },
@@ -174,10 +174,10 @@ extension SimulatedWorld.Machine {
         for service in services.keys { services[service] = "inactive" }
     }
 
-    /// Where it is reached from outside since its last boot: another address after each.
+    /// The public address, which changes with every boot.
     var accessAddress: IPv4Address { IPv4Address(rawValue: 0xC633_0000 + (record.address.rawValue & 0xFF) << 8 + UInt32(boots & 0xFF)) }
 
-    /// What is enabled starts with the machine.
+    /// Boots the machine and starts its enabled services.
     mutating func boot(_ moment: Moment) {
         record.status = .running
         boots += 1
@@ -187,7 +187,7 @@ extension SimulatedWorld.Machine {
         for service in NodeService.allCases where enabled.contains(service) && services[service] != nil { activate(service, moment) }
     }
 
-    /// The unit starts, and is healthy after its time.
+    /// Starts a service, which becomes healthy after its simulated latency.
     mutating func activate(_ service: NodeService, _ moment: Moment) {
         if services[service] != "active" {
             if service == .etcd { hasFoundQuorum = nil }
@@ -199,7 +199,7 @@ extension SimulatedWorld.Machine {
         services[service] = "active"
         enabled.insert(service)
         if service == .kubelet {
-            // It continues with what it was given first, and rotates that by itself.
+            // Kubelet starts with its initial certificate and rotates it by itself.
             let own = "\(NodePaths.kubeletPKI)/kubelet-client-current.pem"
             files[own] = files[own] ?? files["\(NodePaths.kubeletPKI)/kubelet-client-initial.pem"]
         }
@@ -210,10 +210,10 @@ extension SimulatedWorld.Machine {
         return ![.etcd, .apiserver].contains(service) || servesUntil.map { $0 > moment.now } ?? true
     }
 
-    /// Whether its member of etcd answers, be it without a quorum.
+    /// Returns whether its etcd member responds, with or without a quorum.
     func answersEtcdctl(_ moment: Moment) -> Bool { isHealthy(.etcd, moment) && hasFoundQuorum == true }
 
-    /// As systemd has it.
+    /// Returns the service's state as systemd would report it.
     func status(of service: NodeService, _ moment: Moment) -> String? {
         guard services[service] == "active" else { return services[service] }
         return (service == .etcd ? answersEtcdctl(moment) : moment.isPast(healthyAt[service])) ? "active" : "activating"

@@ -5,13 +5,13 @@ import Foundation
 ///
 /// The simulator's own calls keep it current. After any other access it is discarded and built again.
 struct ContentsIndex: Codable, Sendable, Equatable {
-    /// Tells the node versions of this index from those of a discarded one.
+    /// An ID that distinguishes this index's node versions from those of a discarded one.
     let id = UUID()
     /// The keys of the control plane machines and bastions. Nil until the index is built.
     var special: Set<String>?
     /// The keys of the machines whose nodes may be out of date.
     var unsettled: Set<String> = []
-    /// By cluster uid, the name of a node for each change to it.
+    /// A log with the node's name for each node change, by cluster UID.
     var nodeLog: [String: [String]] = [:]
 
     init() {}
@@ -42,14 +42,14 @@ extension SimulatedWorld.Contents {
         if let role = machines[key]?.record.role, role != .worker { index.special?.insert(key) } else { index.special?.remove(key) }
     }
 
-    /// - Parameter role: any but that of workers.
+    /// - Parameter role: Any role other than `worker`.
     func machines(_ role: MachineRole, of cluster: ClusterIdentity) -> [SimulatedWorld.Machine] {
         (index.special ?? Set(machines.keys)).compactMap { machines[$0] }.filter { $0.record.role == role && $0.cluster == cluster }
     }
 }
 
 extension SimulatedWorld.Network {
-    /// Where a node is, or would be, among the nodes, which are sorted by name as in the API.
+    /// Returns a node's index or insertion point in `nodes`, which is sorted by name as in the API.
     func position(of name: String) -> Int {
         var (low, high) = (0, nodes.count)
         while low < high {

@@ -1,7 +1,7 @@
 import Synchronization
 
-/// Draws that depend on the seed, on what is drawn for and on how often it was drawn for before, and on nothing else: so
-/// steps side by side may come in any order and each still gets its own numbers.
+/// A random source whose draws depend only on the seed, the subject and the number of earlier draws for that subject. Concurrent steps
+/// therefore get the same numbers in any order.
 final class Dice: Sendable {
     private let seed: UInt64
     private let counts = Mutex<[String: UInt64]>([:])
@@ -13,20 +13,20 @@ final class Dice: Sendable {
             counts[subject, default: 0] += 1
             return counts[subject] ?? 0
         }
-        // FNV-1a: small, and the same in every process.
+        // FNV-1a is simple and, unlike `Hasher`, stable across processes.
         var hash: UInt64 = 0xCBF2_9CE4_8422_2325 ^ seed
         for byte in subject.utf8 { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01B3 }
         return SplitMix(state: hash &+ count &* 0xD1B5_4A32_D192_ED03)
     }
 
-    /// Even over 0..<1.
+    /// Returns a uniform random number in 0..<1.
     func number(for subject: String) -> Double {
         var generator = generator(for: subject)
         return Double.random(in: 0..<1, using: &generator)
     }
 }
 
-/// SplitMix64.
+/// The SplitMix64 generator.
 struct SplitMix: RandomNumberGenerator {
     var state: UInt64
 

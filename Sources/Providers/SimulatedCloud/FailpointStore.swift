@@ -1,7 +1,7 @@
 public import ClusterModel
 public import StateStore
 
-/// A state store with failpoints before and after everything that it makes durable.
+/// A state store with failpoints before and after every durable write.
 public struct FailpointStore: StateStore {
     private let base: any StateStore
     private let failpoints: Failpoints

@@ -1,37 +1,37 @@
 import Glibc
 import Synchronization
 
-/// The moments at which a run can be killed: around every effect on the world and every record in the store. Each has a
-/// name, and one of them can be chosen to be the last.
+/// Named points at which a run can be killed, before and after every simulator change and every store write. One of them can be chosen as
+/// the point of failure.
 public final class Failpoints: Sendable {
-    /// How a run ends.
+    /// The way in which a run is interrupted.
     public enum End: Sendable {
-        /// By an error, in this process: nothing that comes after it reaches the world or the store.
+        /// Throw an error. No later call reaches the simulator or the store.
         case error
-        /// As by `kill -9`, of this process.
+        /// Kill this process with SIGKILL.
         case kill
-        /// Not at all: this process stands still, as by SIGSTOP, until somebody sends it SIGCONT, and goes on.
+        /// Suspend this process with SIGSTOP. It continues after SIGCONT.
         case stop
     }
 
-    /// The number of the last one that is passed, from 1. Nil for an uninterrupted run.
+    /// The 1-based number of the failpoint that triggers, or nil for an uninterrupted run.
     private let last: Int?
     private let end: End
     private let record: (@Sendable (String) -> Void)?
     private let passed = Mutex<(names: [String], isDead: Bool)>(([], false))
 
-    /// - Parameter record: is told each name, before anything happens there.
+    /// - Parameter record: Called with each failpoint's name before it can trigger.
     public init(last: Int? = nil, end: End = .error, record: (@Sendable (String) -> Void)? = nil) {
         self.last = last
         self.end = end
         self.record = record
     }
 
-    /// The names so far, in order.
+    /// The names of the failpoints passed so far, in order.
     public var names: [String] { passed.withLock { $0.names } }
     public var isDead: Bool { passed.withLock { $0.isDead } }
 
-    /// - Throws: `Killed` at the chosen one and ever after.
+    /// - Throws: `Killed` at the chosen failpoint and at every later one.
     public func pass(_ name: String) throws {
         try passed.withLock { passed in
             if passed.isDead { throw Killed() }
@@ -40,7 +40,7 @@ public final class Failpoints: Sendable {
             guard passed.names.count == last else { return }
             if end == .kill { kill(getpid(), SIGKILL) }
             if end == .stop {
-                // To this thread: it must not get any further. A signal to the process may come to another one first.
+                // Signal this thread so that it stops at once. A signal to the process might reach another thread first.
                 raise(SIGSTOP)
                 return
             }
@@ -49,11 +49,11 @@ public final class Failpoints: Sendable {
         }
     }
 
-    /// A dead run does nothing.
+    /// Throws `Killed` if the run has been killed.
     public func checkAlive() throws { if isDead { throw Killed() } }
 }
 
-/// Ends a run as a kill would.
+/// The error that simulates killing a run.
 public struct Killed: Error, CustomStringConvertible {
     public init() {}
     public var description: String { "the run was killed" }

@@ -7,9 +7,9 @@ import Foundation
 enum HostKeyScript {
     private static let ending = String(HostKeyRenewal.activateScript("").suffix(80))
 
-    /// The key; nil when it is another script.
+    /// Returns the key that the script activates, or nil for any other script.
     static func key(_ script: String) -> String? {
-        // Nearly all that is run is something else.
+        // Check the suffix first, because nearly all scripts are something else.
         guard script.hasSuffix(ending), let key = quoted("KEY=", script), script == HostKeyRenewal.activateScript(key) else { return nil }
         return key
     }
@@ -22,7 +22,7 @@ enum HostKeyScript {
 }
 
 extension SimulatedWorld.Machine {
-    /// The key that lies ready: made unless there is one, and the same in every run.
+    /// Returns the staged key, generating a deterministic one if there is none.
     mutating func stageHostKey() -> String {
         if let stagedHostKey { return stagedHostKey }
         let number = Array(SHA256.hash(data: Array("\(record.providerID) \(record.name) of its own".utf8)))
@@ -32,7 +32,7 @@ extension SimulatedWorld.Machine {
         return key
     }
 
-    /// False when it has no such key.
+    /// Activates the staged key. Returns false if the machine doesn't have this key.
     mutating func activate(_ key: String) -> Bool {
         if stagedHostKey == key {
             ownHostKey = key

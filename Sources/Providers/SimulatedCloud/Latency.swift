@@ -1,19 +1,19 @@
 import Foundation
 
-/// How long something takes: the same each time, or drawn again.
+/// A constant or randomly distributed duration.
 public indirect enum Latency: Codable, Sendable, Equatable {
     case constant(seconds: Double)
-    /// Half of the draws are below the median; of a hundred a few take several times as long, as of real calls.
+    /// A long-tailed distribution, like that of real calls: a few draws in a hundred take several times the median.
     case logNormal(median: Double, sigma: Double)
-    /// Of all draws this share takes longer, by the factor.
+    /// A distribution in which a fraction of the draws, `share`, is multiplied by `factor`.
     case stragglers(of: Latency, share: Double, factor: Double)
 
-    /// Seconds, never negative.
+    /// Returns a non-negative duration in seconds.
     func draw(using generator: inout some RandomNumberGenerator) -> Double {
         switch self {
         case .constant(let seconds): return max(0, seconds)
         case .logNormal(let median, let sigma):
-            // Box and Muller's way from two even draws to a normal one.
+            // The Box-Muller transform turns two uniform draws into a normal one.
             let first = Double.random(in: Double.leastNonzeroMagnitude..<1, using: &generator)
             let second = Double.random(in: 0..<1, using: &generator)
             return max(0, median) * exp(sigma * sqrt(-2 * log(first)) * cos(2 * .pi * second))

@@ -1,8 +1,8 @@
 import ClusterModel
 import Synchronization
 
-/// Checks after every effect on a simulated world that no workload was harmed. It judges by the world's own machines and pods, not by
-/// what the planner observed.
+/// Checks after every simulated change that no workload was harmed. It uses the simulator's own machines and pods, not the planner's
+/// observations.
 public final class SafetyMonitor: Sendable {
     public enum Rule: Sendable {
         /// A drained worker is not deleted, and the next one is not cordoned, until the evicted pods are ready again.
@@ -16,7 +16,7 @@ public final class SafetyMonitor: Sendable {
         var allowed: Set<Rule> = []
         /// The steps of the plan that `replacements` belongs to.
         var steps: [Step] = []
-        /// By drained node, the uids of the pods that replace the evicted ones.
+        /// The UIDs of the pods that replace evicted ones, by drained node.
         var replacements: [String: Set<String>] = [:]
 
         mutating func report(_ rule: Rule, _ text: String) {
@@ -79,7 +79,7 @@ public final class SafetyMonitor: Sendable {
         if let node = evicted?.node { state.replacements[node, default: []].insert(replacement.uid) }
     }
 
-    /// Nothing is waited for if the user lets the old machine go before its successor comes, or if no other worker remains.
+    /// Returns false if the user allows deleting the old machine before its replacement exists, or if no other worker remains.
     private static func mustWait(for machine: String, _ plan: Plan, _ world: SimulatedWorld.Contents) -> Bool {
         guard !plan.newMachines.contains(where: { $0.replaces == machine && world.machines[$0.name] == nil }) else { return false }
         let deleted = plan.targets(of: .deleteMachine)

@@ -1,6 +1,6 @@
 public import ClusterModel
 
-/// Kubernetes' binaries by name only: nothing is read, since simulated machines take any file.
+/// An asset source whose files are only names. Nothing is read, because simulated machines accept any file.
 public struct SimulatedAssets: AssetSource {
     public let name = "simulated"
     let versions: [KubernetesVersion]
@@ -8,8 +8,8 @@ public struct SimulatedAssets: AssetSource {
     var mirrorVersions: MirrorVersions?
 
     /// - Parameters:
-    ///   - versions: those that it has; the greatest is the newest.
-    ///   - hasImages: whether it has those of add-ons.
+    ///   - versions: The available Kubernetes versions.
+    ///   - hasImages: Whether add-on images are available.
     public init(versions: [KubernetesVersion], hasImages: Bool = true) {
         self.versions = versions
         self.hasImages = hasImages

@@ -2,11 +2,11 @@ import Bootstrap
 import ClusterModel
 import Foundation
 
-/// The members of a cluster's etcd, as etcd itself counts them: at the level of what Slipway asks of them.
+/// Simulates etcd's membership, to the extent that Slipway uses it.
 public struct SimulatedEtcd: Codable, Sendable, Equatable {
     public struct Member: Codable, Sendable, Equatable {
         public var id: UInt64
-        /// Empty until it has started.
+        /// The member's name, which is empty until it has started.
         public var name: String
         public var url: String
         public var isLearner: Bool
@@ -14,9 +14,9 @@ public struct SimulatedEtcd: Codable, Sendable, Equatable {
 
     public private(set) var members: [Member] = []
     private var lastID: UInt64 = 0
-    /// Counts what is written.
+    /// The current revision, which each write increments.
     public var revision = 1
-    /// How much higher names of copies are, where a restore cannot raise revisions.
+    /// The offset added to backup names when a restore can't raise revisions.
     var raised = 0
 
     public init() {}
@@ -25,7 +25,7 @@ public struct SimulatedEtcd: Codable, Sendable, Equatable {
 
     func member(_ id: UInt64?) -> Member? { members.first { $0.id == id } }
 
-    /// The first start of a member, with the formation file that it has. Nil when etcd would refuse it.
+    /// Starts a member for the first time from its formation file. Returns its ID, or nil if etcd would reject it.
     mutating func start(_ name: String, formation text: String) -> UInt64? {
         let fields = Dictionary(
             text.split(separator: "\n").compactMap { line -> (String, String)? in
@@ -39,7 +39,7 @@ public struct SimulatedEtcd: Codable, Sendable, Equatable {
         if fields["ETCD_INITIAL_CLUSTER_STATE"] == "new", members.isEmpty {
             for entry in listed { _ = add(name: entry.name, url: entry.url, isLearner: false) }
         }
-        // A list that is not the cluster's own is refused.
+        // etcd rejects a member list that differs from the cluster's.
         guard Set(listed.map(\.url)) == Set(members.map(\.url)), let own = listed.first(where: { $0.name == name }),
             let index = members.firstIndex(where: { $0.url == own.url })
         else { return nil }
@@ -47,10 +47,10 @@ public struct SimulatedEtcd: Codable, Sendable, Equatable {
         return members[index].id
     }
 
-    /// A member that was there before the world was looked at.
+    /// Adds an already running voting member and returns its ID.
     mutating func adopt(_ name: String, url: String) -> UInt64 { add(name: name, url: url, isLearner: false).id }
 
-    /// Nobody has data any more: whatever forms next is another cluster.
+    /// Removes all members after all data is lost, so that the next formation starts a new cluster.
     mutating func forget() { members = [] }
 
     private mutating func add(name: String, url: String, isLearner: Bool) -> Member {
@@ -62,8 +62,8 @@ public struct SimulatedEtcd: Codable, Sendable, Equatable {
 
     // MARK: etcdctl
 
-    /// What `etcdctl member ...` answers, with a quorum. As etcd does unless told otherwise, it refuses what could cost that.
-    /// - Parameter running: ids of members.
+    /// Simulates `etcdctl member ...` on a cluster with a quorum. Like etcd by default, it rejects changes that could lose the quorum.
+    /// - Parameter running: The IDs of the running members.
     mutating func answer(_ words: [String], running: Set<UInt64>) -> HostResult {
         switch words.prefix(1) {
         case ["list"]: return SimulatedEtcd.said(listing)
@@ -86,7 +86,7 @@ public struct SimulatedEtcd: Codable, Sendable, Equatable {
         case ["remove"]:
             guard let index = index(words) else { return SimulatedEtcd.refused("member not found") }
             let left = voters.filter { $0.id != members[index].id }
-            // One that is dead takes nothing with it.
+            // Removing a dead member can't lose the quorum.
             let isNeeded = !members[index].isLearner && running.contains(members[index].id)
             guard !isNeeded || left.count(where: { running.contains($0.id) }) * 2 > left.count else {
                 return SimulatedEtcd.refused("unhealthy cluster")
@@ -101,7 +101,7 @@ public struct SimulatedEtcd: Codable, Sendable, Equatable {
         words.dropFirst().first.flatMap { UInt64($0, radix: 16) }.flatMap { id in members.firstIndex { $0.id == id } }
     }
 
-    /// As `member list` prints it in JSON.
+    /// The members in the JSON format of `member list`.
     var listed: JSONValue {
         let entries = members.map { member -> JSONValue in
             [
@@ -124,14 +124,14 @@ public struct SimulatedEtcd: Codable, Sendable, Equatable {
 }
 
 extension SimulatedWorld.Contents {
-    /// Whether the voters that are healthy are a quorum.
+    /// Returns whether the healthy voters form a quorum.
     func hasQuorum(_ cluster: ClusterIdentity, _ moment: Moment) -> Bool {
         guard let etcd = networks[cluster.uid]?.etcd, !etcd.voters.isEmpty else { return false }
         let running = runningMembers(of: cluster, moment)
         return etcd.voters.count { running.contains($0.id) } * 2 > etcd.voters.count
     }
 
-    /// Ids of etcd's members.
+    /// Returns the IDs of the healthy etcd members.
     func runningMembers(of cluster: ClusterIdentity, _ moment: Moment) -> Set<UInt64> {
         Set(controlPlane(cluster).filter { $0.record.status == .running && $0.isHealthy(.etcd, moment) }.compactMap(\.etcdID))
     }

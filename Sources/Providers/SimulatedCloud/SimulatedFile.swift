@@ -2,13 +2,13 @@ import ClusterModel
 import Crypto
 import Foundation
 
-/// A file on a simulated machine: its checksum, and of its text only what is read back. Keys are not kept.
+/// A file on a simulated machine: its checksum and only the text that is read back later. Keys aren't stored.
 public struct SimulatedFile: Codable, Sendable, Equatable {
     public var sha256: String
-    /// Of a short file all, of a certificate the first one. Empty for all others.
+    /// The whole text of a short file or the first certificate of a PEM file. Otherwise empty.
     public var text: String
 
-    /// - Parameter keepsText: for a file that holds nothing secret.
+    /// - Parameter keepsText: Whether to store the whole text. Use it only for files without secrets.
     public init(_ bytes: [UInt8], keepsText: Bool = false) {
         sha256 = SHA256.hash(data: bytes).hexadecimal
         text = ""
@@ -23,7 +23,7 @@ public struct SimulatedFile: Codable, Sendable, Equatable {
 
     public init(_ text: String) { self.init(Array(text.utf8)) }
 
-    /// A file whose bytes stay where they are.
+    /// Creates a file from its checksum alone.
     init(sha256: String) {
         self.sha256 = sha256
         text = ""

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// What takes time in the simulated world: calls, and what goes on by itself after them.
+/// The operations that take time in the simulator: calls and the background work that follows them.
 public enum SimulatedWork: String, Codable, Sendable, CaseIterable {
     // The cloud
     case preflight, observe, clusters
@@ -21,9 +21,9 @@ public enum SimulatedWork: String, Codable, Sendable, CaseIterable {
 
     // Machines, over SSH
     case script, upload
-    /// Of a node's content.
+    /// The delivery of a node's content.
     case deliver
-    /// From the cloud's answer to the first login.
+    /// The time from the cloud's response to the first login.
     case boot
 
     // The Kubernetes API
@@ -36,7 +36,7 @@ public enum SimulatedWork: String, Codable, Sendable, CaseIterable {
     case startContainerd = "start-containerd"
     case startKubelet = "start-kubelet"
     case startUnit = "start-unit"
-    /// From a healthy kubelet to a ready node.
+    /// The time from a healthy kubelet to a ready node.
     case join
 
     static func start(of service: NodeService) -> SimulatedWork {

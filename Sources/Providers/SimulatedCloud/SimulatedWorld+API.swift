@@ -3,30 +3,29 @@ import Bootstrap
 public import ClusterModel
 
 extension SimulatedWorld {
-    /// The API at an address: of the cluster whose network has it.
+    /// Returns a client for the cluster whose network has the endpoint's address.
     public func connect(_ endpoint: APIEndpoint) -> any ClusterAccess {
         SimulatedAPI(world: self, url: endpoint.url, addresses: [(endpoint.url, endpoint.connectsTo)] + endpoint.others)
     }
 }
 
-/// The API of one cluster of the world. It answers while a control plane node runs an API server and an etcd.
+/// A simulated cluster's API. It responds while a control plane node runs an API server and etcd.
 private struct SimulatedAPI: ClusterAccess {
     let world: SimulatedWorld
     let url: String
-    /// A client tries each of them.
+    /// The addresses that the client tries.
     let addresses: [(url: String, connectsTo: IPv4Address?)]
 
     private func unreachable() -> SlipwayError {
         SlipwayError(.unreachable, doing: "asking the API", cause: "no answer from \(url)", retry: .transient)
     }
 
-    /// The uid of the cluster, nil while its API does not answer.
+    /// Returns the cluster's UID, or nil while its API is unreachable.
     private func uid(_ contents: SimulatedWorld.Contents) -> String? {
         let moment = world.moment
         for network in contents.networks.values where network.isUp {
             let members = contents.controlPlane(network.cluster).filter { $0.record.status == .running }
-            // A control plane node's own API server is asked at the control plane node's address, and needs no one to hold the
-            // cluster's.
+            // A control plane node's API server is reachable at the node's own address, even if no machine holds the cluster's.
             let isHidden = network.isPrivate == true && !contents.machines(.bastion, of: network.cluster).isEmpty
             let own = isHidden ? [] : members.filter { isOwn($0.record) }
             let isShared = network.record.accessURL == url
@@ -58,13 +57,13 @@ private struct SimulatedAPI: ClusterAccess {
     private func changing<Result: Sendable>(
         _ what: String, node: String? = nil, _ body: @Sendable (inout SimulatedWorld.Network) throws -> Result
     ) async throws -> Result {
-        // What does not answer was not asked for anything.
+        // A call to an unreachable API doesn't count as a change.
         let isUp = try world.transaction { uid($0) != nil }
         guard isUp else { throw unreachable() }
         return try await world.change(.apiWrite, "api \(what)") { contents in
             guard let uid = uid(contents) else { throw unreachable() }
             contents.run(uid, world.moment)
-            // Taken out, so that changing it doesn't copy all of its nodes.
+            // Remove the network while mutating it, to avoid copying all of its nodes.
             guard var network = contents.networks.removeValue(forKey: uid) else { throw unreachable() }
             defer { contents.networks[uid] = network }
             let result = try body(&network)
@@ -171,13 +170,13 @@ private struct SimulatedAPI: ClusterAccess {
     }
 
     func deleteNode(_ name: String) async throws {
-        // Its pods stay until the API's collector misses the node, a minute later.
+        // Its pods remain, because Kubernetes' garbage collector notices a missing node only a minute later.
         try await changing("delete node \(name)", node: name) { network in
             if let index = network.index(ofNode: name) { network.nodes.remove(at: index) }
         }
     }
 
-    /// Names a call in the history.
+    /// Returns the object's name for the call history.
     private static func title(_ object: JSONValue) -> String {
         "\(object["kind"]?.text ?? "")/\(object["metadata"]?["name"]?.text ?? "")"
     }
@@ -203,7 +202,7 @@ private struct SimulatedAPI: ClusterAccess {
         }
     }
 
-    /// Whatever is not as it was applied, somebody has changed.
+    /// Treats every difference from the last applied object as a manual edit.
     func forecast(applying object: JSONValue) async throws -> ApplyForecast {
         let title = Self.title(object)
         return try await reading("forecast of \(title)") { network in
@@ -216,7 +215,7 @@ private struct SimulatedAPI: ClusterAccess {
         }
     }
 
-    /// Why an object cannot become another one.
+    /// Returns an error message if the update would change an immutable field.
     private static func fixedField(_ old: JSONValue, _ new: JSONValue) -> String? {
         if old["kind"] == "Job", old["spec"] != new["spec"] { return "spec.template: field is immutable" }
         return old["roleRef"] == new["roleRef"] ? nil : "roleRef: cannot change roleRef"
@@ -238,7 +237,7 @@ private struct SimulatedAPI: ClusterAccess {
 
     func rewrite(path: String) async throws { try await changing("rewrite \(path)") { _ in } }
 
-    /// The pods of a Deployment are ready as soon as it is there, and those of a Job have ended.
+    /// Returns an object with a simulated status: workloads are ready and Jobs are complete as soon as they exist.
     func get(_ object: JSONValue) async throws -> JSONValue? {
         let title = Self.title(object)
         let found = try await reading(title) { network in
@@ -259,7 +258,7 @@ private struct SimulatedAPI: ClusterAccess {
     }
 
     func get(path: String) async throws -> JSONValue? {
-        // Kubelet makes it right after its node.
+        // Kubelet creates the CSINode right after its Node.
         if path.hasPrefix("/apis/storage.k8s.io/v1/csinodes/") { return .object([:]) }
         if let service = path.text(after: "/leases/").flatMap(NodeService.init) {
             return try await world.read(.apiRead, "api lease of \(service.rawValue)") { contents in
@@ -280,7 +279,7 @@ private struct SimulatedAPI: ClusterAccess {
         if path.contains("/replicasets/"), let name = path.split(separator: "/").last {
             return try await reading("replica set \(name)") { $0.replicaSet(String(name)) }
         }
-        // What pods trust the API by: the controller manager keeps it like the file of its own machine.
+        // The controller manager publishes its own machine's CA file as the root CA for pods.
         if path.hasPrefix("/api/v1/configmaps?fieldSelector") {
             let trusted = try await world.read(.apiRead, "api root authority") { contents in
                 uid(contents).flatMap { uid in
@@ -301,7 +300,7 @@ private struct SimulatedAPI: ClusterAccess {
                 return ["resources": .array(definitions.compactMap { $0["spec"]?["names"] })]
             }
         }
-        // They say at once how they are, so nobody has to ask when they said it.
+        // Simulated nodes report their status immediately, so callers never need its timestamps.
         if path.hasPrefix("/api/v1/nodes/") { return nil }
         if path == AddonNote.listPath {
             return try await reading("add-ons") { network in
@@ -317,26 +316,26 @@ private struct SimulatedAPI: ClusterAccess {
 }
 
 extension SimulatedWorld.Network {
-    /// Whether the cluster's address leads to the machine.
+    /// Returns whether the cluster's address routes to the machine.
     fileprivate func points(to machine: SimulatedWorld.Machine, _ moment: Moment) -> Bool {
         isOnHosts == true || endpointMachines.map { $0.contains(machine.record.name) } ?? machine.isHealthy(.apiAddress, moment)
     }
 }
 
 extension SimulatedWorld.Contents {
-    /// What goes on in a cluster by itself.
+    /// Advances the cluster's background activity.
     fileprivate mutating func run(_ uid: String, _ moment: Moment) {
         register(uid, moment)
         networks[uid]?.runPods(moment)
     }
 
-    /// Every kubelet that runs has its node, and says how it is.
+    /// Registers the node of every running kubelet and updates its status.
     private mutating func register(_ uid: String, _ moment: Moment) {
         for key in index.unsettled {
             if let machine = machines[key] {
                 guard machine.cluster.uid == uid else { continue }
                 if networks[uid]?.register(machine, moment) == true { index.nodeLog[uid, default: []].append(machine.record.name) }
-                // Time alone changes the node of a kubelet that is starting.
+                // A starting kubelet stays unsettled, because its node changes as time passes.
                 let isReady = machine.isHealthy(.kubelet, moment) && moment.isPast(machine.joinedAt)
                 guard isReady || machine.services[.kubelet] != "active" else { continue }
             }
@@ -371,7 +370,7 @@ extension SimulatedWorld.Network {
 }
 
 extension NodeObservation {
-    /// What a strategic merge patch of a node comes to, as far as Slipway makes them.
+    /// Applies the subset of strategic merge patches that Slipway sends for nodes.
     public mutating func merge(_ patch: JSONValue) {
         for (key, value) in patch["metadata"]?["labels"]?.members ?? [:] { labels[key] = value.text }
         for (key, value) in patch["metadata"]?["annotations"]?.members ?? [:] { annotations[key] = value.text }

@@ -21,7 +21,7 @@ extension SimulatedWorld: CloudWithDefaults, LoadBalancerService {
 
     public func remarks(on spec: Cluster) async throws -> [String] { [] }
 
-    /// Every size is to be had.
+    /// Offers every instance type of the provider.
     public func instanceTypes() async throws -> [InstanceOffer] { provider.traits.instanceTypes.map { InstanceOffer($0) } }
 
     public func observe(_ cluster: ClusterIdentity) async throws -> CloudObservation {
@@ -106,7 +106,7 @@ extension SimulatedWorld: CloudWithDefaults, LoadBalancerService {
                 throw refusal
             }
             let key = contents.freeKey(request.name, request.cluster)
-            // The same in every run, whichever of the machines is made first: numbered as its share of the pods' range is.
+            // Derive the address from the machine's pod range, so that it doesn't depend on creation order.
             let share = (key == request.name ? request.tags[Tag.podCIDR] : nil).flatMap { IPv4CIDR($0) }.map {
                 Int($0.base.rawValue >> 8) % network.record.cidr.count
             }
@@ -145,7 +145,7 @@ extension SimulatedWorld: CloudWithDefaults, LoadBalancerService {
         try await change(.stopMachine, "stopMachine \(name)") { contents in
             contents.machines[name]?.halt()
             contents.touch(name)
-            // Its capacity goes back to the cloud.
+            // A stopped spot instance loses its capacity.
             if contents.machines[name]?.record.market == .spot { contents.machines[name]?.record.status = .terminated }
         }
     }
@@ -201,7 +201,7 @@ extension SimulatedWorld: CloudWithDefaults, LoadBalancerService {
         try await observe(cluster, only: []).endpointMachines?.contains(machine) ?? true
     }
 
-    /// Its endpoint adds and removes machines without delay.
+    /// Returns no targets, because the simulated endpoint adds and removes machines immediately.
     public func targets(_ cluster: ClusterIdentity) async throws -> [String: TargetState] { [:] }
 
     public func setRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR, machine: String) async throws {
@@ -223,26 +223,26 @@ extension SimulatedWorld: CloudWithDefaults, LoadBalancerService {
         SlipwayError(.failed, doing: "acting in the simulated world", cause: "it has no \(what)")
     }
 
-    /// What a drivers' call comes to that nothing here was written for.
+    /// Returns the error for a driver call that the simulator doesn't implement.
     static func unknown(_ what: String) -> SlipwayError {
         SlipwayError(.bug, doing: "acting in the simulated world", cause: "it does not know \(what)")
     }
 }
 
 extension SimulatedWorld.Contents {
-    /// Those of the machines that have this name.
+    /// Returns the keys of the machines with this name.
     fileprivate func keys(of name: String, _ cluster: ClusterIdentity) -> [String] {
         Array(sequence(first: name) { $0 + "+" }.prefix { machines[$0]?.cluster == cluster })
     }
 
-    /// The name itself but for a second machine that has it.
+    /// Returns the key for a new machine, which is its name unless that is already in use.
     fileprivate func freeKey(_ name: String, _ cluster: ClusterIdentity) -> String {
         let taken = keys(of: name, cluster)
         return taken.first { machines[$0]?.record.status == .terminated } ?? name + String(repeating: "+", count: taken.count)
     }
 
-    /// What came of an earlier request with the same token; nil for a first one. The name says nothing.
-    /// - Throws: when something else was asked for with it, as EC2 does.
+    /// Returns the machine from an earlier request with the same token, or nil. A matching name alone doesn't count.
+    /// - Throws: An error if the token was used with different parameters, as EC2 does.
     fileprivate func answer(to request: MachineRequest) throws -> MachineRecord? {
         let known = keys(of: request.name, request.cluster).compactMap { machines[$0]?.record }
         guard let there = known.first(where: { $0.tags[Tag.token] == request.token && $0.status != .terminated }) else { return nil }
@@ -254,7 +254,7 @@ extension SimulatedWorld.Contents {
         return there
     }
 
-    /// A range for machines that no network has.
+    /// A machine range that no network uses.
     fileprivate var freeRange: IPv4CIDR? {
         let taken = networks.values.map(\.record.cidr)
         return (8...255).lazy.compactMap { IPv4CIDR("100.96.\($0).0/24") }.first { range in

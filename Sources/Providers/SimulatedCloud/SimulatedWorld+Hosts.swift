@@ -17,7 +17,7 @@ extension SimulatedWorld: HostAccess {
 
     public func upload(_ content: HostFileContent, to path: String, mode: UInt16, on host: HostEndpoint, timeout: Duration) async throws {
         scripts.add("upload \(path)")
-        // What else is sent is small.
+        // Only the Kubernetes binaries are large enough to count as uploads.
         let work: SimulatedWork = path.hasPrefix(NodePaths.binaries + "/kube") ? .upload : .script
         try await change(work, "upload to \(host.machine): \(path)") { contents in
             try contents.login(host, moment)
@@ -33,7 +33,7 @@ extension SimulatedWorld: HostAccess {
 }
 
 extension SimulatedWorld.Contents {
-    /// As sshd and a verified host key would have it.
+    /// Simulates an SSH login, including host key verification.
     func login(_ host: HostEndpoint, _ moment: Moment) throws {
         guard let machine = machines[host.machine], networks[machine.cluster.uid]?.isUp == true, machine.record.status == .running,
             !machine.hangs, moment.isPast(machine.bootedAt), machine.record.loginAddress == host.address
@@ -54,7 +54,7 @@ extension SimulatedWorld.Contents {
         guard let served = machine.servedHostKey ?? machine.record.tags[Tag.hostKey], host.acceptedFingerprints.contains(served) else {
             throw SlipwayError(.refused, at: Address(.host, host.machine), doing: "connecting", cause: "it has another host key")
         }
-        // Hosts keep the logins of their owner.
+        // User-provided hosts keep their owner's logins.
         guard networks[machine.cluster.uid]?.isOnHosts == true || machine.letsIn(host.identity) else {
             throw SlipwayError(
                 .failed, at: Address(.host, host.machine), doing: "connecting", cause: "the host does not let root in with this key")
@@ -63,9 +63,9 @@ extension SimulatedWorld.Contents {
 }
 
 extension SimulatedWorld.Machine {
-    /// Whether a public key in root's `authorized_keys` is that of the identity, whose file holds it unencrypted.
+    /// Returns whether root's `authorized_keys` has the identity's public key, which the private key file contains unencrypted.
     func letsIn(_ identity: Secret) -> Bool {
-        // One that was only made to resemble another has no such file.
+        // A machine that was created from an observation has no such file.
         guard let lines = files[NodePaths.authorizedKeys]?.text.words(between: "\n") else { return true }
         let body = identity.revealText().pieces(between: "\n").filter { !$0.hasPrefix("-----") }.joined()
         guard let file = Data(base64Encoded: body) else { return false }
@@ -76,7 +76,7 @@ extension SimulatedWorld.Machine {
     }
 }
 
-/// The scripts that drivers run, known by their text, and what they do to a machine.
+/// Recognizes the drivers' scripts by their text and simulates their effects on a machine.
 enum MachineScript {
     private static let reads = [
         ObservationScript.text, RecoveryKit.readScript, RecoveryKit.digestScript, HostKeyRenewal.proofScript(), HostKeyRenewal.readScript,
@@ -90,7 +90,7 @@ enum MachineScript {
             "images ls -q", "ping -c 1", "journalctl ", ":53,connect-timeout",
         ]
 
-    /// Whether it changes the machine.
+    /// Returns whether the script changes the machine.
     static func changes(_ script: String) -> Bool {
         if ProbeScripts.isProbe(script) { return false }
         if script.hasPrefix(NodeDelivery.script()) { return true }
@@ -99,7 +99,7 @@ enum MachineScript {
         return !readFragments.contains { script.has($0) }
     }
 
-    /// Short, for a log.
+    /// Returns a short label for the log.
     static func label(_ script: String) -> String {
         if ProbeScripts.isProbe(script) { return "probe" }
         if script.hasPrefix(NodeDelivery.script()) {
@@ -217,7 +217,7 @@ enum MachineScript {
             let sick = asked.filter { name in
                 guard let service = NodeService(rawValue: name) else { return true }
                 if mayRest, [nil, "inactive"].contains(machine.services[service]) { return false }
-                // Without a quorum etcd is never healthy again after a start, and an API server that starts finds none.
+                // Without a quorum, neither etcd nor the API server becomes healthy after a start.
                 if [.etcd, .apiserver].contains(service), !hasQuorum { return true }
                 return !machine.isHealthy(service, moment)
             }
@@ -294,9 +294,9 @@ enum MachineScript {
     private static func status(_ isTrue: Bool) -> HostResult { HostResult(exitStatus: isTrue ? 0 : 1, output: [], errorOutput: []) }
 }
 
-/// The script that notes what was delivered whole.
+/// Recognizes the script that records a complete delivery.
 enum ContentManifestScript {
-    /// A field of the manifest that it writes; nil when it is another script.
+    /// Returns a field of the manifest that the script writes, or nil for any other script.
     static func field(_ name: String, _ script: String) -> String? {
         guard script.has(ContentManifest.checksumsPath) else { return nil }
         return script.text(after: "\"\(name)\":\"")?.text(beforeAnyOf: "\"")

@@ -5,19 +5,19 @@ import Foundation
 extension SimulatedWorld.Machine {
     func text(_ path: String) -> String { files[path]?.text ?? "" }
 
-    /// The release that was installed whole; empty before.
+    /// The fully installed Kubernetes version, or an empty string if there is none yet.
     var binariesVersion: String { installed.first ?? "" }
 
-    /// The lines of the note that says which programs are there.
+    /// The lines of the binaries' version file.
     private var installed: [String] { text(NodePaths.binariesVersion).words(between: "\n") }
 
-    /// Those in the unit of its API server.
+    /// The service account issuers in the API server's unit.
     private var issuers: [String] {
         let unit: String = text("\(NodePaths.units)/\(NodeService.apiserver.unit)")
         return unit.pieces(between: "--service-account-issuer=").dropFirst().map { $0.text(beforeAnyOf: " \"\n") }
     }
 
-    /// What the observation script prints.
+    /// Returns the output of the observation script.
     func facts(_ cluster: SimulatedEtcd, hasQuorum: Bool, _ moment: Moment) -> String {
         struct Facts: Encodable {
             var specDigest: String
@@ -37,7 +37,7 @@ extension SimulatedWorld.Machine {
         }
         struct Etcd: Encodable {
             var status: [[String: Status]]
-            /// Listed by a quorum alone.
+            /// The members, which etcd lists only with a quorum.
             var members: JSONValue?
         }
         struct Status: Encodable {
@@ -67,7 +67,7 @@ extension SimulatedWorld.Machine {
         EtcdFormation.path, NodePaths.authorizedKeys, NodePaths.authority(.kubernetes), "/etc/systemd/system/\(NodeService.apiserver.unit)",
     ]
 
-    /// Takes a delivery and gives the paths of what is new or differs.
+    /// Applies a delivery and returns the paths of new or changed files.
     mutating func receive(_ archive: [UInt8]) -> [String] {
         var changed: [String] = []
         for (name, bytes) in TarReader.files(archive) where !name.hasPrefix(".slipway-") {
@@ -75,7 +75,7 @@ extension SimulatedWorld.Machine {
             let file = SimulatedFile(bytes, keepsText: Self.readBack.contains(path))
             if files[path] != file { changed.append(path) }
             if path == "\(NodePaths.kubeletPKI)/kubelet-client-initial.pem", files[path] != file {
-                // It was issued because the one in use no longer serves.
+                // A new initial certificate is issued only if the current one is no longer valid.
                 files["\(NodePaths.kubeletPKI)/kubelet-client-current.pem"] = file
                 hasOldKubeletClient = nil
             }
@@ -92,7 +92,7 @@ extension SimulatedWorld.Machine {
 
     mutating func start(_ units: [String], _ etcd: inout SimulatedEtcd, _ moment: Moment) {
         for service in NodeService.allCases where units.contains(service.unit) {
-            // The unit of etcd refuses without data and without permission to form.
+            // Without data, etcd's unit starts only with a formation file.
             if service == .etcd, !hasEtcdData {
                 guard files[EtcdFormation.path] != nil, let id = etcd.start(record.name, formation: text(EtcdFormation.path)) else {
                     services[.etcd] = "failed"
@@ -110,7 +110,7 @@ extension SimulatedWorld.Machine {
         services[service] = "inactive"
     }
 
-    /// What the script prints that asks for certificates: those of which every file is here.
+    /// Returns the output of the script that reads the machine's certificates.
     func certificates(_ script: String) -> String {
         var answer = ""
         for block in script.pieces(between: "if [ -s ").dropFirst() {
@@ -130,7 +130,7 @@ extension SimulatedWorld.Machine {
 }
 
 extension SimulatedWorld.Contents {
-    /// Whether a packet to a pod bridge arrives.
+    /// Returns whether a packet to a pod bridge arrives.
     func reaches(_ address: IPv4Address, of cluster: ClusterIdentity, _ moment: Moment) -> Bool {
         let range = IPv4Address(rawValue: address.rawValue & ~UInt32(0) << (32 - NetworkSpec.machinePodPrefix))
         guard let network = networks[cluster.uid], network.isUp,
@@ -140,7 +140,7 @@ extension SimulatedWorld.Contents {
     }
 }
 
-/// Reads tar archives, as far as deliveries go.
+/// A minimal tar reader for deliveries.
 enum TarReader {
     static func files(_ archive: [UInt8]) -> [(name: String, bytes: [UInt8])] {
         var found: [(name: String, bytes: [UInt8])] = []

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Where the API keeps an object, and what namespaces mean for it.
+/// Object storage and namespace handling of the simulated API.
 extension SimulatedWorld.Network {
     private static let builtInNamespaces: Set = ["default", "kube-system", "kube-public", "kube-node-lease"]
     private static let clusterScopedKinds: Set = [
@@ -11,12 +11,12 @@ extension SimulatedWorld.Network {
         "ValidatingAdmissionPolicyBinding", "ValidatingWebhookConfiguration", "VolumeAttachment", "VolumeAttributesClass",
     ]
 
-    /// Its key in `objects`.
+    /// Returns the object's key in `objects`.
     func key(of object: JSONValue) -> String {
         [object["kind"]?.text, namespace(of: object), object["metadata"]?["name"]?.text].compactMap(\.self).joined(separator: "/")
     }
 
-    /// The object as the API stores it: in `default` where it names no namespace, and in none where its kind has none.
+    /// Returns the object as the API stores it. The namespace defaults to `default` and is dropped for cluster-scoped kinds.
     func scoped(_ object: JSONValue) -> JSONValue {
         var (members, metadata) = (object.members, object["metadata"]?.members ?? [:])
         metadata["namespace"] = namespace(of: object).map { .string($0) }
@@ -24,7 +24,7 @@ extension SimulatedWorld.Network {
         return .object(members)
     }
 
-    /// - Throws: `.failed` where its namespace does not exist.
+    /// - Throws: `.failed` if the object's namespace doesn't exist.
     mutating func store(_ object: JSONValue) throws {
         let (key, stored) = (key(of: object), scoped(object))
         if hasUnseenObjects != true, let name = namespace(of: object), !Self.builtInNamespaces.contains(name),
@@ -36,14 +36,14 @@ extension SimulatedWorld.Network {
         appliedObjects = (appliedObjects ?? [:]).merging([key: stored]) { $1 }
     }
 
-    /// A namespace takes its objects with it.
+    /// Removes an object. Removing a namespace also removes its objects.
     mutating func remove(_ object: JSONValue) {
         objects[key(of: object)] = nil
         guard object["kind"] == "Namespace", let name = object["metadata"]?["name"] else { return }
         objects = objects.filter { $0.value["metadata"]?["namespace"] != name }
     }
 
-    /// The object at an API path that ends with `NAMESPACE/RESOURCES/NAME`.
+    /// Returns the object at an API path that ends with `NAMESPACE/RESOURCES/NAME`.
     func object(_ kind: String, at path: String) -> JSONValue? {
         let parts = path.split(separator: "/").suffix(3)
         return objects["\(kind)/\(parts.first ?? "")/\(parts.last ?? "")"]

@@ -2,13 +2,13 @@ import ClusterModel
 import Foundation
 
 extension SimulatedWorld.Network {
-    /// Seconds in which a pod that has a node is ready. They pass also where nothing else takes time: whoever does not wait for pods is to be
-    /// noticed.
+    /// The seconds that a scheduled pod takes to become ready. This applies even without latencies, to catch code that doesn't wait for
+    /// pods.
     private static let podStart = 3.0
-    /// Seconds from a pod's eviction to its end.
+    /// The seconds from a pod's eviction to its deletion.
     private static let podEnd = 2.0
 
-    /// Has so many pods of one ReplicaSet run, with a budget when one is given.
+    /// Creates a ReplicaSet's pods, and a disruption budget if `minAvailable` is set.
     public mutating func deploy(_ name: String, replicas: Int, minAvailable: Int? = nil, usesEmptyDir: Bool = false) {
         for _ in 0..<replicas { make(name, usesEmptyDir: usesEmptyDir) }
         for index in bindPods() { setReady(index) }
@@ -28,8 +28,8 @@ extension SimulatedWorld.Network {
                 podIP: nil, labels: ["app": name], controller: .init(kind: "ReplicaSet", name: name), usesEmptyDir: usesEmptyDir))
     }
 
-    /// Gives pods that wait to the node that takes them and has the fewest, rather one that is not about to leave.
-    /// - Returns: their places.
+    /// Schedules each pending pod on the eligible node with the fewest pods, preferring nodes that aren't about to be removed.
+    /// - Returns: The indices of the scheduled pods.
     private mutating func bindPods() -> [Int] {
         pods.indices.filter { index in
             guard pods[index].node == nil else { return false }
@@ -49,7 +49,7 @@ extension SimulatedWorld.Network {
         podTimes?[pods[index].uid] = nil
     }
 
-    /// Pods get nodes, are ready a while later, and end in their time. Of a kubelet that is dead nobody hears of either.
+    /// Schedules pods, and makes them ready or deletes them when due. Pods on a node with a dead kubelet make no progress.
     mutating func runPods(_ moment: Moment) {
         guard podTimes?.isEmpty == false || pods.contains(where: { $0.node == nil || $0.isEnding }) else { return }
         for index in bindPods() { setTime(of: pods[index], moment.now.addingTimeInterval(Self.podStart)) }
@@ -68,7 +68,7 @@ extension SimulatedWorld.Network {
         podTimes?[pod.uid] = nil
     }
 
-    /// It is told to end, and its ReplicaSet makes another at once.
+    /// Starts terminating a pod. Its ReplicaSet creates a replacement immediately.
     mutating func beginEnd(of pod: PodObservation, _ moment: Moment) {
         guard let index = pods.firstIndex(where: { $0.uid == pod.uid }), !pods[index].isEnding else { return }
         pods[index].isEnding = true
@@ -78,13 +78,13 @@ extension SimulatedWorld.Network {
         make(controller.name, usesEmptyDir: pods[index].usesEmptyDir)
     }
 
-    /// It is gone, also from a machine that can no longer say so.
+    /// Deletes a pod immediately, even if its machine is unreachable.
     mutating func end(_ pod: PodObservation, _ moment: Moment) {
         beginEnd(of: pod, moment)
         remove(pod)
     }
 
-    /// What the API says of one; nil when none of its pods was ever made.
+    /// Returns the ReplicaSet object, or nil if it has no active pods.
     func replicaSet(_ name: String) -> JSONValue? {
         let own = pods.filter { $0.controller == .init(kind: "ReplicaSet", name: name) && !$0.isEnding }
         guard !own.isEmpty else { return nil }
@@ -93,7 +93,7 @@ extension SimulatedWorld.Network {
         ]
     }
 
-    /// The budgets with what they allow now.
+    /// The budgets with their currently allowed disruptions.
     var currentBudgets: [DisruptionBudget] {
         budgets.map { entry in
             var budget = entry.budget

@@ -13,7 +13,7 @@ extension SimulatedWorld.Machine {
     func has(_ fault: SimulatedWorld.HiddenFault) -> Bool { faults?.contains(fault) == true }
 }
 
-/// Answers the scripts of `MachineProbe` and `PodProbe`.
+/// Simulates the scripts of `MachineProbe` and `PodProbe`.
 enum ProbeScripts {
     static func isProbe(_ script: String) -> Bool {
         MachineProbe.isProbe(script) || script.hasPrefix(PodProbe.listenerMarker) || script.hasPrefix(PodProbe.clientMarker)
@@ -56,7 +56,7 @@ enum ProbeScripts {
 }
 
 extension SimulatedWorld.Contents {
-    /// The leader lease of a component. It is fresh while any control plane machine runs that component.
+    /// Returns a component's leader lease, which is fresh while any control plane machine runs that component.
     func lease(of service: NodeService, in cluster: ClusterIdentity, _ moment: Moment) -> JSONValue {
         let hasLeader = controlPlane(cluster).contains {
             $0.isHealthy(service, moment) && !(service == .scheduler && $0.has(.frozenScheduler))
@@ -66,7 +66,7 @@ extension SimulatedWorld.Contents {
 }
 
 extension SimulatedWorld.Network {
-    /// The address of every Service that doesn't ask for one.
+    /// The address of every Service that doesn't specify one.
     static let testServiceAddress = IPv4Address(rawValue: 0x0A60_0063)
 
     private static let listedKinds = [
@@ -75,12 +75,12 @@ extension SimulatedWorld.Network {
         "validatingwebhookconfigurations": "ValidatingWebhookConfiguration",
     ]
 
-    /// The kind of the list at an API path, if health checks read that list.
+    /// Returns the kind of the list at an API path, if health checks read that list.
     static func listedKind(at path: String) -> String? {
         path.text(beforeAnyOf: "?").words(between: "/").last.flatMap { listedKinds[$0] }
     }
 
-    /// The objects of a kind. No pods run behind Services here, so each Service counts as one ready endpoint.
+    /// Lists the objects of a kind. No pods run behind simulated Services, so each counts as one ready endpoint.
     func list(_ kind: String, at path: String) -> JSONValue {
         guard kind != "EndpointSlice" else {
             let service = "Service/\(path.text(after: "/namespaces/")?.text(beforeAnyOf: "/") ?? "")/\(path.text(after: "%3D") ?? "")"
@@ -89,7 +89,7 @@ extension SimulatedWorld.Network {
         return ["items": .array(objects.filter { $0.key.hasPrefix("\(kind)/") }.sorted { $0.key < $1.key }.map(\.value))]
     }
 
-    /// A test pod or Service of a deep check, with what Kubernetes adds to it.
+    /// Returns a deep check's test pod or Service with the fields that Kubernetes would add.
     func started(_ object: JSONValue) -> JSONValue {
         var (members, spec) = (object.members, object["spec"]?.members ?? [:])
         if members["kind"] == "Service" { spec["clusterIP"] = spec["clusterIP"] ?? .string("\(Self.testServiceAddress)") }

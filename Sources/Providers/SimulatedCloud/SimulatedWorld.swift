@@ -2,18 +2,18 @@ public import ClusterModel
 import Foundation
 import Synchronization
 
-/// A cloud, its machines and the APIs of the clusters on them, at the level of what Slipway asks of them. No kubelet, no
-/// etcd, no packets: a unit that is started is active, a kubelet that is active has registered. It knows the scripts of the
-/// drivers, and fails those that it does not know.
+/// Simulates a cloud, its machines and their clusters' APIs, to the extent that Slipway uses them. There is no real kubelet, etcd or
+/// network: a started unit is active, and an active kubelet is registered. The simulator recognizes the drivers' scripts and fails on
+/// unknown ones.
 ///
-/// It lives in memory or in a file, on any clock, and as fast and as reliable as its conditions say.
-/// Machines are told apart by the tokens of their requests and clusters by uid, as in a cloud.
+/// It keeps its state in memory or in a file, runs on any clock, and takes its latencies and faults from `conditions`. As in a real cloud,
+/// machines are identified by their request tokens and clusters by their UIDs.
 public final class SimulatedWorld: Sendable {
-    /// Every call that changes something, in order.
+    /// Every mutating call, in order.
     public let changes = CallHistory()
-    /// Every call that only looks, in order.
+    /// Every read-only call, in order.
     public let reads = CallHistory()
-    /// Every script that was run and every file that was sent, without the bytes of the latter.
+    /// Every script that was run and the path of every uploaded file.
     public let scripts = CallHistory()
     public var assets: SimulatedAssets {
         var assets = source
@@ -22,16 +22,15 @@ public final class SimulatedWorld: Sendable {
     }
     private let source: SimulatedAssets
     public let provider: CloudProvider
-    /// Whether machines share the API's address; otherwise there is an endpoint, and people reach machines and API at other
-    /// addresses than machines do.
+    /// Whether machines share the API's address. Otherwise there is an endpoint, and machines and the API have separate public addresses.
     public let sharesAPIAddress: Bool
     public let hostKeysAreSeeds: Bool
-    /// Whether there is nothing around it: clusters get no egress, and no images of add-ons.
+    /// Whether the cloud has no outside access, so that clusters get no egress and no add-on images.
     public let isIsolated: Bool
-    /// Whose cloud it is: two worlds of one provider may be two accounts.
+    /// The account name, which lets two simulators of one provider represent different accounts.
     private let owner: String?
     public let conditions: Conditions
-    /// Nil where nothing checks the effects: a rehearsal, a benchmark.
+    /// The monitor that checks every change, or nil in rehearsals and benchmarks.
     public let monitor: SafetyMonitor?
     let run: RunContext
     let failpoints: Failpoints?
@@ -39,20 +38,20 @@ public final class SimulatedWorld: Sendable {
     private let file: WorldFile?
     private let contents: Mutex<Contents>
     private let counts = Mutex<[SimulatedWork: Int]>([:])
-    /// Why add-ons cannot work on its machines, by their names.
+    /// The reasons why add-ons can't work here, by add-on name.
     private let obstacles = Mutex<[String: String]>([:])
-    /// By zone, the types of which it has no spot instance to spare.
+    /// The instance types without spot capacity, by zone.
     private let soldOut = Mutex<[String: Set<String>]>([:])
     private let failure = Mutex<(@Sendable (String, Bool) -> (any Error)?)?>(nil)
 
-    /// An empty one, or the one in `file`.
+    /// Creates an empty simulator, or one that is backed by `file`.
     /// - Parameters:
-    ///   - provider: the cloud that it stands for.
-    ///   - sharesAPIAddress, hostKeysAreSeeds: as the provider has them unless said otherwise.
-    ///   - account: what the cloud says that it is.
-    ///   - versions: the releases that can be had.
-    ///   - run: the clock that its latencies pass on.
-    ///   - contents: how it looks in the beginning; not for one in a file.
+    ///   - provider: The cloud to simulate.
+    ///   - sharesAPIAddress, hostKeysAreSeeds: Overrides for the provider's traits.
+    ///   - account: The account name that the cloud reports.
+    ///   - versions: The available Kubernetes versions.
+    ///   - run: The clock for simulated latencies.
+    ///   - contents: The initial state. Ignored if `file` is set.
     public init(
         provider: CloudProvider = .local, sharesAPIAddress: Bool? = nil, hostKeysAreSeeds: Bool? = nil, isIsolated: Bool = false,
         account: String? = "the simulated account", versions: [KubernetesVersion] = SupportedVersions.tested.prefix(1).map(\.version),
@@ -75,7 +74,7 @@ public final class SimulatedWorld: Sendable {
         self.contents = Mutex(contents)
     }
 
-    /// One that looks like another does now, and goes its own way from here.
+    /// Creates an independent copy of another simulator's current state.
     public convenience init(
         copying other: SimulatedWorld, run: RunContext? = nil, conditions: Conditions? = nil, failpoints: Failpoints? = nil,
         monitor: SafetyMonitor? = nil
@@ -89,7 +88,7 @@ public final class SimulatedWorld: Sendable {
         obstacles.withLock { $0 = known }
     }
 
-    /// Looks into a world in memory, or changes it as an accident would.
+    /// Inspects an in-memory simulator's state, or changes it directly to simulate an accident.
     @discardableResult
     public func with<Result>(_ body: (inout sending Contents) throws -> sending Result) rethrows -> sending Result {
         try contents.withLock { contents in
@@ -116,7 +115,7 @@ public final class SimulatedWorld: Sendable {
         }
     }
 
-    /// As after a reboot of the host of local machines.
+    /// Simulates a reboot of the host that runs local machines.
     public func reboot() {
         with { contents in
             for uid in contents.networks.keys { contents.networks[uid]?.isUp = false }
@@ -126,11 +125,11 @@ public final class SimulatedWorld: Sendable {
 
     public func account() async throws -> String? { owner }
 
-    /// From now on an add-on cannot work on its machines.
+    /// Makes the simulator report a blocker for an add-on from now on.
     public func obstruct(_ addon: String, cause: String) { obstacles.withLock { $0[addon] = cause } }
     public func obstacle(to addon: String) async -> String? { obstacles.withLock { $0[addon] } }
 
-    /// From now on a zone has no spot instances of these types, and has all others.
+    /// Sets the instance types that have no spot capacity in a zone, replacing the previous set.
     public func sellOut(_ types: Set<String>, in zone: String) { soldOut.withLock { $0[zone] = types } }
     func isSoldOut(_ type: String, in zone: String) -> Bool { soldOut.withLock { $0[zone]?.contains(type) == true } }
 
@@ -142,7 +141,7 @@ public final class SimulatedWorld: Sendable {
 
     var moment: Moment { Moment(now: run.now(), conditions: conditions, dice: dice) }
 
-    /// A call that only looks.
+    /// Performs a read-only call.
     func read<Result: Sendable>(_ work: SimulatedWork, _ subject: String, _ look: (inout Contents) throws -> Result) async throws -> Result
     {
         try failpoints?.checkAlive()
@@ -151,7 +150,7 @@ public final class SimulatedWorld: Sendable {
         return try transaction(look)
     }
 
-    /// A call that changes something. Notes it, and applies it unless a test, a fault or a kill comes between.
+    /// Performs and records a mutating call, unless a test hook, a fault or a failpoint interrupts it.
     func change<Result: Sendable>(
         _ work: SimulatedWork, _ what: String, _ act: (inout Contents) throws -> Result
     ) async throws -> Result {
@@ -175,13 +174,13 @@ public final class SimulatedWorld: Sendable {
         return result
     }
 
-    /// Is asked around every call that changes something (false: before, true: after it took effect): what it gives, the call
-    /// throws. Nil: nothing fails.
+    /// Sets a hook that runs before (`false`) and after (`true`) every mutating call. The call throws any error that the hook returns. Pass
+    /// nil to remove the hook.
     public func fail(_ decide: (@Sendable (String, Bool) -> (any Error)?)?) { failure.withLock { $0 = decide } }
 
-    /// Counts the call, lets its time pass, and says what goes wrong with it.
+    /// Counts the call, waits for its latency and returns its fault, if any.
     private func travel(_ work: SimulatedWork, _ what: String) async throws -> Fault? {
-        // Without the script, in which there may be digests of what is random.
+        // Omit the script, which may contain digests of random values.
         let subject = what.text(beforeAnyOf: ":")
         counts.withLock { $0[work, default: 0] += 1 }
         let moment = moment
@@ -192,7 +191,7 @@ public final class SimulatedWorld: Sendable {
         return conditions.faults.fault(at: dice.number(for: "fault \(work.rawValue) \(subject)"))
     }
 
-    /// Alone with the world, wherever it is kept.
+    /// Runs `act` with exclusive access to the state, whether it is in memory or in a file.
     func transaction<Result: Sendable>(_ act: (inout Contents) throws -> Result) throws -> Result {
         try contents.withLock { contents in
             func indexed(_ contents: inout Contents) throws -> Result {

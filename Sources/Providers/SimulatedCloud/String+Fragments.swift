@@ -1,22 +1,22 @@
 import Glibc
 
-/// A simulated machine searches each script for dozens of fragments. The C library, which compares bytes, does that forty times as fast
-/// as Swift and Foundation, which compare letters. Texts end at a NUL here.
+/// Byte-wise string searches. A simulated machine searches each script for dozens of fragments, and the C library does that forty times
+/// faster than Swift or Foundation, which compare characters. A NUL ends the string.
 extension String {
-    /// Whether these bytes are in it.
+    /// Returns whether the string contains the fragment's bytes.
     func has(_ fragment: String) -> Bool { strstr(self, fragment) != nil }
 
-    /// What follows the first such fragment; nil without one.
+    /// Returns the text after the first occurrence of the fragment, or nil if there is none.
     func text(after fragment: String) -> String? {
         withCString { start in strstr(start, fragment).map { String(cString: UnsafePointer($0) + fragment.utf8.count) } }
     }
 
-    /// All before the first of these ASCII characters.
+    /// Returns the text before the first of these ASCII characters.
     func text(beforeAnyOf ends: String) -> String {
         withCString { String(decoding: UnsafeRawBufferPointer(start: $0, count: Int(strcspn($0, ends))), as: UTF8.self) }
     }
 
-    /// What is before, between and after the separators, empty pieces included.
+    /// Splits the string at a separator, keeping empty pieces.
     func pieces(between separator: String) -> [String] {
         precondition(!separator.isEmpty)
         return withCString { start in
@@ -32,6 +32,6 @@ extension String {
         }
     }
 
-    /// The same without the empty ones.
+    /// Splits the string at a separator, dropping empty pieces.
     func words(between separator: String) -> [String] { pieces(between: separator).filter { !$0.isEmpty } }
 }

@@ -3,11 +3,11 @@ import Dispatch
 public import Foundation
 import Synchronization
 
-/// A clock for many tasks at once that moves only when all of them wait: then it jumps to the moment at which the first one
-/// goes on. An hour with a thousand machines passes in a moment, and always in the same order.
+/// A virtual clock that advances only when every task is waiting, and then jumps to the earliest deadline. An hour with a thousand machines
+/// passes in a moment, and always in the same order.
 ///
-/// It knows that all wait because it runs them: `run` gives its work, and every task below it, this executor, which has one
-/// thread. Work that goes on elsewhere (another executor, a thread of its own) is not waited for.
+/// The clock knows when all tasks wait because it is also their single-threaded executor: `run` sets it for the work and all child tasks.
+/// It doesn't wait for work on other executors or threads.
 public final class VirtualTime: TaskExecutor {
     private struct Sleeper {
         var deadline: Date
@@ -20,7 +20,7 @@ public final class VirtualTime: TaskExecutor {
         var jobs: [UnownedJob] = []
         var nextJob = 0
         var sleepers: [Sleeper] = []
-        /// Those whose task was cancelled before they lay down.
+        /// The sleeps that were cancelled before they were registered.
         var cancelled: Set<Int> = []
         var lastNumber = 0
         var drawn = 0
@@ -40,7 +40,7 @@ public final class VirtualTime: TaskExecutor {
 
     public var now: Date { state.withLock { $0.now } }
 
-    /// A context on this clock. Its randomness counts up.
+    /// A context that uses this clock and a counter in place of randomness.
     public var context: RunContext {
         RunContext(
             now: { self.now }, sleep: { try await self.sleep($0) },
@@ -54,7 +54,7 @@ public final class VirtualTime: TaskExecutor {
             })
     }
 
-    /// Does the work on this clock.
+    /// Runs the work on this clock.
     public func run<Result: Sendable>(_ work: @Sendable () async throws -> Result) async rethrows -> Result {
         try await withTaskExecutorPreference(self) { try await work() }
     }
@@ -121,7 +121,7 @@ public final class VirtualTime: TaskExecutor {
         }
     }
 
-    /// What can run now, in the order of coming; when nothing can, whoever sleeps the shortest.
+    /// Returns the oldest runnable job or, if there is none, advances the clock to the earliest sleeper.
     private func next() -> Next {
         state.withLock { state in
             if state.nextJob < state.jobs.count {

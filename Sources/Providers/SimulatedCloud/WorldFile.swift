@@ -4,14 +4,14 @@ import Glibc
 import HostFiles
 import Synchronization
 
-/// Keeps a world in one file, for processes that follow each other or look in side by side. It is replaced whole, so a kill
-/// leaves the old one or the new one; not synced, as nobody simulates the loss of power.
+/// Stores a simulator's state in one file that successive or concurrent processes share. The file is replaced atomically, so it survives a
+/// kill. It isn't synced, because power failures aren't simulated.
 public final class WorldFile: Sendable {
     public let path: String
-    /// Tells a file from the one that was read or written last.
+    /// The file's status at the last read or write, used to detect changes by other processes.
     private let known = Mutex<FileStatus?>(nil)
 
-    /// The first line: all but the machines. Each of these has a line of its own.
+    /// The file's first line, with everything but the machines. Each machine has its own line.
     private struct Document: Codable {
         var formatVersion = WorldFile.formatVersion
         var contents: SimulatedWorld.Contents
@@ -20,13 +20,12 @@ public final class WorldFile: Sendable {
     private static let formatVersion = 2
     private static let newline = UInt8(ascii: "\n")
 
-    /// Lines of machines as they were written last: a change concerns one or two, and each has files by the dozen.
+    /// Each machine's last written line. It is cached because a change affects only one or two machines, and each has dozens of files.
     private let written = Mutex<[String: (machine: SimulatedWorld.Machine, line: Data)]>([:])
 
     public init(path: String) { self.path = path }
 
-    /// Brings `contents` up to what is in the file, lets `act` work on it and writes it back if it changed. Other processes
-    /// wait meanwhile; the file is small, so blocking is short.
+    /// Refreshes `contents` from the file, runs `act` and saves any changes. Other processes block meanwhile, but only briefly.
     func transaction<Result>(
         _ contents: inout SimulatedWorld.Contents, _ act: (inout SimulatedWorld.Contents) throws -> Result
     ) throws -> Result {
@@ -83,7 +82,7 @@ public final class WorldFile: Sendable {
             let bytes = try encode(contents)
             let attributes: [FileAttributeKey: Any] = [.posixPermissions: 0o600]
             guard FileManager.default.createFile(atPath: temporary, contents: bytes, attributes: attributes) else {
-                throw failure("writing it", "\(temporary) cannot be made")
+                throw failure("writing it", "\(temporary) cannot be created")
             }
         } catch let error as SlipwayError {
             throw error
@@ -119,7 +118,7 @@ public final class WorldFile: Sendable {
             try FileManager.default.createDirectory(
                 atPath: folder, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
         } catch {
-            throw failure("making its folder", error.localizedDescription)
+            throw failure("creating its folder", error.localizedDescription)
         }
     }
 
