@@ -1,8 +1,8 @@
 #pragma once
-// The Linux calls below are not in Swift's view of the C library.
+// Swift's Glibc module doesn't import the Linux calls below.
 #include <libssh2.h>
 #include <stddef.h>
 #include <sys/eventfd.h>
 
-// In <string.h>, but only for those who ask for GNU extensions.
+// <string.h> declares this only with _GNU_SOURCE.
 extern void *memmem(const void *haystack, size_t haystack_length, const void *needle, size_t needle_length);

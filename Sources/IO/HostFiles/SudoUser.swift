@@ -9,7 +9,7 @@ public struct SudoUser: Sendable, Equatable {
     public let uid: UInt32
     public let gid: UInt32
 
-    /// Nil unless this process runs as root under sudo.
+    /// The invoking user, or nil unless this process runs as root under sudo.
     public static let current = SudoUser(environment: ProcessInfo.processInfo.environment, effectiveUser: geteuid())
 
     init?(environment: [String: String], effectiveUser: UInt32) {
