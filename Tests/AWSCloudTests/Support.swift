@@ -16,7 +16,7 @@ struct Account: Sendable {
 
     init() async throws { server = try await S3Server.started() }
 
-    /// Slipway's, with the policy that docs/aws.md shows.
+    /// Slipway's, with the policy that docs/reference/aws.md shows.
     var settings: AWSSettings { get throws { try settings(key: S3Server.operatorKey) } }
 
     /// Of somebody who may do everything.

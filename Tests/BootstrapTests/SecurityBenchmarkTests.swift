@@ -96,7 +96,7 @@ import Testing
 
     /// `SLIPWAY_REFRESH_GOLDEN=1` writes the table again.
     @Test func theDocumentationHasTheTable() throws {
-        let url = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../docs/cis-benchmark.md")
+        let url = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../docs/reference/cis-benchmark.md")
         var text = try String(contentsOf: url, encoding: .utf8)
         let start = try #require(text.range(of: "| check | asks for | Slipway |\n"), "the table is gone")
         let end = text.range(of: "\n\n", range: start.lowerBound..<text.endIndex)?.lowerBound ?? text.endIndex
@@ -104,7 +104,7 @@ import Testing
             text.replaceSubrange(start.lowerBound..<end, with: Benchmark.markdown.dropLast())
             try Data(text.utf8).write(to: url)
         }
-        #expect(text.contains(Benchmark.markdown), "docs/cis-benchmark.md has another table than the tests")
+        #expect(text.contains(Benchmark.markdown), "docs/reference/cis-benchmark.md has another table than the tests")
         let passed = Benchmark.checks.filter { $0.answer == .holds }.count
         #expect(text.contains("pass \(passed) of the \(Benchmark.checks.count) checks"))
     }

@@ -1,26 +1,31 @@
 import Foundation
 import Testing
 
-/// Whoever follows a link in the manual arrives.
+/// Checks the manual's links, index and page limits.
 @Suite struct DocumentationTests {
     private static let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../..").standardized
+    private static let docs = root.appendingPathComponent("docs")
+
+    /// Returns the paths of all pages, relative to `docs`.
+    private static func paths() throws -> [String] {
+        try FileManager.default.subpathsOfDirectory(atPath: docs.path).filter { $0.hasSuffix(".md") }.sorted()
+    }
 
     private static var pages: [URL] {
         get throws {
-            let docs = root.appendingPathComponent("docs")
-            let names = try FileManager.default.contentsOfDirectory(atPath: docs.path).filter { $0.hasSuffix(".md") }
-            return ["README.md", "CONTRIBUTING.md"].map { root.appendingPathComponent($0) }
-                + names.sorted().map { docs.appendingPathComponent($0) }
+            let outside = ["README.md", "CONTRIBUTING.md", "SECURITY.md", "state/README.md"].map { root.appendingPathComponent($0) }
+            let inside = try paths().map { docs.appendingPathComponent($0) }
+            return outside + inside
         }
     }
 
-    /// What is after the fence of an example is no text of the page.
+    /// Returns the text of a page without its code blocks.
     private func text(_ page: URL) throws -> String {
         try String(contentsOf: page, encoding: .utf8).components(separatedBy: "\n```").enumerated().filter { $0.offset.isMultiple(of: 2) }
             .map(\.element).joined(separator: "\n")
     }
 
-    /// As GitHub names them.
+    /// Returns the anchors that GitHub generates for a page's headings.
     private func anchors(_ page: URL) throws -> Set<String> {
         let headings = try text(page).split(separator: "\n").filter { $0.hasPrefix("#") }
         return Set(
@@ -30,7 +35,7 @@ import Testing
             })
     }
 
-    @Test func everyLinkLeadsSomewhere() throws {
+    @Test func everyLinkResolves() throws {
         var count = 0
         for page in try Self.pages {
             for link in try text(page).matches(of: /\]\(([^)\s]+)\)/).map({ String($0.1) }) where !link.contains("://") {
@@ -38,7 +43,7 @@ import Testing
                 let parts = link.split(separator: "#", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
                 let target = parts[0].isEmpty ? page : page.deletingLastPathComponent().appendingPathComponent(parts[0]).standardized
                 guard FileManager.default.fileExists(atPath: target.path) else {
-                    Issue.record("\(page.lastPathComponent): \(link) is nowhere")
+                    Issue.record("\(page.lastPathComponent): \(link) does not exist")
                     continue
                 }
                 if parts.count > 1 {
@@ -49,12 +54,27 @@ import Testing
         #expect(count > 100)
     }
 
-    /// A page that nobody names is not found.
-    @Test func theFirstPageNamesAllOthers() throws {
-        let first = try String(contentsOf: Self.root.appendingPathComponent("README.md"), encoding: .utf8)
-        for page in try Self.pages.dropFirst() {
-            let path = page.path.dropFirst(Self.root.path.count).drop { $0 == "/" }
-            #expect(first.contains("](\(path))"), "\(path)")
+    @Test func theIndexLinksToEveryPage() throws {
+        let readme = try String(contentsOf: Self.root.appendingPathComponent("README.md"), encoding: .utf8)
+        #expect(readme.contains("](docs/README.md)"))
+        #expect(readme.contains("](CONTRIBUTING.md)"))
+        let index = try String(contentsOf: Self.docs.appendingPathComponent("README.md"), encoding: .utf8)
+        for path in try Self.paths() where path != "README.md" {
+            #expect(index.contains("](\(path))"), "docs/README.md has no link to \(path)")
+        }
+    }
+
+    @Test(arguments: ["start/", "guides/"]) func userPagesAreShortAndOmitTheTestSuite(_ folder: String) throws {
+        let paths = try Self.paths().filter { $0.hasPrefix(folder) }
+        #expect(paths.count > 3)
+        for path in paths {
+            let content = try String(contentsOf: Self.docs.appendingPathComponent(path), encoding: .utf8)
+            // Words are counted as `wc -w` counts them.
+            let words: [Substring] = content.split(whereSeparator: { $0.isWhitespace })
+            let count = words.count
+            let mentionsTests = words.joined(separator: " ").contains("make test")
+            #expect(count <= 1500, "\(path) is too long: move edge cases to the reference")
+            #expect(!mentionsTests, "\(path) mentions `make test`, which belongs in docs/dev")
         }
     }
 }

@@ -51,7 +51,8 @@ struct EndToEndTests {
             let standing = try await bench.standing()
             let site = WebSite(standing: standing)
             try await site.deploy()
-            let example = try Manual.examples("yaml", in: "docs/aws.md", under: "Publish an application").joined(separator: "---\n")
+            let example = try Manual.examples("yaml", in: "docs/guides/aws-applications.md", under: "Publish an application").joined(
+                separator: "---\n")
             _ = try await standing.kubectl("apply", "-f", "-", input: example)
             try await site.fetch(through: try standing.worker)
             let path = "{.spec.rules[0].http.paths[0].backend.service"

@@ -9,7 +9,7 @@ struct ReadmeTests {
     func commandsRun() async throws {
         try await onBench { bench in
             let commands =
-                try Manual.examples("sh", in: "docs/quickstart-local.md", under: "A cluster with a web page")[0]
+                try Manual.examples("sh", in: "docs/start/local.md", under: "A cluster with a web page")[0]
                 + Manual.examples("sh", in: "README.md", under: "Create a cluster")[0]
             // In the place of a registry, which has the image from the beginning.
             let archive = "\(bench.folder)/nginx.tar"

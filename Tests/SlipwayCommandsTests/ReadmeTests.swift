@@ -8,7 +8,7 @@ import Testing
 
 /// What new users and contributors type first works as it is printed. The same commands run on real machines in EndToEndTests.
 @Suite struct ReadmeTests {
-    @Test(arguments: ["README.md", "docs/quickstart-local.md", "docs/tutorial.md"]) func itsCommandsRun(_ page: String) async throws {
+    @Test(arguments: ["README.md", "docs/start/local.md", "docs/start/tutorial.md"]) func itsCommandsRun(_ page: String) async throws {
         let image = ImageArchive(name: "shop:1", files: [.init(path: "/shop", content: .bytes([1]))])
         try await Shell.with { shell in
             var shell = shell
@@ -44,7 +44,7 @@ import Testing
         let (page, files) = (try Manual("CONTRIBUTING.md"), FileManager.default)
         let targets = try String(contentsOf: Manual.root.appending(path: "Makefile"), encoding: .utf8)
             .matches(of: /\n([a-z-]+):.*##/).map { String($0.1) }
-        let wanted = try [page, Manual("README.md"), Manual("docs/install.md")].flatMap { page in
+        let wanted = try [page, Manual("README.md"), Manual("docs/start/install.md")].flatMap { page in
             page.text.matches(of: /(?:\n|`|\$\()make ([a-z-]+)/).map { String($0.1) }
         }
         #expect(wanted.count > 10)

@@ -24,7 +24,7 @@ import Testing
     }
 
     @Test func theDocumentationHasTheSameTable() throws {
-        let file = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../../../docs/assets.md")
+        let file = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../../../docs/reference/assets.md")
             .standardized
         let lines = try String(contentsOf: file, encoding: .utf8).split(separator: "\n").filter { $0.hasPrefix("| 1.") }
         let expected = ReleaseTable.rows.map { row in

@@ -21,7 +21,7 @@ extension AWSCluster {
     }
 
     /// Somebody else's VPC with a public and a private subnet in each of two zones; the spec of a cluster in them, as Terraform prints
-    /// the output that docs/aws-reference.md shows.
+    /// the output that docs/reference/aws.md shows.
     func makeForeignSubnets() async throws -> String {
         try await python(
             """
@@ -56,9 +56,9 @@ extension AWSCluster {
             """)
     }
 
-    /// Runs the commands of docs/aws-reference.md that lead from Terraform to Slipway and back; a function says what Terraform would.
+    /// Runs the commands of docs/reference/aws.md that lead from Terraform to Slipway and back; a function says what Terraform would.
     func createBesideTerraform(_ output: String) async throws {
-        let commands = try Manual.examples("sh", in: "docs/aws-reference.md", under: "Terraform for the network").joined()
+        let commands = try Manual.examples("sh", in: "docs/reference/aws.md", under: "Terraform for the network").joined()
         let folder = "\(bench.folder)/terraform"
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         let programs = """

@@ -20,7 +20,7 @@ struct HostsFirewalls: Sendable {
             """)
     }
 
-    /// The ports that docs/hosts.md names for a host of the control plane, and no others.
+    /// The ports that docs/start/hosts.md names for a host of the control plane, and no others.
     func openUFW(on host: HostsWorld.Host) async throws {
         try await world.on(
             host,
@@ -47,7 +47,7 @@ struct HostsFirewalls: Sendable {
             """)
     }
 
-    /// A table with the ports that docs/hosts.md names for a worker, in the place of an earlier one.
+    /// A table with the ports that docs/start/hosts.md names for a worker, in the place of an earlier one.
     /// - Parameters:
     ///   - both: further rules of its chains `input` and `forward`.
     ///   - forward: further rules of the latter alone.

@@ -3,7 +3,7 @@ import Foundation
 /// The tutorial's application, deployed as the page says, with its names, volumes and ingress. The distribution's packages serve for
 /// its images: there is no registry.
 struct Tutorial: Sendable {
-    private static let page = "docs/tutorial.md"
+    private static let page = "docs/start/tutorial.md"
     private static let host = "notes.example.com"
 
     let standing: Standing

@@ -1,4 +1,4 @@
-"""Who may do what. The operator has the policy in docs/aws-reference.md, and a session of a role, as a machine has one, has that role's
+"""Who may do what. The operator has the policy in docs/reference/aws.md, and a session of a role, as a machine has one, has that role's
 policies and boundary: a program that needs more fails on people's accounts, not here.
 
 https://docs.aws.amazon.com/service-authorization/latest/reference/reference_policies_actions-resources-contextkeys.html"""
@@ -17,7 +17,7 @@ from .evaluation import Principal, listed, of_role
 
 # Who signs with this key has that policy. Who is neither this nor a role that IAM has, as tests that look behind, may do anything.
 OPERATOR = "AKIASLIPWAYOPERATOR0"
-DOCUMENT = pathlib.Path(__file__).resolve().parents[3] / "docs/aws-reference.md"
+DOCUMENT = pathlib.Path(__file__).resolve().parents[3] / "docs/reference/aws.md"
 # What was refused, each once, as its caller heard it.
 denials = []
 # Roles that AWS makes for itself, with the rights of whoever asks first.

@@ -15,7 +15,7 @@ struct Manual {
 
     static var all: [Manual] {
         get throws {
-            let docs = try FileManager.default.contentsOfDirectory(atPath: root.appending(path: "docs").path)
+            let docs = try FileManager.default.subpathsOfDirectory(atPath: root.appending(path: "docs").path)
             return try (["README.md", "CONTRIBUTING.md"] + docs.filter { $0.hasSuffix(".md") }.sorted().map { "docs/\($0)" }).map(
                 Manual.init)
         }
