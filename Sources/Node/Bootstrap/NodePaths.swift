@@ -4,7 +4,7 @@ public import ClusterModel
 public enum NodePaths {
     /// The folder of the Kubernetes binaries, such as `/opt/slipway/bin/kubelet`.
     public static let binaries = "/opt/slipway/bin"
-    /// The file that lists the installed versions (`NodeBinaries.note`). It is written last, so it also marks a complete installation.
+    /// The file that lists the installed versions (see `NodeBinaries`). It is written last, so it also marks a complete installation.
     public static let binariesVersion = "/opt/slipway/bin/.version"
     public static let scripts = "/opt/slipway/libexec"
     public static let slipway = "/etc/slipway"
