@@ -1,18 +1,18 @@
 public enum CloudProvider: String, Codable, Sendable, CaseIterable {
     case local
     case aws
-    /// Hosts that people already have, reached over SSH alone.
+    /// Existing hosts, managed over SSH only.
     case hosts
-    /// A world in memory or in a file, for tests and rehearsals. Works, but is not offered.
+    /// A simulator in memory or in a file, for tests and dry runs. It works, but is hidden from users.
     case simulated
-    /// The same world, with machines that Slipway treats as hosts.
+    /// The simulator, with machines that Slipway treats as existing hosts.
     case simulatedHosts = "simulated-hosts"
 
-    /// Of a command without `--cloud`.
+    /// The provider for a command without `--cloud`.
     public static let byDefault = CloudProvider.local
-    /// Those that a person may choose from.
+    /// The providers that are shown to users.
     public static let offered: [CloudProvider] = allCases.filter { !$0.isSimulated }
-    /// The same for help texts: `local, aws or hosts`.
+    /// The list for help texts: `local, aws or hosts`.
     public static let offeredText = offered.dropLast().map(\.rawValue).joined(separator: ", ") + " or \(offered.last?.rawValue ?? "")"
 
     public var isSimulated: Bool { self == .simulated || self == .simulatedHosts }
@@ -28,46 +28,44 @@ public enum CloudProvider: String, Codable, Sendable, CaseIterable {
     }
 }
 
-/// What the rest of the program has to know of a cloud, whatever its settings. Each cloud says it once, in its folder here: nothing else
-/// asks which cloud it is.
+/// The properties of a cloud that don't depend on its settings. Each cloud defines them once, in its folder here, so that no other code has
+/// to check which cloud it is on.
 public struct CloudTraits: Sendable {
-    /// The field of `spec.cloud` with its settings.
+    /// The field of `spec.cloud` that holds the cloud's settings.
     public var settingsField: String
-    /// Those that Slipway knows without asking the cloud, smallest first; none where only the cloud knows.
+    /// The built-in instance types, smallest first. Empty if they have to be queried from the cloud.
     public var instanceTypes: [InstanceType]
-    /// The size of machines that name none.
     public var defaultInstanceType: String
-    /// Of a cluster that names none. Empty: its user has to choose.
+    /// The zones of a cluster that specifies none. If empty, the user has to choose.
     public var defaultZones: [String]
     public var zoneExample: String
-    /// What ranges for machines may be, by the bits of their prefix.
+    /// The allowed prefix lengths of the machine range.
     public var machineRangePrefixes: ClosedRange<Int>
-    /// Addresses of that range that no machine gets. Nil: the range is more than machines can use up.
+    /// The number of addresses in the machine range that machines can't use. Nil if machines can never exhaust the range.
     public var reservedAddresses: Int?
-    /// Whether the control plane machines share the API's address among themselves (by VRRP). Where they do not, the cloud has an
-    /// endpoint that leads to those it is told of.
+    /// Whether the control plane machines share the API address by VRRP. If not, they are registered with an endpoint of the cloud.
     public var sharesAPIAddress: Bool
-    /// Whether others can read the host key that a machine is made with (see `Cloud.hostKeysAreSeeds`).
+    /// Whether others can read a machine's initial host key (see `Cloud.hostKeysAreSeeds`).
     public var hostKeysAreSeeds: Bool
-    /// Whether machines are parts of this host. Then the kernel's settings are not theirs to change, and volumes can be folders here.
+    /// Whether machines run on this host. If so, they must not change kernel settings, and volumes can be local folders.
     public var sharesHost: Bool
-    /// Whether the network is always made with egress.
+    /// Whether the network always has egress.
     public var alwaysHasEgress: Bool
-    /// Whether machines are hosts that belong to somebody. They keep their own host keys and logins, and no address leads to the API:
+    /// Whether machines are existing hosts that the user owns. They keep their host keys and logins, and there is no single API address:
     /// each node, and Slipway too, finds a ready API server by itself.
     public var borrowsHosts: Bool
     public var hasSpotInstances: Bool
-    /// Whether machines can be permitted to use other services of the cloud.
+    /// Whether machines can be granted access to other services of the cloud.
     public var machinesHaveRoles: Bool
-    /// Whether `Cloud.preflight` asks for no more than a preview does, and so belongs to it.
+    /// Whether `Cloud.preflight` needs no more access than a preview does, and therefore runs as part of it.
     public var isCheckedInPreview: Bool
-    /// Whether `Cloud.preflight` also builds the machine image. Its programs would go on by themselves, so an interrupt waits for it.
+    /// Whether `Cloud.preflight` also builds the machine image. An interrupt waits for the build, whose processes would keep running.
     public var buildsImageInPreflight: Bool
-    /// What the cloud controller manager calls it; nil for a cloud that has none.
+    /// The cloud controller manager's name for this cloud, or nil if it has none.
     public var cloudController: String?
-    /// What the user should know of ranges in `access`; nil when the cloud opens exactly these.
+    /// A caveat about the ranges in `access`, or nil if the cloud enforces them exactly.
     public var accessNote: String?
-    /// Whether a part of the network that is not as the spec wants it has to be changed. Nil stands for a part that is absent.
+    /// Whether a network part that differs from the spec has to be changed. A nil argument means that the part is absent.
     var changesNetworkPart: @Sendable (_ name: String, _ desired: String?, _ observed: String?) -> Bool
 
     /// Whether a new machine can be created beside the running ones. Hosts are upgraded and restarted in place instead.
@@ -76,6 +74,6 @@ public struct CloudTraits: Sendable {
     /// Whether the spec lists hosts in place of zones and instance types.
     public var listsHosts: Bool { settingsField == Self.hosts.settingsField }
 
-    /// Whether the cloud lets in those whom `access` names, and nobody else.
+    /// Whether the cloud blocks every address that `access` doesn't list.
     public var enforcesAccess: Bool { accessNote == nil }
 }

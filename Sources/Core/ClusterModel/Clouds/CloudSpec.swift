@@ -1,10 +1,10 @@
 public struct CloudSpec: Codable, Sendable, Equatable {
     public var provider: CloudProvider
-    /// Settings of the local cloud, and of the simulated one, which takes its place.
+    /// Settings of the local cloud. The simulated cloud uses them too.
     public var local: LocalCloudSpec?
-    /// Settings of AWS; nil on other clouds.
+    /// AWS settings, or nil on other clouds.
     public var aws: AWSCloudSpec?
-    /// Settings of hosts that people already have; nil on other clouds.
+    /// Settings for existing hosts, or nil on other clouds.
     public var hosts: HostsCloudSpec?
 
     public init(provider: CloudProvider, local: LocalCloudSpec? = nil, aws: AWSCloudSpec? = nil, hosts: HostsCloudSpec? = nil) {
@@ -14,7 +14,7 @@ public struct CloudSpec: Codable, Sendable, Equatable {
         self.hosts = hosts
     }
 
-    /// Those of the cluster's cloud.
+    /// The settings of the selected provider.
     public var settings: any CloudSettings {
         switch provider {
         case .local, .simulated, .simulatedHosts: return local ?? LocalCloudSpec()
@@ -23,7 +23,7 @@ public struct CloudSpec: Codable, Sendable, Equatable {
         }
     }
 
-    /// The same with machines made from this.
+    /// Returns a copy with this image and volume size.
     public func making(_ make: MachineMake?) -> CloudSpec {
         guard let make else { return self }
         var copy = self
@@ -34,7 +34,7 @@ public struct CloudSpec: Codable, Sendable, Equatable {
         return copy
     }
 
-    /// The same without a name of its own for the API.
+    /// A copy without a custom DNS name or address for the API.
     public var unnamed: CloudSpec {
         var copy = self
         switch provider {
@@ -48,40 +48,40 @@ public struct CloudSpec: Codable, Sendable, Equatable {
     }
 }
 
-/// What a cloud's settings say to the rest of the program.
+/// The provider-independent view of a cloud's settings.
 public protocol CloudSettings: Sendable {
-    /// Nil on clouds without regions.
+    /// The region, or nil on clouds without regions.
     var placeRegion: String? { get }
-    /// The range that its user chose for machines.
+    /// The address range that the user chose for machines.
     var machineRange: IPv4CIDR? { get }
-    /// Whether nobody outside of the network reaches its machines.
+    /// Whether machines are unreachable from outside the network.
     var isPrivate: Bool { get }
-    /// The instance type of the bastion that logins lead through. Nil: there is none.
+    /// The instance type of the SSH bastion, or nil for no bastion.
     var bastionType: String? { get }
-    /// Under which people reach the API, besides the endpoint's own name.
+    /// A custom DNS name for the API, in addition to the endpoint's own name.
     var dnsName: String? { get }
-    /// Nil where all machines are made from the same.
+    /// The image and volume size of machines, or nil if the cloud offers no choice.
     var make: MachineMake? { get }
-    /// The largest packet of a pod, where the way between machines takes less than their links. Nil: as those.
+    /// The MTU of pods, if the path between machines needs a smaller one than their links have.
     var podMTU: Int? { get }
-    /// The user's own, for all that is made in the cloud.
+    /// Custom tags for every cloud resource.
     var tags: [String: String]? { get }
-    /// What volumes are encrypted with; nil for the cloud's default.
+    /// The key that encrypts volumes, or nil for the cloud's default.
     var volumeKey: String? { get }
-    /// Lists of ranges that the cloud keeps, and that may reach the API besides those of `access`.
+    /// Cloud-managed prefix lists that may reach the API, in addition to the ranges in `access`.
     var apiPrefixLists: [String]? { get }
-    /// The same for SSH.
+    /// Cloud-managed prefix lists that may reach SSH, in addition to the ranges in `access`.
     var sshPrefixLists: [String]? { get }
 
-    /// The first field that differs from `old` and cannot change while there are machines or a network, with both values.
+    /// Returns the first field that differs from `old` but is immutable once machines or a network exist, with both values.
     func fixedChange(since old: CloudSpec, network: NetworkRecord?) -> Reason?
 
-    /// What the cluster's network is going to be, in a few words; nil where it is one thing.
-    /// - Throws: `.bug` for a spec that was not checked.
+    /// Returns a one-line description of the desired network, or nil if the network is a single resource.
+    /// - Throws: `.bug` if the spec wasn't validated.
     func networkSummary(_ spec: ClusterSpec) throws -> String?
 
-    /// The parts that the cluster's network should have, by name; nil where it is one thing.
-    /// - Throws: `.bug` for a spec that was not checked.
+    /// Returns the parts that the network should have, by name, or nil if the network is a single resource.
+    /// - Throws: `.bug` if the spec wasn't validated.
     func networkParts(_ spec: ClusterSpec) throws -> [String: String]?
 }
 
@@ -107,21 +107,21 @@ extension ClusterSpec {
     public func networkSummary() throws -> String? { try cloud.settings.networkSummary(self) }
     public func networkParts() throws -> [String: String]? { try cloud.settings.networkParts(self) }
 
-    /// Whether logins to its nodes lead through another machine.
+    /// Whether SSH connections to nodes go through a bastion.
     public var hasBastion: Bool { cloud.settings.bastionType != nil }
 
-    /// Names that machines are counted under: those of its pools, and what is called so besides.
+    /// The names of all pools, including the implicit pools of the control plane and the bastion.
     public var poolNames: [String] {
         [MachineRole.controlPlanePool] + (hasBastion ? [MachineRole.bastionPool] : []) + pools.map(\.name)
     }
 }
 
-/// Where a cloud is to be asked.
+/// Everything needed to locate a cluster's cloud.
 public struct CloudPlace: Sendable, Hashable {
     public var provider: CloudProvider
-    /// Nil on clouds without regions, and for the one that the surroundings name.
+    /// The region. Nil on clouds without regions, or to use the region from the environment.
     public var region: String?
-    /// Nil on clouds that know their machines themselves.
+    /// The known hosts, or nil on clouds that can list their own machines.
     public var inventory: HostInventory?
 
     public init(_ provider: CloudProvider, region: String? = nil) {

@@ -1,6 +1,6 @@
-/// What differs between the parts that a network should have and those that it has.
+/// Compares the desired and the observed parts of a network.
 public enum NetworkDifference {
-    /// By name.
+    /// Returns the differences that need a change, sorted by part name.
     public static func reasons(on cloud: CloudProvider, desired: [String: String], observed: [String: String]) -> [Reason] {
         Set(desired.keys).union(observed.keys).sorted().compactMap { name in
             guard desired[name] != observed[name], cloud.traits.changesNetworkPart(name, desired[name], observed[name]) else { return nil }
@@ -8,7 +8,7 @@ public enum NetworkDifference {
         }
     }
 
-    /// All of them in one, for a step.
+    /// Combines the reasons into a single one for a step.
     public static func summary(_ reasons: [Reason]) -> Reason? {
         guard let first = reasons.first else { return nil }
         guard reasons.count > 1 else { return first }

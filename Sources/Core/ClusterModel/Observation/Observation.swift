@@ -1,7 +1,7 @@
-/// Everything that was read before planning. One value, so that tests feed recorded ones.
+/// Everything that was read before planning. It is a single value, so that tests can supply recorded observations.
 public struct Observation: Codable, Sendable, Equatable {
     public var cloud: CloudObservation
-    /// By machine name; running machines that could not be read have an entry that says why.
+    /// The observations by machine name. A running machine that couldn't be read has an entry with the reason.
     public var hosts: [String: HostObservation]
     public var cluster: ClusterObservation
 
@@ -12,7 +12,7 @@ public struct Observation: Codable, Sendable, Equatable {
     }
 }
 
-/// What one machine says of itself.
+/// The result of inspecting one machine.
 public enum HostObservation: Codable, Sendable, Equatable {
     case unreachable(reason: String)
     case reached(HostFacts)
@@ -21,41 +21,41 @@ public enum HostObservation: Codable, Sendable, Equatable {
 }
 
 public struct HostFacts: Codable, Sendable, Equatable {
-    /// Digest of the desired content that the machine was last given whole.
+    /// The digest of the last desired content that was installed completely.
     public var specDigest: String?
-    /// Delivered files that differ from what was delivered, or whose repair has not taken effect yet, sorted.
+    /// Installed files that were modified, or whose repair hasn't taken effect yet, sorted.
     public var damagedFiles: [String]
-    /// Version of the Kubernetes binaries that were installed whole.
+    /// The version of the Kubernetes binaries that were installed completely.
     public var binaries: KubernetesVersion?
-    /// What came with them from other upstreams, for example `etcd 3.6.14`; nil where nothing does.
+    /// The components installed with the binaries, for example `etcd 3.6.14`. Nil if there are none.
     public var companions: [String]?
-    /// `active`, `inactive`, `failed`, ... by service; a service whose unit does not exist is absent.
+    /// The systemd state of each service, such as `active` or `failed`. Services without a unit are omitted.
     public var services: [NodeService: String]
     public var hasEtcdData: Bool
-    /// The file is there that lets etcd start without data.
+    /// Whether the marker file exists that allows etcd to start without data.
     public var isFormingEtcd: Bool
     public var bootID: String
-    /// When the first of its certificates that Slipway issued expires, in seconds since 1970.
+    /// The earliest expiry of the certificates that Slipway issued, in seconds since 1970.
     public var certificatesUntil: Int?
     /// When the last of its certificates becomes valid, in seconds since 1970. Nil if all are valid by the machine's own clock.
     public var certificatesFrom: Int?
     /// The machine's clock, in seconds since 1970.
     public var time: Int?
-    /// What its etcd member says; nil where none runs or it does not answer.
+    /// The status of the machine's etcd member, or nil if none runs or it doesn't respond.
     public var etcd: EtcdFacts?
-    /// Of the secrets that its content was made with; nil where an earlier release delivered it.
+    /// The version of the secrets that the content was rendered with. Nil if an older Slipway installed it.
     public var secrets: SecretsMark?
-    /// The release of Slipway that delivered its content; nil where an earlier one did that noted none.
+    /// The Slipway release that installed the content. Nil for older releases, which didn't record it.
     public var release: String?
-    /// Digest of what it keeps for the day on which the state store is lost; nil where there is nothing or it is damaged.
+    /// The digest of the machine's recovery bundle, or nil if the bundle is missing or damaged.
     public var recoveryKit: String?
-    /// How long ago its last copy of etcd's data was made, or the machine could begin to make any; nil where none are made.
+    /// The time since the last etcd backup, or since backups became possible if there is none yet. Nil if the machine takes no backups.
     public var backupAge: Seconds?
-    /// Since when its copies do not reach the bucket that they are for; nil where they do, or there is none.
+    /// How long backups have failed to reach their bucket. Nil if uploads work, or if there is no bucket.
     public var unsentBackupAge: Seconds?
-    /// How much of the disk with its pods and images is used, in percent.
+    /// The usage of the disk that holds pods and images, in percent.
     public var diskUsed: Int?
-    /// The issuers of tokens that its API server was given; the first one signs. Nil where it has none, or its unit is damaged.
+    /// The API server's token issuers, the signing one first. Nil if there is no API server, or if its unit is damaged.
     public var issuers: [String]?
 
     public init(
@@ -97,16 +97,16 @@ public struct EtcdFacts: Codable, Sendable, Equatable {
         }
     }
 
-    /// The member that answered.
+    /// The id of the member that responded.
     public var id: UInt64
-    /// Nil while there is none.
+    /// The id of the leader, or nil if there is none.
     public var leader: UInt64?
-    /// Sorted by id. Empty when the member could not list them.
+    /// The members, sorted by id. Empty if the member couldn't list them.
     public var members: [Member]
-    /// Alarms and other complaints, as etcd words them, and what there is to say before it is full.
+    /// Alarms and other errors in etcd's own words, plus a warning if the database is nearly full.
     public var errors: [String]
 
-    /// Its list of members counts: a quorum is behind it.
+    /// Whether the member list is backed by a quorum, and can therefore be trusted.
     public var knowsMembers: Bool { leader != nil && !members.isEmpty }
 
     public init(id: UInt64, leader: UInt64?, members: [Member], errors: [String] = []) {
@@ -119,25 +119,25 @@ public struct EtcdFacts: Codable, Sendable, Equatable {
 
 public struct ClusterObservation: Codable, Sendable, Equatable {
     public var api: APIHealth
-    /// Health of each control plane node's own API server, by machine name. Only a validation asks, and only those that run.
+    /// The health of each running control plane node's API server, by machine name. Only validation reads it.
     public var controlPlane: [String: APIHealth]
     public var nodes: [NodeObservation]
     /// Digest of the manifests that were applied last.
     public var manifestsDigest: String?
-    /// By name, the digest of each add-on that is there; empty for one whose installation was not finished. Nil when there is none.
+    /// The digest of each installed add-on, by name. The digest is empty if installation didn't finish. Nil if there are no add-ons.
     public var addons: [String: String]?
-    /// Objects of add-ons that somebody has deleted, by add-on. Nil when there is none.
+    /// Add-on objects that were deleted outside Slipway, by add-on. Nil if there are none.
     public var lostObjects: [String: [String]]?
-    /// By add-on, those whose controllers it may need to go in peace. Nil when there is none.
+    /// For each add-on, the add-ons whose controllers it may need for a clean removal. Nil if there are none.
     public var addonNeeds: [String: [String]]?
     /// The workloads of each add-on that lack ready pods. Only a validation reads them.
     public var idleObjects: [String: [IdleObject]]?
-    /// What the cluster's name service said. Nil when nobody asked.
+    /// The health of the cluster's DNS, or nil if it wasn't checked.
     public var names: APIHealth?
-    /// Nil when nobody asked.
+    /// The pods, budgets and volumes, or nil if they weren't read.
     public var workload: Workload?
 
-    /// Plan files that exist have the names that stand here.
+    /// These keys are used in existing plan files, and must not change.
     private enum CodingKeys: String, CodingKey {
         case api
         case controlPlane = "masters"
@@ -160,7 +160,7 @@ public struct ClusterObservation: Codable, Sendable, Equatable {
 
     public struct IdleObject: Codable, Sendable, Equatable {
         public var cause: String
-        /// The arguments of the kubectl command that helps.
+        /// The arguments of a kubectl command for troubleshooting.
         public var command: String
 
         public init(cause: String, command: String) {
@@ -169,11 +169,11 @@ public struct ClusterObservation: Codable, Sendable, Equatable {
         }
     }
 
-    /// What runs on the cluster, as far as a drain has to know.
+    /// The parts of the cluster's workload that matter for a drain.
     public struct Workload: Codable, Sendable, Equatable {
         public var pods: [PodObservation]
         public var budgets: [DisruptionBudget]
-        /// Nil when there is none.
+        /// The volumes that are tied to certain nodes, or nil if there are none.
         public var boundVolumes: [BoundVolume]?
 
         public init(pods: [PodObservation], budgets: [DisruptionBudget], boundVolumes: [BoundVolume]? = nil) {
@@ -183,6 +183,6 @@ public struct ClusterObservation: Codable, Sendable, Equatable {
         }
     }
 
-    /// Nobody was asked.
+    /// The observation of a cluster whose API wasn't queried.
     public static let unknown = ClusterObservation(api: APIHealth(status: .unreachable, details: ["not asked"]))
 }

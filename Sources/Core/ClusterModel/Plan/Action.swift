@@ -1,5 +1,5 @@
-/// All that a step can do, by the driver that applies it: a driver switches over its own without a default. In JSON an action
-/// stands alone, with its values by label.
+/// The operation of a step. Actions are grouped by driver, so that each driver can switch over its own exhaustively. In JSON, an action is
+/// encoded without its group.
 public enum Action: Codable, Sendable, Equatable {
     case cloud(CloudAction)
     case machine(MachineAction)
@@ -52,7 +52,7 @@ public enum Action: Codable, Sendable, Equatable {
         case forgetCluster = "forget-cluster"
     }
 
-    /// Which driver applies it; limits on concurrency are per kind.
+    /// The driver that applies an action. Concurrency limits are per kind.
     public enum Kind: String, Codable, Sendable, CaseIterable {
         case cloud, machine, etcd, cluster, record
     }
@@ -77,7 +77,7 @@ public enum Action: Codable, Sendable, Equatable {
         }
     }
 
-    /// True for what cannot be taken back.
+    /// Whether the action can't be undone.
     public var isIrreversible: Bool {
         switch name {
         case .deleteMachine, .deleteNetwork, .deleteVolume, .forgetCluster, .leaveEtcd, .restoreEtcd: true
@@ -105,7 +105,7 @@ extension Action {
         }
     }
 
-    /// Nil for what is no action of this kind.
+    /// Decodes an action of this kind, or returns nil if the action is of another kind.
     private static func read<Kind: Decodable>(_ kind: Kind.Type, from decoder: any Decoder) throws -> Kind? {
         do {
             return try Kind(from: decoder)
@@ -125,25 +125,25 @@ extension Action {
     }
 }
 
-/// What a cloud does.
+/// Actions on cloud resources.
 public enum CloudAction: Codable, Sendable, Equatable {
-    /// Makes the network or brings it up again.
+    /// Creates the network, or brings it up again.
     case ensureNetwork(cidr: IPv4CIDR?, podCIDR: IPv4CIDR, serviceCIDR: IPv4CIDR)
     case createMachine(design: MachineDesign)
     case startMachine
-    /// Shuts it down in an orderly way; its disk stays.
+    /// Shuts the machine down gracefully and keeps its disk.
     case stopMachine
     case deleteMachine
-    /// Gives a stopped machine another size.
+    /// Changes the instance type of a stopped machine.
     case resizeMachine(instanceType: String)
     case setRoute(podCIDR: IPv4CIDR, machine: String)
     case deleteRoute(podCIDR: IPv4CIDR)
     case deleteNetwork
-    /// A volume that was made for a claim, with its data.
+    /// Deletes the volume of a persistent volume claim, and its data.
     case deleteVolume
-    /// Has AWS take the cluster's tokens: the issuer's documents with the present keys, and an identity provider.
+    /// Makes AWS accept the cluster's tokens, by publishing the issuer's documents with the current keys and creating an identity provider.
     case publishIssuer(url: String)
-    /// Removes the identity providers of these issuers, and the documents in these folders of buckets.
+    /// Removes the identity providers of these issuers, and the documents in these bucket folders.
     case withdrawIssuers(providers: [String], stores: [String])
 
     var name: Action.Name {
@@ -164,17 +164,17 @@ public enum CloudAction: Codable, Sendable, Equatable {
     }
 }
 
-/// What is done on a machine, over SSH.
+/// Actions on a machine, over SSH.
 public enum MachineAction: Codable, Sendable, Equatable {
-    /// Waits for a verified login and checks what the machine's system has to offer.
+    /// Waits for a verified login, and checks that the operating system meets the requirements.
     case connect
-    /// Puts the binaries of the next release beside the running ones, and checks that they accept their flags.
+    /// Installs the binaries of the next release next to the running ones, and checks that they accept their flags.
     case stageBinaries(version: KubernetesVersion)
-    /// Brings the Kubernetes binaries that the role needs.
+    /// Installs the Kubernetes binaries that the role needs.
     case installBinaries(version: KubernetesVersion)
-    /// Brings files, certificates and units, and restarts what runs with changed ones.
+    /// Installs files, certificates and units, and restarts the services that are affected by changes.
     case installContent(specDigest: String)
-    /// Brings what a successor needs when the state store is lost: the spec and the secrets, for root alone.
+    /// Stores the recovery bundle, readable only by root. It has the spec and the secrets, in case the state store is lost.
     case keepRecoveryKit(digest: String)
     /// Starts etcd if its data is there, and waits until the cluster's members have a quorum.
     case startEtcd
@@ -196,17 +196,17 @@ public enum MachineAction: Codable, Sendable, Equatable {
     }
 }
 
-/// What concerns etcd's members.
+/// Actions on etcd's membership.
 public enum EtcdAction: Codable, Sendable, Equatable {
     /// Starts the initial members with a new cluster state and waits until all are healthy.
     case formEtcd(token: String, members: [String])
-    /// Makes this machine's etcd a member: a learner first, promoted once it has caught up.
+    /// Adds this machine to etcd as a learner, and promotes it once it has caught up.
     case joinEtcd
-    /// Takes this machine out of etcd's members, moves leadership off it first, and wipes its data where it can be reached.
+    /// Moves leadership off this machine, removes it from etcd, and wipes its data if it is reachable.
     case leaveEtcd
-    /// Moves leadership off this machine's etcd, which is about to be stopped, once the others have a quorum without it.
+    /// Moves leadership off this machine before its etcd is stopped, once the other members have a quorum without it.
     case handOverEtcd
-    /// Puts a copy of etcd's data in the place of all that the members have: on one machine, whose member is then the only one.
+    /// Replaces the data of all members with a backup. It is restored on one machine, which becomes the only member.
     case restoreEtcd(backup: String, machine: String, members: [String])
 
     var name: Action.Name {
@@ -220,28 +220,28 @@ public enum EtcdAction: Codable, Sendable, Equatable {
     }
 }
 
-/// What goes through the Kubernetes API.
+/// Actions through the Kubernetes API.
 public enum ClusterAction: Codable, Sendable, Equatable {
     case waitForAPI
-    /// Roles and bindings that the cluster's own parts need.
+    /// Applies the roles and bindings that the cluster's own components need.
     case applyManifests(digest: String)
-    /// Installs an add-on, or brings it up to date, and waits until it serves.
-    /// - Parameter version: the release of the API servers that it is made for; nil for the spec's.
+    /// Installs or updates an add-on, and waits until it is ready.
+    /// - Parameter version: the API server release to render it for, or nil for the spec's release.
     case applyAddon(digest: String, version: KubernetesVersion? = nil)
-    /// Removes all that an add-on has brought.
+    /// Removes all objects of an add-on.
     case removeAddon
-    /// Waits for the node, gives it its pod range and labels, verifies it, and lifts its startup taint.
+    /// Waits for the node, sets its pod range and labels, verifies it, and removes its startup taint.
     case admitNode(design: NodeDesign)
     case deleteNode
-    /// Asks the scheduler to prefer other nodes from now on.
+    /// Makes the scheduler prefer other nodes.
     case taintNode
-    /// Keeps new pods off the node, and notes on it which run did so.
+    /// Keeps new pods off the node, and records on the node which run did so.
     case cordonNode
-    /// Evicts the node's pods within their budgets and waits until they are gone.
+    /// Evicts the node's pods within their disruption budgets, and waits until they are deleted.
     case drainNode(options: DrainOptions)
-    /// Takes back what `taintNode` and `cordonNode` did, and nothing that others did.
+    /// Reverts `taintNode` and `cordonNode`. Taints and cordons set by others stay.
     case uncordonNode
-    /// Waits until the control plane and this node with its machine are healthy, twice in a row.
+    /// Waits until the control plane, this node and its machine are healthy twice in a row.
     case validateNode
 
     var name: Action.Name {
@@ -261,15 +261,15 @@ public enum ClusterAction: Codable, Sendable, Equatable {
     }
 }
 
-/// What concerns Slipway's own records.
+/// Actions on Slipway's own state and secrets.
 public enum RecordAction: Codable, Sendable, Equatable {
-    /// Makes the secrets that do not exist yet, all at once.
+    /// Creates all missing secrets at once.
     case ensureSecrets
     case markEtcd(mark: EtcdMark)
-    /// Notes that every API server accepts this issuer: from then on they are to sign as it.
+    /// Records that every API server accepts this issuer, so that they can start signing as it.
     case useIssuer(url: String)
     case markDeleting
-    /// Removes state and secrets of the cluster from the store.
+    /// Removes the cluster's state and secrets from the store.
     case forgetCluster
 
     var name: Action.Name {

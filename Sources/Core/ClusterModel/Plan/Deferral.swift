@@ -26,7 +26,7 @@ public enum Deferral: String, Codable, Sendable, CaseIterable {
         case .apiDown, .controlPlaneResize: "the API is down, and only it knows which pods run where"
         case .restore: "the restored nodes are unknown until the API is back"
         case .issuerSwitch: "all API servers have to accept the new issuer first"
-        case .hostInUse: "a host has to be given back before it can be used again"
+        case .hostInUse: "a host has to be released before it can be used again"
         case .machineNotRunning: "a machine has to run before it can be changed in place"
         case .controlPlaneRepair: "the lost control plane machines have to be replaced first"
         case .networkZones: "the network changes after the machines have moved"

@@ -1,4 +1,4 @@
-/// A machine to be made, without its secrets.
+/// The desired configuration of a machine, without its secrets.
 public struct MachineDesign: Codable, Sendable, Hashable {
     public var name: String
     public var pool: String
@@ -6,15 +6,15 @@ public struct MachineDesign: Codable, Sendable, Hashable {
     public var role: MachineRole
     public var ordinal: Int
     public var instanceType: String
-    /// Nil: at the cloud's usual price.
+    /// The purchasing option, or nil for on-demand.
     public var market: MachineMarket?
-    /// The part of the pod range that is this machine's.
+    /// This machine's share of the pod range.
     public var podCIDR: IPv4CIDR
-    /// The machine whose place it takes.
+    /// The name of the machine that this one replaces.
     public var replaces: String?
-    /// The Kubernetes release; nil for the spec's. Set while a cluster goes from one release to another.
+    /// The Kubernetes release, or nil for the spec's release. It is set during an upgrade.
     public var version: KubernetesVersion?
-    /// The host that it is, with its whole login. Nil where the cloud makes machines.
+    /// The existing host, with login defaults filled in. Nil on clouds that create machines.
     public var host: HostSpec?
 
     public init(
@@ -33,31 +33,31 @@ public struct MachineDesign: Codable, Sendable, Hashable {
     }
 }
 
-/// What a node is to look like in the Kubernetes API.
+/// The desired state of a node in the Kubernetes API.
 public struct NodeDesign: Codable, Sendable, Equatable {
-    /// Lifted last: a node that has it accepts no pods.
+    /// Keeps pods off a new node. It is removed as the last step of admission.
     public static let startupTaint = Taint(key: "slipway.dev/starting", effect: .noSchedule)
-    /// On nodes that are about to be replaced: new pods rather go elsewhere.
+    /// Marks nodes that are about to be replaced, so that new pods prefer other nodes.
     public static let leavingTaint = Taint(key: "slipway.dev/leaving", effect: .preferNoSchedule)
-    /// On nodes that Slipway cordoned: the run that did.
+    /// Records which run of Slipway cordoned the node.
     public static let cordonAnnotation = "slipway.dev/cordoned-by"
-    /// Keeps the load balancers of Services off a node, whatever its value: a cordon does not.
+    /// Excludes a node from Service load balancers, whatever the label's value. A cordon doesn't do that.
     public static let unbalancedLabel = "node.kubernetes.io/exclude-from-external-load-balancers"
-    /// Its value on nodes that are about to leave. Any other one is there to stay.
+    /// The value of `unbalancedLabel` on nodes that are about to be removed. Any other value is permanent.
     public static let leavingValue = "leaving"
-    /// Its value on spot instances that AWS is about to take back. The machine writes it itself (`node-spot-notice.sh`).
+    /// The value of `unbalancedLabel` on spot instances that AWS is about to reclaim. The machine sets it (`node-spot-notice.sh`).
     public static let noticeValue = "spot-notice"
 
-    /// On every node: the keys of the labels, and the taints, that Slipway put there. What leaves the spec leaves the node, and
-    /// what others put there stays.
+    /// These annotations list the label keys and the taints that Slipway set on a node. Slipway removes those when the spec drops them, and
+    /// leaves all others alone.
     public static let labelsAnnotation = "slipway.dev/labels"
     public static let taintsAnnotation = "slipway.dev/taints"
 
     public var podCIDR: IPv4CIDR
     public var labels: [String: String]
-    /// Without the startup taint.
+    /// The taints, excluding the startup taint.
     public var taints: [Taint]
-    /// What users gave the node whose place it takes. It stays theirs: they may take it off again.
+    /// Labels and taints that users set on the replaced node. Slipway copies them but doesn't manage them, so users can remove them.
     public var kept: NodeMarks?
 
     public init(podCIDR: IPv4CIDR, labels: [String: String], taints: [Taint], kept: NodeMarks? = nil) {
@@ -68,7 +68,7 @@ public struct NodeDesign: Codable, Sendable, Equatable {
     }
 }
 
-/// The units that Slipway installs and looks after.
+/// The systemd units that Slipway installs and manages.
 public enum NodeService: String, Codable, Sendable, CaseIterable {
     case apiAddress = "slipway-api-address"
     case podBridge = "slipway-pod-bridge"
@@ -77,7 +77,7 @@ public enum NodeService: String, Codable, Sendable, CaseIterable {
     case apiserver = "kube-apiserver"
     case controllerManager = "kube-controller-manager"
     case scheduler = "kube-scheduler"
-    /// The timer that has etcd's data copied.
+    /// The timer for etcd backups.
     case etcdBackup = "slipway-etcd-backup"
     case proxy = "kube-proxy"
     case kubelet
@@ -85,11 +85,11 @@ public enum NodeService: String, Codable, Sendable, CaseIterable {
     /// The systemd unit.
     public var unit: String { "\(rawValue).\(self == .etcdBackup ? "timer" : "service")" }
 
-    /// What runs on every node, in the order of starting.
+    /// The services of every node, in start order.
     public static let node: [NodeService] = [.podBridge, .containerd, .proxy, .kubelet]
-    /// What a control plane node runs besides, in the order of starting.
+    /// The additional services of a control plane node, in start order.
     public static let controlPlane: [NodeService] = [.etcd, .apiserver, .apiAddress, .controllerManager, .scheduler, .etcdBackup]
 }
 
-/// As the key of a dictionary it is a name in JSON, too: the same services are the same bytes.
+/// Encodes a dictionary keyed by service as a JSON object, so that equal values produce equal bytes.
 extension NodeService: CodingKeyRepresentable {}

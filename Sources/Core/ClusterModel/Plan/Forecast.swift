@@ -39,7 +39,7 @@ extension Step {
     /// The machine that a step on a machine, host, node, route or service belongs to. Services are named `MACHINE/PART`.
     public var machineName: String { String(address.name.prefix { $0 != "/" }) }
 
-    /// Whether the step ends the pods of its machine without asking them.
+    /// Whether the step terminates the pods of its machine without evicting them.
     public var endsPods: Bool {
         switch action {
         case .cloud(.stopMachine), .cloud(.deleteMachine), .cluster(.deleteNode): true

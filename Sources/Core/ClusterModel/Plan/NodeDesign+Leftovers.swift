@@ -1,5 +1,5 @@
 extension NodeDesign {
-    /// What is noted on a node of this design.
+    /// The annotations that record which labels and taints Slipway manages.
     public var annotations: [String: String] {
         [
             Self.labelsAnnotation: labels.keys.sorted().joined(separator: ","),
@@ -7,12 +7,12 @@ extension NodeDesign {
         ]
     }
 
-    /// Labels that Slipway put on the node and that the design no longer has.
+    /// Returns the labels that Slipway set on the node and that are no longer desired.
     public func leftLabels(on node: NodeObservation) -> [String] {
         noted(Self.labelsAnnotation, on: node).filter { labels[$0] == nil && node.labels[$0] != nil }
     }
 
-    /// Taints that Slipway put on the node and that the design no longer has.
+    /// Returns the taints that Slipway set on the node and that are no longer desired.
     public func leftTaints(on node: NodeObservation) -> [Taint] {
         let noted = Set(noted(Self.taintsAnnotation, on: node))
         return node.taints.filter { noted.contains($0.description) && !taints.contains($0) }

@@ -1,4 +1,4 @@
-/// Labels and taints that a node's users gave it. They go over to the machine that takes its place.
+/// Labels and taints that users set on a node. They are copied to its replacement.
 public struct NodeMarks: Codable, Sendable, Equatable {
     public var labels: [String: String]
     public var taints: [Taint]
@@ -19,11 +19,11 @@ extension NodeMarks: CustomStringConvertible {
 }
 
 extension NodeObservation {
-    /// Slipway keeps the load balancers of Services off it, as it is about to leave.
+    /// Whether Slipway has excluded the node from Service load balancers because it is about to be removed.
     public var isUnbalanced: Bool { labels[NodeDesign.unbalancedLabel] == NodeDesign.leavingValue }
 
-    /// What is neither of Slipway nor of Kubernetes itself.
-    /// - Parameter design: of the node; it knows its own where they are not noted on it.
+    /// Returns the labels and taints that neither Slipway nor Kubernetes set.
+    /// - Parameter design: the desired node, which identifies Slipway's labels and taints if the annotations don't.
     public func marksByHand(besides design: NodeDesign) -> NodeMarks {
         func noted(_ annotation: String) -> Set<String> { Set((annotations[annotation] ?? "").split(separator: ",").map(String.init)) }
         let ownLabels = noted(NodeDesign.labelsAnnotation).union(design.labels.keys)
@@ -37,7 +37,7 @@ extension NodeObservation {
             taints: taints.filter { !ownTaints.contains($0.description) && !Self.isOfKubernetes(taint: $0.key) })
     }
 
-    /// Kubelet and the controllers of clouds write these again on each node, and they say what that node is.
+    /// Kubelet and cloud controllers set these labels on every node, and they only describe that node.
     private static func isOfKubernetes(label: String) -> Bool {
         if label.hasPrefix("topology.") || label.hasPrefix("failure-domain.beta.kubernetes.io/") { return true }
         return ["kubernetes.io", "beta.kubernetes.io", "node.kubernetes.io"].contains { domain in
@@ -45,7 +45,7 @@ extension NodeObservation {
         }
     }
 
-    /// They come and go with the node's condition.
+    /// These taints are added and removed as the node's condition changes.
     private static func isOfKubernetes(taint: String) -> Bool {
         taint.hasPrefix("node.kubernetes.io/") || taint.hasPrefix("node.cloudprovider.kubernetes.io/")
             || taint.hasSuffix("OfClusterAutoscaler") || taint.hasSuffix("ByClusterAutoscaler")

@@ -1,4 +1,4 @@
-/// What is to be done, as data: printable, storable, comparable. The engine applies it; nothing else acts.
+/// The changes to make, as data that can be printed, saved and compared. Only the engine applies it.
 public struct Plan: Codable, Sendable, Equatable {
     public static let currentFormatVersion = 1
 
@@ -10,27 +10,27 @@ public struct Plan: Codable, Sendable, Equatable {
     public var formatVersion = Plan.currentFormatVersion
     public var intent: Intent
     public var cluster: ClusterIdentity
-    /// In an order that respects `after`; ids are unique.
+    /// The steps, in an order that respects `after`. Their ids are unique.
     public var steps: [Step]
-    /// How many of each token exist.
+    /// The available number of each token.
     public var tokens: [TokenGrant]
-    /// What the user should know before saying yes.
+    /// Warnings that the user should read before confirming.
     public var warnings: [String]
-    /// What the user may want to know of how it will go.
+    /// Additional information about how the plan will run.
     public var notes: [String]?
-    /// `isDeferred` in JSON. Plans that earlier releases saved have this key without `deferrals`.
+    /// The JSON key for `isDeferred`. Plans saved by earlier releases have this key without `deferrals`.
     private var opensTheWay: Bool?
     /// Why the rest can't be planned yet. Nil if this plan is complete.
     public private(set) var deferrals: [Deferral]?
     /// Set only in the preview of a command that continues after this plan.
     public var forecast: Forecast?
-    /// True where volumes on machines' own disks may go with them.
+    /// True if volumes on the machines' own disks may be deleted with the machines.
     public var deletesVolumes: Bool?
-    /// True where it leaves machines as they are that differ from the spec: those take a rolling update.
+    /// True if the plan leaves machines that differ from the spec and need a rolling update.
     public var needsRoll: Bool?
-    /// True where a machine that is deleted is somebody's host, which is given back.
+    /// True if deleting a machine releases an existing host instead of destroying it.
     public var givesHostsBack: Bool?
-    /// What the network consists of that it makes; nil for one that is only a range, or is there already.
+    /// A description of the network that the plan creates. Nil if the network exists, or is only an address range.
     public var networkSummary: String?
 
     private enum CodingKeys: String, CodingKey {
@@ -67,7 +67,7 @@ public struct Plan: Codable, Sendable, Equatable {
 
     public func isDeferred(by reason: Deferral) -> Bool { deferrals?.contains(reason) == true }
 
-    /// The machines that it makes, in its order.
+    /// The machines that the plan creates, in step order.
     public var newMachines: [MachineDesign] {
         steps.compactMap { step in
             guard case .cloud(.createMachine(let design)) = step.action else { return nil }
@@ -81,19 +81,19 @@ public struct Step: Codable, Sendable, Equatable, Identifiable {
     public var id: String
     public var address: Address
     public var action: Action
-    /// Ids of the steps that must be done before.
+    /// Ids of the steps that must finish first.
     public var after: [String]
-    /// Held while the step runs.
+    /// Tokens that are held while the step runs.
     public var tokens: [Token]
-    /// Taken when the step starts and kept beyond its end, until a step that gives them is done.
+    /// Tokens that are acquired when the step starts, and held until a step that `gives` them finishes.
     public var takes: [Token]?
-    /// Given back when the step is done.
+    /// Tokens that are released when the step finishes.
     public var gives: [Token]?
-    /// Checked again by the driver just before it acts.
+    /// Conditions that the driver checks again just before it acts.
     public var guards: [Guard]
-    /// Why the step is here: the field that differs, with its old and its new value.
+    /// The reason for the step: the field that differs, with its old and new value.
     public var reason: Reason
-    /// Objects of the cluster that the step deletes; nil when there are none, or when the API could not be asked.
+    /// The Kubernetes objects that the step deletes. Nil if there are none, or if the API was unreachable.
     public var deletes: [DeletedObject]?
 
     public init(
@@ -110,15 +110,15 @@ public struct Step: Codable, Sendable, Equatable, Identifiable {
 
     public static func id(_ address: Address, _ action: Action.Name) -> String { "\(address)#\(action.rawValue)" }
 
-    /// True for what cannot be taken back.
+    /// Whether the step can't be undone.
     public var isIrreversible: Bool { action.isIrreversible || deletes?.contains { $0.holdsData == true } == true }
 }
 
-/// An object of the cluster that goes.
+/// A Kubernetes object that a step deletes.
 public struct DeletedObject: Codable, Sendable, Equatable {
-    /// As `Deployment shop/web`.
+    /// The kind and name, for example `Deployment shop/web`.
     public var title: String
-    /// True where people's data goes with it.
+    /// True if deleting the object also deletes user data.
     public var holdsData: Bool?
 
     public init(_ title: String, holdsData: Bool = false) {
@@ -150,7 +150,7 @@ extension Reason: CustomStringConvertible {
     }
 }
 
-/// Steps that hold the same token take turns.
+/// A concurrency limit. Steps that need the same token take turns.
 public enum Token: Codable, Sendable, Hashable {
     case surge(pool: String)
     case unavailable(pool: String)
@@ -167,14 +167,14 @@ public struct TokenGrant: Codable, Sendable, Equatable {
     }
 }
 
-/// What must still be true in the moment before a destructive act.
+/// A condition that must still hold just before a destructive action.
 public enum Guard: Codable, Sendable, Hashable {
-    /// The thing about to be destroyed carries this cluster's ownership tags.
+    /// The resource to be destroyed has this cluster's ownership tags.
     case ownership
     /// The etcd mark in the state and on the network still allows an initial start.
     case neverInitialised
-    /// So many other nodes of the pool are ready to take pods.
+    /// At least this many other nodes of the pool are ready to take pods.
     case poolAvailable(pool: String, least: Int)
-    /// The members that remain have their quorum, all of it healthy.
+    /// The remaining members have a quorum of healthy members.
     case etcdQuorum
 }

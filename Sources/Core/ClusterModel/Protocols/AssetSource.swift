@@ -1,35 +1,35 @@
-/// Where the binaries of nodes come from: the official releases, or a mirror of their layouts.
+/// The source of node binaries: the official releases, or a mirror with the same layout.
 public protocol AssetSource: Sendable {
-    /// As the user named it.
+    /// The source as the user specified it.
     var name: String { get }
-    /// The newest release that the source has (`stable.txt`); of the official ones, the newest of the newest supported minor.
+    /// Returns the source's newest release (`stable.txt`). For the official source, that is the latest patch of the newest supported minor.
     func newestVersion() async throws -> KubernetesVersion
-    /// The newest patch of a minor release of Kubernetes 1; nil when the source has none.
+    /// Returns the newest patch of a minor release of Kubernetes 1, or nil if the source has none.
     func newestVersion(ofMinor minor: Int) async throws -> KubernetesVersion?
-    /// The component versions that a mirror holds for a release. Nil if the source has every version.
+    /// Returns the component versions that a mirror holds for a release, or nil if the source has every version.
     /// Throws `.unreachable` if the source can't be reached or lacks the release.
     func versions(for release: KubernetesVersion) async throws -> MirrorVersions?
-    /// A file of this machine that holds the binary, checked against the source's checksum.
-    /// Throws `.unreachable` when the source cannot be asked or lacks it, `.failed` when the checksum does not match.
+    /// Returns a local file with the binary, verified against the source's checksum.
+    /// Throws `.unreachable` if the source can't be reached or lacks the binary, and `.failed` if the checksum doesn't match.
     func binary(_ binary: NodeBinary) async throws -> AssetFile
-    /// Where machines can fetch the binary themselves; nil where only this machine has it. Throws as `program` does.
+    /// Returns where machines can download the binary, or nil if it is only available locally. Throws the same errors as `binary`.
     func origin(of binary: NodeBinary) async throws -> BinaryOrigin?
-    /// A `docker save`-style archive with the pod sandbox's image that goes with the release, named `name`.
+    /// Returns a `docker save`-style archive with the release's pod sandbox image, named `name`.
     func pauseImage(named name: String, for version: KubernetesVersion) async throws -> AssetFile
-    /// Whether it has the image, as far as that can be said without bringing it.
+    /// Whether the source has the image, as far as can be determined without downloading it.
     func has(_ image: ContainerImage) async throws -> Bool
-    /// A `docker save`-style archive with an image under its own name. Throws as `program` does.
+    /// Returns a `docker save`-style archive with the image under its own name. Throws the same errors as `binary`.
     func image(_ image: ContainerImage) async throws -> AssetFile
-    /// Whether machines get the image from the registry that it is named after.
+    /// Whether machines pull the image from the registry in its name.
     func isPublished(_ image: ContainerImage) -> Bool
 }
 
-/// A file of an upstream that is a binary, or an archive that holds it.
+/// An upstream download: a binary, or an archive that contains it.
 public struct BinaryOrigin: Sendable, Hashable {
     public var url: String
-    /// Of the file.
+    /// The checksum of the downloaded file.
     public var sha256: String
-    /// The program's path in the archive; nil where the file is the binary.
+    /// The binary's path in the archive, or nil if the download is the binary itself.
     public var member: String?
 
     public init(url: String, sha256: String, member: String?) {
@@ -44,13 +44,13 @@ extension AssetSource {
     public func origin(of binary: NodeBinary) async throws -> BinaryOrigin? { nil }
     public func isPublished(_ image: ContainerImage) -> Bool { false }
 
-    /// Of a source with one release.
+    /// The default, for a source with a single release.
     public func newestVersion(ofMinor minor: Int) async throws -> KubernetesVersion? {
         let newest = try await newestVersion()
         return newest.minor == minor ? newest : nil
     }
 
-    /// The release for a spec that names none: the source's newest tested one, or its newest if it has no tested one.
+    /// Returns the release for a spec that specifies none: the source's newest tested release, or its newest if none is tested.
     public func defaultVersion() async throws -> KubernetesVersion {
         let newest = try await newestVersion()
         guard newest.minor > SupportedVersions.example.minor else { return newest }
@@ -60,7 +60,7 @@ extension AssetSource {
         return newest
     }
 
-    /// As `program`, for one of Kubernetes' own.
+    /// Returns a local file with one of Kubernetes' own binaries.
     public func binary(_ binary: KubernetesBinary, version: KubernetesVersion) async throws -> AssetFile {
         try await self.binary(NodeBinary(binary, version))
     }
@@ -78,7 +78,7 @@ public struct AssetFile: Sendable, Equatable {
     public var path: String
     /// Lower-case hexadecimal digits.
     public var sha256: String
-    /// In bytes.
+    /// The size in bytes.
     public var size: Int
 
     public init(path: String, sha256: String, size: Int) {

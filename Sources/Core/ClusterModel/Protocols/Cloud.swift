@@ -1,12 +1,12 @@
-/// What gives machines and a network. Every call is safe to repeat: asking for what exists already returns it.
+/// A provider of machines and a network. Every call is idempotent: creating a resource that already exists returns it.
 public protocol Cloud: Sendable {
     var provider: CloudProvider { get }
-    /// Whether the control plane machines share the API's address among themselves. `provider` says it unless a cloud knows better.
+    /// Whether the control plane machines share the API address among themselves. Defaults to the trait of `provider`.
     var sharesAPIAddress: Bool { get }
-    /// Whether others can read the host key that a machine is made with: it then serves for the first login alone, which gives
-    /// the machine one of its own. `provider` says it unless a cloud knows better.
+    /// Whether others can read a machine's initial host key. If so, that key is only used for the first login, which gives the machine a
+    /// new one. Defaults to the trait of `provider`.
     var hostKeysAreSeeds: Bool { get }
-    /// How often each operation of its API was called from here, as `EC2.RunInstances`; nil where there is none to call.
+    /// The number of API calls made so far, by operation, such as `EC2.RunInstances`. Nil if the cloud has no API.
     var calls: [String: Int]? { get }
 
     /// Nil if the nodes reach the API without a load balancer.
@@ -16,73 +16,73 @@ public protocol Cloud: Sendable {
     /// Nil if pods can't assume roles of the cloud.
     var issuerService: (any IssuerService)? { get }
 
-    /// The account or the host that machines are made in, in words: the same for the same one. Nil where nobody can say it.
+    /// Returns a stable, readable name of the account or host that machines are created in, or nil if it can't be determined.
     func account() async throws -> String?
 
-    /// Checks that this cloud can be used from here at all: rights, tools, space, images, and machines of the spec's size.
-    /// Throws `.refused` or `.unreachable`, naming everything that is missing at once.
+    /// Checks that the cloud is usable from here: permissions, tools, disk space, images and the spec's instance types.
+    /// Throws `.refused` or `.unreachable`, listing everything that is missing.
     func preflight(_ spec: Cluster) async throws
-    /// The same for the machines that a plan is about to make, on a cloud where each may have faults of its own.
+    /// Checks the machines that a plan is about to create, on a cloud where each machine can have its own problems.
     func preflight(_ machines: [MachineDesign], of spec: Cluster) async throws
 
-    /// Checks that whoever asks may create a cluster of which nothing is there yet. Reads only.
-    /// - Returns: what the user should know about rights that could not be confirmed.
-    /// - Throws: `.refused`, naming those that are certain to be missing.
+    /// Checks that the caller has the permissions to create a new cluster. Changes nothing.
+    /// - Returns: warnings about permissions that couldn't be confirmed.
+    /// - Throws: `.refused`, listing the permissions that are definitely missing.
     func checkRights(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String]
 
-    /// What the user should know before machines of the spec are made here, though none of it is wrong. Reads only.
+    /// Returns warnings to show before the spec's machines are created. Changes nothing.
     func remarks(on spec: Cluster) async throws -> [String]
-    /// What goes with the cluster's network without being a part of it, and what stays. Reads only.
+    /// Returns warnings about other resources that are deleted with the cluster's network, or left behind. Changes nothing.
     func remarks(onDeleting cluster: ClusterIdentity) async throws -> [String]
 
-    /// Why machines here cannot reach what is outside of their cluster; nil when they can.
+    /// Returns why machines can't reach addresses outside their cluster, or nil if they can.
     func obstacleToEgress() async -> String?
 
-    /// Why an add-on of Slipway's cannot work on machines here; nil when it can.
+    /// Returns why a built-in add-on can't work on this cloud's machines, or nil if it can.
     func obstacle(to addon: String) async -> String?
 
-    /// The sizes of machines that there are, smallest first.
+    /// Returns the cloud's instance types, smallest first.
     func instanceTypes() async throws -> [InstanceOffer]
-    /// What programs for machines of that size are built for. This machine's own, unless a cloud knows better.
+    /// Returns the processor architecture of an instance type. Defaults to that of this host.
     func architecture(of instanceType: String) async throws -> Architecture
 
-    /// All that this cloud holds for the cluster, by ownership tag, in a number of calls that does not grow with the
-    /// machines. A cluster that has nothing there gives an empty observation.
+    /// Returns all resources with the cluster's ownership tag, or an empty observation if there are none. The number of API calls doesn't
+    /// grow with the number of machines.
     func observe(_ cluster: ClusterIdentity) async throws -> CloudObservation
-    /// The same for whoever cares about some machines only: a cloud that has to ask each one may say of the others what it knew before.
+    /// Observes the cluster for a caller that only needs some machines. A cloud that queries each machine may return cached data for the
+    /// rest.
     func observe(_ cluster: ClusterIdentity, only machines: Set<String>) async throws -> CloudObservation
 
-    /// The tags of one machine, or of the network (`machine` is nil), as they are now; nil when there is none.
+    /// Returns the current tags of a machine, or of the network if `machine` is nil. Returns nil if the resource doesn't exist.
     func tags(_ cluster: ClusterIdentity, machine: String?) async throws -> [String: String]?
 
-    /// The clusters that own something here, by tag. Serves the delete of a cluster whose state was lost.
+    /// Returns the clusters that own resources here, according to their tags. This allows deleting a cluster whose state was lost.
     func clusters() async throws -> [ClusterFootprint]
 
-    /// Makes the network, or brings an existing one up again (after a reboot of the host), its routes included.
+    /// Creates the network, or brings an existing one and its routes up again after a reboot of the host.
     func ensureNetwork(_ request: NetworkRequest) async throws -> NetworkRecord
     /// Adds tags to the network; existing keys are overwritten.
     func tagNetwork(_ cluster: ClusterIdentity, tags: [String: String]) async throws
-    /// Removes the network. No network is not an error; one that still has machines is (`.refused`).
+    /// Deletes the network, if it exists. Throws `.refused` if it still has machines.
     func deleteNetwork(_ cluster: ClusterIdentity) async throws
 
-    /// Makes and starts one machine. Finds the one that already exists under the same name and token.
+    /// Creates and starts a machine, or returns the existing one with the same name and token.
     func createMachine(_ request: MachineRequest) async throws -> MachineRecord
     func startMachine(_ cluster: ClusterIdentity, name: String) async throws -> MachineRecord
-    /// Stops the machine; its disk stays. One that can only be ended (`MachineMarket.spot`) is.
+    /// Stops the machine and keeps its disk. A machine that can't be stopped (`MachineMarket.spot`) is terminated.
     func stopMachine(_ cluster: ClusterIdentity, name: String) async throws
-    /// Gives a stopped machine another size, for its next start. Throws `.refused` for one that runs.
+    /// Changes the instance type of a stopped machine. Throws `.refused` if the machine is running.
     func resizeMachine(_ cluster: ClusterIdentity, name: String, instanceType: String) async throws
-    /// Terminates the machine and removes what it had, its place behind the API's endpoint included. No such machine is not an
-    /// error.
+    /// Terminates the machine, if it exists, deletes its resources and removes it from the API endpoint.
     func deleteMachine(_ cluster: ClusterIdentity, name: String) async throws
     /// Adds tags to the machine; existing keys are overwritten. Throws `.failed` for a machine that the cloud does not have.
     func tagMachine(_ cluster: ClusterIdentity, name: String, tags: [String: String]) async throws
 
-    /// Sends the pod range's packets to the machine. Replaces a route of the same range.
+    /// Routes the pod range to the machine, replacing any route for the same range.
     func setRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR, machine: String) async throws
     func deleteRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR) async throws
 
-    /// The last lines that the machine wrote to its console, oldest first. Empty when there are none.
+    /// Returns the last lines of the machine's console output, oldest first.
     func consoleTail(_ cluster: ClusterIdentity, name: String, lines: Int) async throws -> [String]
 }
 
@@ -115,30 +115,30 @@ extension CloudWithDefaults {
 
 }
 
-/// Keys of the tags that Slipway writes on everything it makes.
+/// Keys of the tags that Slipway sets on the resources it creates.
 public enum Tag {
     public static let cluster = "slipway.dev/cluster"
     public static let clusterUID = "slipway.dev/cluster-uid"
-    /// The state store that the cluster is kept in.
+    /// The state store that holds the cluster's state.
     public static let store = "slipway.dev/store"
-    /// The id of that store, where others may have one of the same name. Empty: it has none.
+    /// The id of the state store, which distinguishes stores with the same name. Empty if the store has no id.
     public static let storeID = "slipway.dev/store-id"
-    /// On the network: `true` keeps a cluster from being deleted by its tags alone.
+    /// On the network: `true` prevents deleting the cluster by its tags alone.
     public static let deletionProtection = "slipway.dev/deletion-protection"
     public static let pool = "slipway.dev/pool"
     public static let role = "slipway.dev/role"
     public static let token = "slipway.dev/token"
     public static let podCIDR = "slipway.dev/pod-cidr"
-    /// What the machine was made from, see `MachineMake`.
+    /// The machine's image and volume size (see `MachineMake`).
     public static let image = "slipway.dev/image"
     public static let volumeSize = "slipway.dev/volume-size"
     /// Fingerprint of the machine's SSH host key.
     public static let hostKey = "slipway.dev/host-key"
-    /// On the network: `highwater/POOL` holds the highest ordinal given out.
+    /// On the network: `highwater.POOL` holds the highest ordinal assigned in the pool.
     public static let highWaterPrefix = "slipway.dev/highwater."
     /// On the network: `initialising TOKEN MEMBER,...` or `initialised TOKEN`.
     public static let etcdMark = "slipway.dev/etcd"
-    /// On the network, once keys were exchanged: `SecretsMark` of the latest. Machines that no longer let an older key in cannot tell it.
+    /// On the network, after a key rotation: the latest `SecretsMark`. It can't be read from machines, which reject an outdated SSH key.
     public static let secrets = "slipway.dev/secrets"
     /// On the network: the serial of the state when a changed spec was last applied.
     public static let appliedSerial = "slipway.dev/applied-serial"
@@ -146,12 +146,12 @@ public enum Tag {
 
 public struct NetworkRequest: Codable, Sendable, Equatable {
     public var cluster: ClusterIdentity
-    /// Nil: the cloud chooses a free range.
+    /// The machine range, or nil to let the cloud choose a free one.
     public var cidr: IPv4CIDR?
     public var podCIDR: IPv4CIDR
     public var serviceCIDR: IPv4CIDR
     public var tags: [String: String]
-    /// What the network is made for: zones, and who may reach it. Nil: it exists, and is to be up as it is.
+    /// The spec with the network's zones and access rules. If nil, the existing network is brought up unchanged.
     public var spec: ClusterSpec?
 
     public init(
@@ -168,18 +168,17 @@ public struct NetworkRequest: Codable, Sendable, Equatable {
 }
 
 public struct NetworkRecord: Codable, Sendable, Equatable {
-    /// The cloud's own name for it.
+    /// The cloud's id for the network.
     public var id: String
-    /// The range the machines' addresses are from.
+    /// The range of the machines' addresses.
     public var cidr: IPv4CIDR
-    /// Where the machines send what is not for their own network.
+    /// The machines' default gateway.
     public var gateway: IPv4Address
-    /// The IPv4 address or DNS name at which machines of the cluster reach the API. It stays as it is for the network's life.
+    /// The IPv4 address or DNS name at which the cluster's machines reach the API. It never changes.
     public var apiAddress: String
-    /// The IPv4 address or DNS name at which those outside of the network reach the API; nil when at `apiAddress` as well. It
-    /// stays as it is, too.
+    /// The IPv4 address or DNS name of the API outside the network, if it differs from `apiAddress`. It never changes.
     public var accessAddress: String?
-    /// What its parts are called by the cloud, by their own names; nil where the network is one thing.
+    /// The cloud's id for each part, by part name. Nil if the network is a single resource.
     public var ids: [String: String]?
 
     public init(
@@ -193,34 +192,35 @@ public struct NetworkRecord: Codable, Sendable, Equatable {
         self.ids = ids
     }
 
-    /// `https://ADDRESS:PORT` of the API for people, and for Slipway.
+    /// The `https://ADDRESS:PORT` at which users and Slipway reach the API.
     public var accessURL: String { "https://\(accessAddress ?? apiAddress):\(NodePorts.api)" }
 }
 
-/// The fields of its design read as its own.
+/// A request to create a machine. The fields of `design` are accessible as its own.
 @dynamicMemberLookup
 public struct MachineRequest: Sendable {
     public var cluster: ClusterIdentity
     public var design: MachineDesign
-    /// Found again under this token when an earlier request was not answered.
+    /// The idempotency token. It finds the machine again if the response to an earlier request was lost.
     public var token: String
     public var tags: [String: String]
-    /// OpenSSH private key file content that the machine's sshd is to present, at least until its first login (`Cloud.hostKeysAreSeeds`).
+    /// The OpenSSH private host key that sshd presents, at least until the first login (see `Cloud.hostKeysAreSeeds`).
     public var hostKey: Secret
     /// Lines for root's `authorized_keys`.
     public var authorizedKeys: [String]
-    /// A shell script that ends with 0 when a machine has every program that its system has to bring, and otherwise prints a line
-    /// for each that is missing: the program, and the Debian package that brings it. It is what the machine is checked with
-    /// later; a cloud whose images may lack some installs by it. Nil for a machine that needs none besides.
+    /// A shell script that exits with 0 if the machine has all required system programs. Otherwise it prints a line for each missing
+    /// program, with its Debian package. Slipway checks the machine with it later, and a cloud whose images may lack programs uses it to
+    /// install them. Nil if the machine needs no additional programs.
     public var toolsCheck: String?
-    /// Where a machine has the program that installs what it lacks, if its cloud's images may lack some. Arguments: packages.
+    /// The path of the program that installs missing packages, on clouds whose images may lack some. Its arguments are package names.
     public static let packageInstaller = "/usr/local/sbin/slipway-packages"
-    /// Files that the machine is going to need and that this host has, by their path in the machine. A cloud that can puts
-    /// them on its disk before the first boot, others leave them out: whoever needs one looks for it, and at its digest.
+    /// Local files that the machine will need, by their path on the machine. A cloud may put them on the disk before the first boot, or
+    /// ignore them, so code that needs a file must check its presence and digest.
     public var wantedFiles: [String: AssetFile]
-    /// Texts that say that all of `wantedFiles` are there, by their path beside one of them. A cloud writes them only if it has made sure.
+    /// Marker files that state that all `wantedFiles` are present, by their path next to one of those. A cloud writes them only after
+    /// verifying that.
     public var wantedNotes: [String: String]
-    /// Settings of its cloud: the image, and the size of its disk.
+    /// The cloud settings, for the image and the disk size.
     public var cloud: CloudSpec?
 
     public init(
@@ -243,7 +243,7 @@ public struct MachineRequest: Sendable {
     public subscript<Value>(dynamicMember field: KeyPath<MachineDesign, Value>) -> Value { design[keyPath: field] }
 }
 
-/// A machine as its cloud knows it.
+/// A machine as reported by its cloud.
 public struct MachineRecord: Codable, Sendable, Equatable {
     public enum Status: String, Codable, Sendable, CaseIterable {
         case running, stopped, terminated, unknown
@@ -255,14 +255,14 @@ public struct MachineRecord: Codable, Sendable, Equatable {
     public var zone: String
     public var role: MachineRole
     public var instanceType: String
-    /// Nil: at the cloud's usual price.
+    /// The purchasing option, or nil for on-demand.
     public var market: MachineMarket?
-    /// Its own, by which machines of the cluster reach it. The same for its whole life.
+    /// The address at which the cluster's machines reach this one. It never changes.
     public var address: IPv4Address
-    /// Where to log in from outside of the network; nil when at `address` as well. May be another one after a stop and a start.
+    /// The login address from outside the network, if it differs from `address`. It may change after a stop and start.
     public var accessAddress: IPv4Address?
     public var status: Status
-    /// True of a host that does not answer. It counts as running: nobody else can say.
+    /// True for an unresponsive host. Such a host counts as running, because there is no other source for its status.
     public var isSilent: Bool?
     public var tags: [String: String]
 
@@ -282,19 +282,19 @@ public struct MachineRecord: Codable, Sendable, Equatable {
         self.tags = tags
     }
 
-    /// Where to log in.
+    /// The address to log in to.
     public var loginAddress: IPv4Address { accessAddress ?? address }
 }
 
-/// A volume with data of the cluster's pods. It outlives the machines.
+/// A volume with pod data. It outlives the machines.
 public struct VolumeRecord: Codable, Sendable, Equatable {
     public var id: String
     public var gibibytes: Int
-    /// `NAMESPACE/NAME` of the claim that it was made for; nil where nothing says it.
+    /// The `NAMESPACE/NAME` of the claim that the volume was created for, if known.
     public var claim: String?
-    /// It carries the cluster's uid. Of another only the cluster's name says whose it is, and that several can have.
+    /// Whether the volume is tagged with the cluster's uid. Otherwise only the cluster's name matches, which isn't unique.
     public var isOwned: Bool
-    /// Where its data is on this host; nil in a cloud that keeps it for money.
+    /// The folder on this host that holds the data, or nil if the cloud stores the volume and charges for it.
     public var folder: String?
 
     public init(id: String, gibibytes: Int, claim: String? = nil, isOwned: Bool, folder: String? = nil) {
@@ -309,9 +309,9 @@ public struct VolumeRecord: Codable, Sendable, Equatable {
 /// A cluster found by its tags alone.
 public struct ClusterFootprint: Codable, Sendable, Equatable {
     public var identity: ClusterIdentity
-    /// The state store that has its state.
+    /// The state store that holds the cluster's state.
     public var store: String?
-    /// Nil for one that has none, and for clusters of versions that did not note it.
+    /// The store's id. Nil if the store has none, or if an older Slipway created the cluster.
     public var storeID: String?
     public var machines: [String]
 
@@ -326,10 +326,10 @@ public struct ClusterFootprint: Codable, Sendable, Equatable {
 public struct CloudObservation: Codable, Sendable, Equatable {
     public struct Network: Codable, Sendable, Equatable {
         public var record: NetworkRecord
-        /// False when it is known but not up, as after a reboot of the host.
+        /// False if the network exists but is down, for example after a reboot of the host.
         public var isUp: Bool
         public var tags: [String: String]
-        /// What it consists of, by name, as `ClusterSpec.networkParts` has it; nil where the network is one thing.
+        /// The parts by name, in the format of `ClusterSpec.networkParts`. Nil if the network is a single resource.
         public var parts: [String: String]?
 
         public init(record: NetworkRecord, isUp: Bool, tags: [String: String], parts: [String: String]? = nil) {
@@ -341,12 +341,11 @@ public struct CloudObservation: Codable, Sendable, Equatable {
     }
 
     public var network: Network?
-    /// Sorted by name. Terminated ones are listed while the cloud still knows them.
+    /// The machines, sorted by name. Terminated machines are included as long as the cloud lists them.
     public var machines: [MachineRecord]
     /// Machine name by pod range.
     public var routes: [String: String]
-    /// The control plane machines that new connections to the API's endpoint are led to, sorted. Nil where the machines share
-    /// the address among themselves.
+    /// The control plane machines that the API endpoint sends new connections to, sorted. Nil if the machines share the API address.
     public var endpointMachines: [String]?
 
     public init(

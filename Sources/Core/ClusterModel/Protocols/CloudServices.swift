@@ -6,16 +6,16 @@ public protocol LoadBalancerService: Sendable {
     func leaveEndpoint(_ cluster: ClusterIdentity, machine: String) async throws
     /// Whether the API's endpoint sends new connections to the machine.
     func endpointRoutes(_ cluster: ClusterIdentity, to machine: String) async throws -> Bool
-    /// The targets of all of the cluster's load balancers, by machine name. Empty if targets are added and removed without delay.
+    /// Returns the targets of all the cluster's load balancers, by machine name. Empty if targets are added and removed without delay.
     func targets(_ cluster: ClusterIdentity) async throws -> [String: TargetState]
 }
 
 /// The state of a machine in a load balancer. If it is in several, the greatest state counts.
 public enum TargetState: Int, Sendable, Comparable {
-    /// It was removed, but still gets connections.
+    /// The machine was removed, but still gets connections.
     case draining
     case registered
-    /// It was added, but gets no connections yet.
+    /// The machine was added, but gets no connections yet.
     case initial
 
     public static func < (one: TargetState, other: TargetState) -> Bool { one.rawValue < other.rawValue }
@@ -23,7 +23,7 @@ public enum TargetState: Int, Sendable, Comparable {
 
 /// The volumes that controllers in the cluster have created for claims.
 public protocol VolumeService: Sendable {
-    /// Sorted by id.
+    /// Returns the cluster's volumes, sorted by id.
     func volumes(_ cluster: ClusterIdentity) async throws -> [VolumeRecord]
     /// Deletes a volume and its data, if it exists.
     /// - Throws: `.refused` for a volume that the cluster doesn't own.
@@ -32,11 +32,11 @@ public protocol VolumeService: Sendable {
 
 /// Makes a cloud trust the cluster's service account tokens.
 public protocol IssuerService: Sendable {
-    /// How the published issuer differs from the request, or nil if it doesn't. Changes nothing.
+    /// Returns how the published issuer differs from the request, or nil if it doesn't. Changes nothing.
     /// - Throws: if the user lacks the permission to check.
     func lack(ofIssuer request: IssuerRequest) async throws -> String?
     /// Makes the cloud accept tokens that these keys have signed, and no others.
     func publishIssuer(_ request: IssuerRequest) async throws
-    /// Removes whatever still exists of what `publishIssuer` created.
+    /// Deletes the remaining resources that `publishIssuer` created.
     func withdrawIssuers(_ cluster: ClusterIdentity, providers: [String], stores: [String]) async throws
 }

@@ -1,51 +1,52 @@
-/// The few calls of the Kubernetes API that Slipway needs.
+/// The subset of the Kubernetes API that Slipway needs.
 public protocol ClusterAccess: Sendable {
-    /// `/readyz`, verbose. Does not throw for an API that does not answer: that is a health, too.
+    /// Queries `/readyz?verbose`. An API that doesn't respond is reported as unreachable.
     func health() async -> APIHealth
-    /// `gitVersion` of `/version`.
+    /// Returns the `gitVersion` from `/version`.
     func version() async throws -> String
     func nodes() async throws -> [NodeObservation]
-    /// The changes to nodes since an earlier result, or all nodes if `version` is nil.
+    /// Returns the changes to nodes since an earlier result, or all nodes if `version` is nil.
     /// - Returns: nil if the API no longer has the changes since that version.
     func nodeChanges(since version: String?) async throws -> NodeChanges?
-    /// One node, without asking for all others. Nil when there is none of the name.
+    /// Returns one node without listing all of them, or nil if it doesn't exist.
     func node(_ name: String) async throws -> NodeObservation?
     func pods(namespace: String?) async throws -> [PodObservation]
-    /// The pods that are bound to a node, in all namespaces. An empty name lists the pods that have no node yet.
+    /// Returns the pods that are bound to a node, in all namespaces. An empty name lists the pods that have no node yet.
     func pods(onNode node: String) async throws -> [PodObservation]
     func disruptionBudgets() async throws -> [DisruptionBudget]
-    /// Asks once for the eviction of exactly this pod, within the budgets. Throws only when there is no answer or a refusal of another kind.
+    /// Requests the eviction of exactly this pod, once. Throws only if there is no response, or for an error that `EvictionAnswer` doesn't
+    /// cover.
     func evict(_ pod: PodObservation) async throws -> EvictionAnswer
-    /// Deletes exactly this pod at once, without its kubelet's word: of a machine that runs no pods any more. No such pod is not an error.
+    /// Force-deletes exactly this pod, if it exists, without waiting for its kubelet. Use it only if the machine no longer runs pods.
     func deletePod(_ pod: PodObservation) async throws
-    /// Strategic merge patch on a node. Nil when there is no such node.
+    /// Applies a strategic merge patch to a node. Returns nil if the node doesn't exist.
     @discardableResult
     func patchNode(_ name: String, _ patch: JSONValue) async throws -> NodeObservation?
-    /// No such node is not an error.
+    /// Deletes a node, if it exists.
     func deleteNode(_ name: String) async throws
-    /// Server-side apply of any object, with field manager `slipway` and force. API version, kind, name and namespace
-    /// are read from the object; the resource's plural is discovered.
+    /// Applies any object by forced server-side apply, with the field manager `slipway`. The API version, kind, name and namespace come
+    /// from the object, and the resource's plural from discovery.
     func apply(_ object: JSONValue) async throws
-    /// What `apply` would do, without doing it.
+    /// Performs `apply` as a dry run.
     func forecast(applying object: JSONValue) async throws -> ApplyForecast
-    /// The objects of a kind that have a label, as `NAMESPACE/NAME`, or `NAME` where the kind has no namespaces. Those that are being
-    /// deleted are left out. Nil when the API does not serve the kind.
+    /// Returns the objects of a kind that have a label, as `NAMESPACE/NAME`, or as `NAME` if they are cluster-scoped. Omits objects that
+    /// are being deleted. Returns nil if the API doesn't serve the kind.
     func names(of kind: ObjectKind, label: String) async throws -> Set<String>?
-    /// The volumes of claims that not every node can have.
+    /// Returns the persistent volumes that only some nodes can use.
     func boundVolumes(among nodes: [NodeObservation]) async throws -> [BoundVolume]
-    /// Deletes an object, which is named as for `apply`; with its `metadata.uid` no other one. No such object is not an error.
+    /// Deletes an object, if it exists. It is identified as for `apply`, and its `metadata.uid` must match if given.
     func delete(_ object: JSONValue) async throws
-    /// Has the API write an object to etcd again, as it is. No such object is not an error.
+    /// Makes the API write an object to etcd again, unchanged. Does nothing if the object doesn't exist.
     func rewrite(path: String) async throws
-    /// Any object by its API path, nil when it does not exist.
+    /// Returns the object at an API path, or nil if it doesn't exist.
     func get(path: String) async throws -> JSONValue?
-    /// The object that this one names by its API version, kind, name and namespace; nil when it does not exist.
+    /// Returns the object with the same API version, kind, name and namespace, or nil if it doesn't exist.
     func get(_ object: JSONValue) async throws -> JSONValue?
-    /// The newest events that concern an object of this kind and name, oldest first.
+    /// Returns the latest events of the object with this kind and name, oldest first.
     func events(kind: String, name: String) async throws -> [String]
-    /// The last lines that a container wrote. If it is waiting to restart, they are from its previous run.
+    /// Returns the last lines of a container's log. If the container is waiting to restart, they are from its previous run.
     func log(of pod: PodObservation, container: String, lines: Int) async throws -> [String]
-    /// What this API server counts, as Prometheus reads it.
+    /// Returns this API server's metrics in the Prometheus format.
     func metrics() async throws -> String
     /// Sends a request that changes nothing, once.
     /// - Returns: why it failed, or nil if it succeeded.
@@ -54,7 +55,7 @@ public protocol ClusterAccess: Sendable {
 }
 
 extension ClusterAccess {
-    /// For those to whom a list costs nothing.
+    /// The default, for implementations in which listing all nodes is cheap.
     public func node(_ name: String) async throws -> NodeObservation? { try await nodes().first { $0.name == name } }
 }
 
@@ -89,13 +90,13 @@ public struct ObjectKind: Sendable, Hashable {
     }
 }
 
-/// What the API says of an object before it is applied.
+/// The result of a dry-run apply.
 public struct ApplyForecast: Sendable, Equatable {
-    /// Fields that others have given other values, which would be overwritten, as `.spec.replicas (kubectl-edit)`.
+    /// Fields that others have changed and that would be overwritten, for example `.spec.replicas (kubectl-edit)`.
     public var overwritten: [String]
-    /// Why it would not take the object.
+    /// The reason why the API would reject the object.
     public var refusal: String?
-    /// Whether it would take the object if there were none of its name: all that it refuses is to change fields that stay as they are.
+    /// Whether the API only rejects changes to immutable fields, and would accept the object as a new one.
     public var isFixed: Bool
 
     public init(overwritten: [String] = [], refusal: String? = nil, isFixed: Bool = false) {
@@ -105,13 +106,13 @@ public struct ApplyForecast: Sendable, Equatable {
     }
 }
 
-/// How to reach and whom to be at a cluster's API.
+/// The address and credentials of a cluster's API.
 public struct APIEndpoint: Sendable {
     /// `https://ADDRESS:PORT`
     public var url: String
-    /// Where to connect to instead of the URL's DNS name, which the server's certificate is still checked for. Nil: to the URL's.
+    /// An address to connect to instead of resolving the URL's host. The certificate is still verified against the URL's host.
     public var connectsTo: IPv4Address?
-    /// More servers of the same API. Requests go to one of them all that is ready.
+    /// Additional servers of the same API. Requests go to any server that is ready.
     public var others: [(url: String, connectsTo: IPv4Address?)] = []
     /// PEM of the certificate authority that the server's certificate is checked against.
     public var authority: String
@@ -135,7 +136,7 @@ public struct APIHealth: Codable, Sendable, Equatable {
     }
 
     public var status: Status
-    /// The failing checks, or why it could not be reached.
+    /// The failing checks, or the reason why the API is unreachable.
     public var details: [String]
 
     public init(status: Status, details: [String] = []) {
@@ -143,10 +144,10 @@ public struct APIHealth: Codable, Sendable, Equatable {
         self.details = details
     }
 
-    /// The failing checks, as `etcd failed`, of what `/readyz?verbose` says: a line for every check, `[+]name ok` or
-    /// `[-]name failed: why`.
+    /// Returns the failing checks in the output of `/readyz?verbose`, for example `etcd failed`. The output has one line per check:
+    /// `[+]name ok` or `[-]name failed: why`.
     public static func failures(in report: String) -> [String] {
-        // Why is in the server's own log; to say that it is not said helps nobody.
+        // The reason is only in the server's log, so this suffix adds nothing.
         let untold = ": reason withheld"
         return report.split(whereSeparator: \.isNewline).filter { $0.hasPrefix("[-]") }.map { line in
             let failure = line.dropFirst(3).drop { $0 == " " }
@@ -181,7 +182,7 @@ public struct NodeObservation: Codable, Sendable, Equatable {
     public var conditions: [Condition]
     public var kubeletVersion: String
     public var addresses: [String]
-    /// For patches that must apply to exactly this version of the node.
+    /// The version for patches that must apply to exactly this state of the node.
     public var resourceVersion: String?
 
     public init(
@@ -204,11 +205,11 @@ public struct NodeObservation: Codable, Sendable, Equatable {
 
     public func status(of condition: String) -> String? { conditions.first { $0.type == condition }?.status }
     public var isReady: Bool { status(of: "Ready") == "True" }
-    /// Whether Slipway has opened it to pods.
+    /// Whether Slipway has removed the startup taint.
     public var isAdmitted: Bool { !taints.contains(NodeDesign.startupTaint) }
-    /// Whether it may be running a workload.
+    /// Whether the node may be running a workload.
     public var isServing: Bool { isReady && isAdmitted }
-    /// Whether new pods may be scheduled on it.
+    /// Whether new pods may be scheduled on the node.
     public var takesPods: Bool { isServing && !unschedulable }
 }
 
@@ -221,26 +222,26 @@ public struct PodObservation: Codable, Sendable, Equatable {
     public var isReady: Bool
     public var podIP: String?
     public var labels: [String: String]
-    /// What makes it again when it is gone.
+    /// The controller that recreates the pod after it is deleted.
     public var controller: Controller?
-    /// The API's image of a pod that kubelet runs from a file.
+    /// Whether this is the mirror pod of a static pod.
     public var isMirror: Bool
     public var usesEmptyDir: Bool
-    /// The claims whose volumes it uses.
+    /// The persistent volume claims that the pod uses.
     public var claims: [String]?
-    /// Why its containers do not run yet, in kubelet's words.
+    /// Kubelet's reason why the containers aren't running yet.
     public var waiting: String?
-    /// It was told to end.
+    /// Whether the pod is terminating.
     public var isEnding: Bool
-    /// How long it may take to end.
+    /// The termination grace period.
     public var gracePeriod: Seconds
-    /// Those that keep the object from going until somebody takes them off.
+    /// The finalizers, which block the pod's deletion until they are removed.
     public var finalizers: [String]?
     /// The first container that failed and isn't running again.
     public var crash: Crash?
     /// True if kubelet reports that none of its containers runs.
     public var isStopped: Bool?
-    /// Nil for an ordinary pod, and in the observation that a plan is made from.
+    /// Extra fields for health checks. Nil for an ordinary pod, and in observations for planning.
     public var details: Details?
 
     /// The fields that only a health check reads.
@@ -306,11 +307,11 @@ public struct PodObservation: Codable, Sendable, Equatable {
         self.finalizers = finalizers
     }
 
-    /// It ran to its end.
+    /// Whether the pod ran to completion.
     public var isFinished: Bool { phase == "Succeeded" || phase == "Failed" }
     public var title: String { "\(namespace)/\(name)" }
 
-    /// Names exactly this pod, as `ClusterAccess.delete` takes it.
+    /// A reference to exactly this pod, in the form that `ClusterAccess.delete` takes.
     public var reference: JSONValue {
         ["apiVersion": "v1", "kind": "Pod", "metadata": ["name": .string(name), "namespace": .string(namespace), "uid": .string(uid)]]
     }

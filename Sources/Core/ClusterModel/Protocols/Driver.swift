@@ -1,24 +1,24 @@
-/// Applies the actions of one kind. Each action is check, act, verify: running it twice is the same as once.
+/// Applies the actions of one kind. Each action checks, acts and verifies, and is idempotent.
 public protocol Driver: Sendable {
-    /// Throws `SlipwayError`; a transient one makes the engine try again.
+    /// Performs the step. Throws `SlipwayError`; the engine retries transient errors.
     func perform(_ step: Step, in context: StepContext) async throws -> StepOutcome
 }
 
 public enum StepOutcome: String, Codable, Sendable {
     /// Something was changed.
     case changed
-    /// It was already as it should be.
+    /// The resource was already in the desired state.
     case unchanged
 }
 
-/// What a driver may use while it applies a step.
+/// The services available to a driver while it applies a step.
 public struct StepContext: Sendable {
     public var run: RunContext
-    /// The state as it is now, changes of concurrent steps included.
+    /// Returns the current state, including the changes of concurrent steps.
     public var state: @Sendable () async -> ClusterState
-    /// Makes a change of the state durable before it returns. Intents are recorded before the act they announce.
+    /// Persists a state change before it returns. Record an intent before the action that it announces.
     public var record: @Sendable (StateChange) async throws -> Void
-    /// Says what is going on inside a long step.
+    /// Reports progress within a long step.
     public var progress: @Sendable (String) -> Void
 
     public init(

@@ -1,20 +1,20 @@
-/// Commands and files on machines, whatever carries them (SSH, or a simulation).
+/// Runs commands and writes files on machines, over SSH or in a simulation.
 public protocol HostAccess: Sendable {
-    /// Runs a POSIX shell script as root and waits for its end. `input` goes to its standard input: secrets travel
-    /// there, never in the script. Throws when the host cannot be reached, its key is not the pinned one, the time is
-    /// over or the connection broke; an exit status other than zero is a result, not an error.
+    /// Runs a POSIX shell script as root and waits for it to exit. A non-zero exit status is a result, not an error.
+    /// - Parameter input: the script's standard input. Pass secrets here, never in the script.
+    /// - Throws: if the host is unreachable, its key isn't the pinned one, the timeout expires or the connection breaks.
     func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult
 
-    /// Writes one file: streamed to a temporary name beside `path`, checked against the SHA-256 of what was sent,
-    /// given its mode and owner (root), then renamed. Folders on the way are made with mode 755.
+    /// Writes a file atomically: streams it to a temporary file next to `path`, verifies its SHA-256, sets its mode and owner (root), and
+    /// renames it. Missing parent folders are created with mode 755.
     func upload(_ content: HostFileContent, to path: String, mode: UInt16, on host: HostEndpoint, timeout: Duration) async throws
 
-    /// A port of this machine's 127.0.0.1 whose connections lead, through the login, to a port of the host's own 127.0.0.1. Nothing is
-    /// connected before somebody uses it. The same port for the same question, until `close`.
-    /// - Returns: nil where no other host is on the way, so that the host can be asked directly.
+    /// Forwards a local port on 127.0.0.1 over SSH to a port on the host's 127.0.0.1. Connects on first use. The same arguments return the
+    /// same port until `close`.
+    /// - Returns: the local port, or nil if there is no jump host and the host can be reached directly.
     func tunnel(to port: UInt16, on host: HostEndpoint) async throws -> UInt16?
 
-    /// The endpoint as it is really logged in to, for another program that is to do the same.
+    /// Returns the resolved endpoint, so that another program can log in the same way.
     func login(to host: HostEndpoint) async throws -> HostEndpoint
 
     /// Closes all connections.
@@ -32,27 +32,25 @@ extension HostAccess {
 
 public enum HostFileContent: Sendable {
     case bytes([UInt8])
-    /// A file of this machine, streamed without being read into memory whole. `sha256` in lower-case hex.
+    /// A local file, which is streamed instead of being read into memory. `sha256` is in lower-case hex.
     case file(path: String, sha256: String)
 }
 
-/// Where and as whom to log in.
+/// The address and credentials for logging in to a machine.
 public struct HostEndpoint: Sendable, Equatable {
     public var machine: String
     public var address: IPv4Address
     public var port: UInt16
     public var user: String
-    /// `SHA256:...` (base64 without padding, as OpenSSH prints it) of the host keys that are accepted: one, or two while a machine
-    /// changes from one to the other.
+    /// The fingerprints of the accepted host keys, as OpenSSH prints them (`SHA256:...`). There are two while the key is being replaced.
     public var acceptedFingerprints: [String]
     /// The private key to log in with, in OpenSSH's own file format.
     public var identity: Secret
-    /// The hosts that the way leads through: the first is reached from here, each next one from the one before. Each is verified and
-    /// logged in to like any other; their own `via` counts for nothing.
+    /// The jump hosts, in connection order. Each is verified and logged in to like any other host, but its own `via` is ignored.
     public var via: [HostEndpoint] = []
-    /// Nil on machines that Slipway has made, where it logs in as root with the cluster's key.
+    /// The user's own login settings. Nil on machines that Slipway created, where it logs in as root with the cluster's key.
     public var personal: PersonalLogin?
-    /// Lines of shell that run as root before every script and upload. They end it with `exit` where the host is not the one that is meant.
+    /// Shell code that runs as root before every script and upload, and calls `exit` if this is the wrong host.
     public var precondition: String?
 
     public init(
@@ -66,7 +64,7 @@ public struct HostEndpoint: Sendable, Equatable {
         self.identity = identity
     }
 
-    /// With one host key that is accepted.
+    /// Creates an endpoint that accepts a single host key.
     public init(
         machine: String, address: IPv4Address, port: UInt16 = 22, user: String = "root", hostKeyFingerprint: String, identity: Secret
     ) {
@@ -74,28 +72,28 @@ public struct HostEndpoint: Sendable, Equatable {
             machine: machine, address: address, port: port, user: user, acceptedFingerprints: [hostKeyFingerprint], identity: identity)
     }
 
-    /// The first host key that is accepted, and when it is set the only one. Empty for none.
+    /// The first accepted host key, or an empty string. Setting it replaces all accepted keys.
     public var hostKeyFingerprint: String {
         get { acceptedFingerprints.first ?? "" }
         set { acceptedFingerprints = [newValue] }
     }
 }
 
-/// What is special about a login with a person's own keys, to a host that is theirs. `HostEndpoint.identity` may then be empty or have a
-/// passphrase, and without accepted fingerprints the login ends with the key that the host shows.
+/// Settings for logging in to the user's own host with the user's own keys. `HostEndpoint.identity` may then be empty or have a passphrase.
+/// Without accepted fingerprints, the login fails and reports the key that the host presented.
 public struct PersonalLogin: Sendable, Equatable {
     /// How scripts become root.
     public enum Sudo: Sendable, Equatable {
         case withoutPassword
-        /// It was proven before: sudo would take a script's lines for further tries.
+        /// The password must have been verified, or sudo would read the script's lines as further attempts.
         case password(Secret)
     }
 
-    /// The socket of the person's agent; nil without one.
+    /// The socket of the user's SSH agent, if there is one.
     public var agent: String?
-    /// The path that the identity was read from, where the person has named it: no other key is offered then.
+    /// The path of the identity, if the user specified one. No other key is offered in that case.
     public var namedIdentity: String?
-    /// Nil: scripts run as the user.
+    /// If nil, scripts run as the login user.
     public var sudo: Sudo?
 
     public init(agent: String? = nil, namedIdentity: String? = nil, sudo: Sudo? = nil) {

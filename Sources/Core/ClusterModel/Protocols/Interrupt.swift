@@ -1,7 +1,7 @@
 import Synchronization
 
-/// A request to stop that can be made from anywhere, once. The engine starts nothing new after it, what acts comes to its end,
-/// and what only waits ends at once.
+/// A one-time request to stop, which any task can make. After it the engine starts no new steps. Work that changes something runs to
+/// completion, and work that only waits is cancelled.
 public final class Interrupt: Sendable {
     private struct State {
         var isRequested = false
@@ -11,7 +11,7 @@ public final class Interrupt: Sendable {
 
     private let state = Mutex(State())
 
-    /// The one that waits in this task listen to. Nil where nobody can interrupt.
+    /// The interrupt that waits in the current task respond to. Nil if the task can't be interrupted.
     @TaskLocal public static var current: Interrupt?
 
     public init() {}
@@ -35,8 +35,8 @@ public final class Interrupt: Sendable {
         for await _ in request {}
     }
 
-    /// Runs work that may be broken off anywhere, as a wait or a download: the request cancels it.
-    /// - Throws: `CancellationError` after the request, whatever came of the work.
+    /// Runs work that is safe to cancel at any point, such as a wait or a download, and cancels it on an interrupt.
+    /// - Throws: `CancellationError` after an interrupt, regardless of the work's result.
     public func cancelling<Value: Sendable>(_ work: @Sendable () async throws -> Value) async throws -> Value {
         let (news, end) = AsyncStream<Void>.makeStream()
         guard let wait = add(end) else { throw CancellationError() }
@@ -57,7 +57,7 @@ public final class Interrupt: Sendable {
         }
     }
 
-    /// Nil when the request was made already.
+    /// Registers a waiter and returns its id, or nil if the interrupt was already requested.
     private func add(_ wait: AsyncStream<Void>.Continuation) -> Int? {
         state.withLock { state in
             guard !state.isRequested else { return nil }

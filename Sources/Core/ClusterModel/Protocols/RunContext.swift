@@ -1,11 +1,11 @@
 public import struct Foundation.Date
 
-/// Time, sleeping and randomness, so that a test waits for nothing and repeats exactly.
+/// The clock, sleep and randomness. Tests replace them to run instantly and deterministically.
 public struct RunContext: Sendable {
     public var now: @Sendable () -> Date
     /// Throws `CancellationError` when the task is cancelled.
     public var sleep: @Sendable (Duration) async throws -> Void
-    /// `count` random lower-case hexadecimal digits.
+    /// Returns the given number of random lower-case hexadecimal digits.
     public var randomHex: @Sendable (Int) -> String
 
     public init(
@@ -17,7 +17,7 @@ public struct RunContext: Sendable {
         self.randomHex = randomHex
     }
 
-    /// The machine's own clock and randomness.
+    /// The system's clock and random number generator.
     public static let live = RunContext(
         now: { Date() },
         sleep: { try await Task.sleep(for: $0) },
@@ -26,22 +26,21 @@ public struct RunContext: Sendable {
             return String((0..<count).map { _ in "0123456789abcdef".randomElement(using: &generator) ?? "0" })
         })
 
-    /// Runs what only waits or looks, or may be broken off anywhere, as a download: an interrupt ends it at once.
-    /// - Throws: `CancellationError` after an interrupt, and what `work` throws.
+    /// Runs work that only waits or reads, or is otherwise safe to cancel, such as a download. An interrupt cancels it immediately.
+    /// - Throws: `CancellationError` after an interrupt, or the error from `work`.
     public static func waiting<Value: Sendable>(_ work: @Sendable () async throws -> Value) async throws -> Value {
         guard let interrupt = Interrupt.current else { return try await work() }
         return try await interrupt.cancelling(work)
     }
 
-    /// The time between two tries or two looks. An interrupt ends it at once.
+    /// Sleeps between two attempts or checks. An interrupt cancels the sleep.
     public func pause(_ time: Duration) async throws { try await RunContext.waiting { try await sleep(time) } }
 
-    /// Polls until `condition` gives a value. Nil when `timeout` is over; the condition is asked once more at the end. An
-    /// interrupt ends it at once with `CancellationError`.
-    /// - Parameters:
-    ///   - acts: whether the condition changes something. Then an interrupt lets it come to its end, and it is not tried again.
-    ///   - ridingOut: is told of each transient error, which then only means "not yet": whoever asks often meets
-    ///     one sooner or later. What it throws ends the poll, as every error does without it.
+    /// Polls until `condition` returns a value. Returns nil after `timeout`, following one last check. An interrupt throws
+    /// `CancellationError` immediately.
+    /// - Parameter acts: whether the condition changes something. If so, an interrupt lets the current attempt finish, but starts no other.
+    /// - Parameter ridingOut: receives each transient error, which then only means "not yet"; frequent polling hits one eventually. If it
+    ///   throws, polling stops. Without it, every error stops polling.
     public func poll<Value: Sendable>(
         every interval: Duration, for timeout: Duration, acts: Bool = false,
         ridingOut: (@Sendable (SlipwayError) async throws -> Void)? = nil, _ condition: @Sendable () async throws -> Value?
@@ -62,7 +61,7 @@ public struct RunContext: Sendable {
                 guard let ridingOut else { throw error }
                 try await ridingOut(error)
             }
-            // Before the time is looked at: what was interrupted has not failed.
+            // Check this before the deadline, so that an interrupt isn't reported as a timeout.
             if Interrupt.current?.isRequested == true { throw CancellationError() }
             guard now() < deadline else { return nil }
             try await pause()

@@ -1,6 +1,6 @@
 public import struct Foundation.Date
 
-/// One thing that happened in a run. The terminal lines, the JSON lines and the run's log are views of the same stream.
+/// An event in a run. The terminal output, the JSON lines and the run's log all render the same stream of events.
 public struct RunEvent: Codable, Sendable, Equatable {
     public enum Kind: String, Codable, Sendable {
         case runStarted = "run-started"
@@ -21,16 +21,16 @@ public struct RunEvent: Codable, Sendable, Equatable {
     public var kind: Kind
     public var address: Address?
     public var action: Action.Name?
-    /// Seconds that the step took, with `stepDone` and `stepFailed`.
+    /// Seconds that the step took. Set for `stepDone` and `stepFailed`.
     public var duration: Double?
     public var outcome: StepOutcome?
     public var message: String
-    /// Steps done and steps in all, with step events.
+    /// The number of finished steps and of all steps. Set for step events.
     public var done: Int?
     public var total: Int?
-    /// Seconds that a roll will still take, judged by the machines that are done. Nil before the first one, and in other runs.
+    /// The estimated seconds left in a rolling update. Nil until the first machine is done, and in other runs.
     public var remaining: Double?
-    /// How often each operation of the cloud's API was called, with `runFinished`; nil where there is no API to call.
+    /// The number of cloud API calls by operation. Set for `runFinished` if the cloud has an API.
     public var calls: [String: Int]?
 
     public init(

@@ -1,4 +1,4 @@
-/// Runs one piece of work after the other, in the tasks that bring it.
+/// Runs work items one at a time, each in its caller's task.
 public actor SerialQueue {
     private var isTaken = false
     private var waiting: [CheckedContinuation<Void, Never>] = []
@@ -7,7 +7,7 @@ public actor SerialQueue {
 
     public func run(_ work: @Sendable () async throws -> Void) async rethrows {
         if isTaken {
-            // Whoever ends hands the turn on.
+            // The current item resumes the next waiter when it finishes.
             await withCheckedContinuation { waiting.append($0) }
         }
         isTaken = true

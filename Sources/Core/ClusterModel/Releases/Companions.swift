@@ -1,7 +1,7 @@
 /// The version of etcd, containerd or another component. It has the same three numbers as a Kubernetes release.
 public typealias ComponentVersion = KubernetesVersion
 
-/// The versions of the programs that run beside Kubernetes on a node.
+/// The versions of the components that run alongside Kubernetes on a node.
 public struct Companions: Sendable, Hashable {
     public var etcd: ComponentVersion
     public var containerd: ComponentVersion
@@ -10,7 +10,7 @@ public struct Companions: Sendable, Hashable {
     /// Nil if the asset source has none. Slipway installs it for users, and never runs it.
     public var crictl: ComponentVersion?
 
-    /// These versions, replaced by the ones that a mirror holds.
+    /// Returns these versions, overridden by the ones that a mirror holds.
     public func applying(_ mirror: MirrorVersions?) -> Companions {
         guard let mirror else { return self }
         return Companions(
@@ -18,7 +18,7 @@ public struct Companions: Sendable, Hashable {
             cniPlugins: mirror.cniPlugins ?? cniPlugins, crictl: mirror.crictl)
     }
 
-    /// These versions, replaced by the ones that a spec pins.
+    /// Returns these versions, overridden by the ones that a spec pins.
     public func applying(_ pins: ComponentsSpec?) -> Companions {
         Companions(
             etcd: pins?.etcd?.version ?? etcd, containerd: pins?.containerd?.version ?? containerd, runc: pins?.runc?.version ?? runc,
@@ -27,7 +27,7 @@ public struct Companions: Sendable, Hashable {
 }
 
 extension ClusterSpec {
-    /// The versions for a machine that runs `release`. A pin wins over the mirror's version, and that over Slipway's table.
+    /// Returns the versions for a machine that runs `release`. A pin overrides the mirror's version, which overrides Slipway's table.
     /// - Returns: nil for a release that uses the machine's own packages.
     /// - Throws: `.usage` for a release that Slipway doesn't support.
     public func companions(for release: KubernetesVersion) throws -> Companions? {

@@ -1,6 +1,6 @@
-/// An image that pods run, by its name in a registry.
+/// A reference to a container image in a registry.
 public struct ContainerImage: Hashable, Sendable, CustomStringConvertible {
-    /// Of Kubernetes' own project.
+    /// The registry of the Kubernetes project.
     public static let kubernetesRegistry = "registry.k8s.io"
 
     public let registry: String
@@ -13,8 +13,8 @@ public struct ContainerImage: Hashable, Sendable, CustomStringConvertible {
         self.tag = tag
     }
 
-    /// By a name as people write it and as containerd completes it: `web` is `docker.io/library/web:latest`. Nil for a text that is no
-    /// name, and for one with a digest.
+    /// Parses a name and completes it as containerd does: `web` becomes `docker.io/library/web:latest`. Returns nil for an invalid name, or
+    /// one with a digest.
     public init?(_ text: String) {
         let parts = text.split(separator: "/", omittingEmptySubsequences: false)
         guard !text.contains("@"), let first = parts.first, let last = parts.last, parts.allSatisfy({ !$0.isEmpty }) else { return nil }
@@ -35,14 +35,14 @@ public struct ContainerImage: Hashable, Sendable, CustomStringConvertible {
         self.tag = tag
     }
 
-    /// Without its tag.
+    /// The name without the tag.
     public var untagged: String { "\(registry)/\(repository)" }
 
-    /// The image with the tag that `tags` has for its untagged name, if there is one.
+    /// Returns the image with the tag that `tags` has for its untagged name, if there is one.
     public func retagged(by tags: [String: String]?) -> ContainerImage {
         ContainerImage(registry: registry, repository, tag: tags?[untagged] ?? tag)
     }
 
-    /// As a pod names it.
+    /// The full name, as used in a pod spec.
     public var description: String { "\(registry)/\(repository):\(tag)" }
 }

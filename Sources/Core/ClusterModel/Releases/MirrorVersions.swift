@@ -21,12 +21,12 @@ public struct MirrorVersions: Codable, Sendable, Hashable {
 
 /// A cluster keeps what its mirror listed, so that planning and the keeper don't have to reach the mirror.
 extension AssetsSpec {
-    /// The versions that this source holds for a release.
+    /// Returns the versions that this source holds for a release.
     public func versions(for release: KubernetesVersion) -> MirrorVersions {
         mirrorVersions?["\(release)"] ?? unrecordedVersions(for: release)
     }
 
-    /// Records what the source holds. Older programs can still read a state without a record, so a default isn't stored.
+    /// Records the versions that the source holds. A default isn't stored, so that older Slipway releases can still read the state.
     /// - Parameter versions: nil if the source has no list.
     public mutating func record(_ versions: MirrorVersions?, for release: KubernetesVersion) {
         var all = mirrorVersions ?? [:]
@@ -34,7 +34,7 @@ extension AssetsSpec {
         mirrorVersions = all.isEmpty ? nil : all
     }
 
-    /// Takes over the versions that a cluster runs with, until its source is read again.
+    /// Keeps the versions that a cluster currently runs, until its source is read again.
     public mutating func keepVersions(of stored: ClusterSpec) {
         mirrorVersions = stored.assets.mirrorVersions
         if let release = stored.kubernetesVersion { record(stored.assets.versions(for: release), for: release) }

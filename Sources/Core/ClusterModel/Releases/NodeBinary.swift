@@ -1,19 +1,19 @@
-/// Who publishes what nodes run. The raw value names the upstream's folder on a node and in a mirror.
+/// A project that publishes node binaries. The raw value is the name of its folder on a node and in a mirror.
 public enum Upstream: String, Codable, Sendable, CaseIterable {
     case kubernetes, etcd, containerd, runc
     case cniPlugins = "cni-plugins"
     case crictl
     case ecrCredentialProvider = "ecr-credential-provider"
-    /// Serves the pod sandbox's image, which is published as an image only.
+    /// The registry that serves the pod sandbox image, which isn't published in any other form.
     case registry
 }
 
-/// A binary that Slipway puts on a node.
+/// A binary that Slipway installs on a node.
 public struct NodeBinary: Hashable, Sendable {
     public let upstream: Upstream
-    /// Of the upstream's release, without a leading `v`.
+    /// The upstream release, without a leading `v`.
     public let version: String
-    /// Its file's own name.
+    /// The file name.
     public let name: String
 
     public init(_ upstream: Upstream, _ version: String, _ name: String) {

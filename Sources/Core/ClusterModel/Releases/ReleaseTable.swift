@@ -32,7 +32,7 @@ public enum ReleaseTable {
         }
     }
 
-    /// Oldest first.
+    /// The rows, oldest first.
     public static let rows = [
         Row(
             minor: 20,
@@ -47,22 +47,22 @@ public enum ReleaseTable {
         row(37, etcd: version(3, 6, 16), pause: "3.10.2", coreDNS: "1.14.6", awsCloudController: "1.37.0"),
     ]
 
-    /// One for all releases: it speaks version 1 of kubelet's protocol for credential providers, and never asks the API.
+    /// One version serves all releases: it uses version 1 of kubelet's credential provider protocol, and never calls the API.
     public static let ecrCredentialProvider = NodeBinary(.ecrCredentialProvider, "1.36.2", "ecr-credential-provider")
 
-    /// A release that is newer than the table gets the newest row.
+    /// Returns the row for a release. A release that is newer than the table gets the newest row.
     /// - Throws: `.usage` for any other release that the table doesn't have.
     public static func row(for release: KubernetesVersion) throws -> Row {
         let row = nearestRow(to: release)
         guard release.major == 1, row.minor == release.minor || row == rows.last else {
             throw SlipwayError(
-                .usage, doing: "choosing what goes with Kubernetes \(release)", cause: "Slipway doesn't support this release",
+                .usage, doing: "choosing component versions for Kubernetes \(release)", cause: "Slipway doesn't support this release",
                 hint: "slipway get versions lists the supported releases")
         }
         return row
     }
 
-    /// The newest row that isn't newer than the release, for callers that have checked the release already.
+    /// Returns the newest row that isn't newer than the release, for callers that have already validated the release.
     public static func nearestRow(to release: KubernetesVersion) -> Row { rows.last { $0.minor <= release.minor } ?? rows[0] }
 
     private static func row(_ minor: Int, etcd: ComponentVersion, pause: String, coreDNS: String, awsCloudController: String) -> Row {

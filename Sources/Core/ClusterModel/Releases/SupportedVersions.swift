@@ -3,11 +3,11 @@ public import Foundation
 /// The Kubernetes releases that Slipway installs, and how well each one is tested.
 public enum SupportedVersions {
     public enum Status: String, Codable, Sendable {
-        /// It was booted.
+        /// The release was booted in a test.
         case tested
-        /// Its files were checked against upstream's sources, but it was never booted.
+        /// The release's files were checked against upstream's sources, but it was never booted.
         case checked
-        /// It is newer than every release that Slipway knows. A spec needs `allowUntestedVersion` for it.
+        /// The release is newer than any that Slipway knows. A spec needs `allowUntestedVersion` to use it.
         case unknown
     }
 
@@ -16,7 +16,7 @@ public enum SupportedVersions {
         public let minor: Int
         /// The patch release that was booted or checked.
         public let version: KubernetesVersion
-        /// The last day on which upstream fixes it, for example `2027-06-28`.
+        /// The last day of upstream support, for example `2027-06-28`.
         public let supportedUntil: String
 
         init(_ minor: Int, patch: Int, until: String) {
@@ -30,7 +30,7 @@ public enum SupportedVersions {
         public func getsFixes(on date: Date) -> Bool { date.formatted(.iso8601.year().month().day()) <= supportedUntil }
     }
 
-    /// Oldest first. Every patch release of these minor releases is accepted.
+    /// The tested minor releases, oldest first. All of their patch releases are accepted.
     public static let tested = [
         Release(20, patch: 2, until: "2022-02-28"),
         Release(33, patch: 13, until: "2026-06-28"),
@@ -53,13 +53,13 @@ public enum SupportedVersions {
         version.major == 1 ? known.first { $0.minor == version.minor } : nil
     }
 
-    /// Nil for a release that Slipway can't install.
+    /// Returns how well a release is tested, or nil if Slipway can't install it.
     public static func status(of version: KubernetesVersion) -> Status? {
         if let release = release(of: version) { return tested.contains(release) ? .tested : .checked }
         return version.major == 1 && version.minor > newestKnown.minor ? .unknown : nil
     }
 
-    /// Whether a cluster can get from one release to another, as it passes through every minor release between them.
+    /// Whether a cluster can be upgraded between two releases. It has to pass through every minor release in between.
     public static func canUpgrade(from old: KubernetesVersion, to new: KubernetesVersion) -> Bool {
         guard old.major == new.major, old.minor <= new.minor, status(of: new) != nil else { return false }
         return stride(from: old.minor, through: min(new.minor, newestKnown.minor), by: 1).allSatisfy { minor in

@@ -1,4 +1,4 @@
-/// One YAML document: a cluster as its user wants it.
+/// The desired state of a cluster: one YAML document.
 public struct Cluster: Codable, Sendable, Equatable {
     public static let apiVersion = "slipway.dev/v1alpha1"
     public static let kind = "Cluster"
@@ -34,18 +34,17 @@ public struct ClusterSpec: Codable, Sendable, Equatable {
     public var assets: AssetsSpec
     /// While true, `delete` refuses.
     public var deletionProtection: Bool
-    /// Nil: as `BackupSpec` has it by itself.
+    /// If nil, the defaults of `BackupSpec` apply.
     public var backups: BackupSpec?
-    /// What is installed in the cluster besides Kubernetes itself. Nil until `create` has resolved it, and for clusters that were made
-    /// before there were add-ons: these have none.
+    /// The add-ons to install. Nil until `create` has resolved the default, and for clusters that predate add-ons, which have none.
     public var addons: [AddonSpec]?
-    /// Objects of the user's own. Nil: none.
+    /// The user's own Kubernetes objects.
     public var manifests: [ManifestSpec]?
-    /// Those that machines do not simply ask under their own names. Nil: none.
+    /// Registries that need mirrors, a certificate authority or a login.
     public var registries: [RegistrySpec]?
-    /// Images that its user has loaded. Nil: none.
+    /// Images that the user has loaded into the cluster.
     public var images: [ImageSpec]?
-    /// Nil: no keeper runs on the control plane.
+    /// If nil, no keeper runs on the control plane.
     public var keeper: KeeperSpec?
 
     public init(
@@ -68,7 +67,7 @@ public struct ClusterSpec: Codable, Sendable, Equatable {
 }
 
 extension ClusterSpec {
-    /// Where pods ask for names; nil in a cluster without a name service.
+    /// The address of the cluster's DNS service, or nil if the DNS add-on isn't installed.
     public var dnsAddress: IPv4Address? {
         (addons ?? []).contains { $0.name == AddonSpec.dns } ? network.dnsAddress : nil
     }
@@ -76,7 +75,7 @@ extension ClusterSpec {
     /// Whether machines and pods can reach addresses outside the cluster.
     public var hasEgress: Bool { cloud.provider.traits.alwaysHasEgress || network.egress == true }
 
-    /// Changes the login to a registry, which then has an entry also if nothing else is said of it.
+    /// Changes the login for a registry, and adds or removes the registry's entry as needed.
     public mutating func login(to registry: String, _ login: (String?) -> String?) {
         var entries = registries ?? []
         let index = entries.firstIndex { $0.name == registry } ?? entries.endIndex
@@ -87,13 +86,13 @@ extension ClusterSpec {
     }
 }
 
-/// Copies of etcd's data, which each control plane machine makes of its own member.
+/// Settings for etcd backups. Each control plane machine backs up its own member.
 public struct BackupSpec: Codable, Sendable, Hashable {
-    /// How long after one copy the next one is made.
+    /// The interval between backups.
     public var every: Seconds
-    /// How many copies a machine keeps.
+    /// The number of backups that each machine keeps.
     public var keep: Int
-    /// The folder of a bucket that the control plane sends its copies to, as a URL (`S3Folder`); nil for none.
+    /// The URL of the bucket folder (`S3Folder`) that the control plane uploads backups to, or nil for no uploads.
     public var store: String?
 
     public init(every: Seconds = Seconds(3600), keep: Int = 24, store: String? = nil) {
@@ -102,20 +101,20 @@ public struct BackupSpec: Codable, Sendable, Hashable {
         self.store = store
     }
 
-    /// Nil as well for a URL that was not checked.
+    /// The parsed `store`, or nil if it is unset or invalid.
     public var folder: S3Folder? { store.flatMap { try? S3Folder($0) } }
 
     /// A store's folder for backups.
     public static let storeFolder = ".backups"
-    /// Where in it the copies are that the control plane of a cluster sends.
+    /// Returns the path of a cluster's uploaded backups within `storeFolder`.
     public static func path(of cluster: ClusterIdentity) -> String { "\(cluster.name)/\(cluster.uid)/" }
 }
 
-/// One of the things that Slipway can install in a cluster.
+/// An add-on that Slipway can install in a cluster.
 public struct AddonSpec: Codable, Sendable, Equatable {
-    /// The one that every kubelet is told of.
+    /// The DNS add-on. Every kubelet is configured with its address.
     public static let dns = "dns"
-    /// The one that needs something of the machines' kernel.
+    /// The network policy add-on, which needs support from the machines' kernel.
     public static let networkPolicies = "network-policy-enforcer"
 
     public var name: String
@@ -123,11 +122,11 @@ public struct AddonSpec: Codable, Sendable, Equatable {
     public init(name: String) { self.name = name }
 }
 
-/// An image that was loaded: the cluster's store keeps its archive, and every machine for pods has it.
+/// A loaded image. The state store keeps its archive, and every machine that runs pods has the image.
 public struct ImageSpec: Codable, Sendable, Hashable {
-    /// With its registry and tag, as `docker.io/library/web:1`.
+    /// The name with registry and tag, for example `docker.io/library/web:1`.
     public var name: String
-    /// Digest of the archive that it is in.
+    /// The digest of the archive that contains the image.
     public var sha256: String
 
     public init(name: String, sha256: String = "") {
@@ -136,21 +135,21 @@ public struct ImageSpec: Codable, Sendable, Hashable {
     }
 }
 
-/// How machines reach a registry of container images.
+/// Settings for pulling from a container registry.
 public struct RegistrySpec: Codable, Sendable, Hashable {
-    /// Stands for every registry that has no entry of its own.
+    /// The name that matches every registry without an entry of its own.
     public static let others = "*"
 
-    /// As images name it, for example `docker.io` or `registry.example.com:5000`.
+    /// The registry as it appears in image names, for example `docker.io` or `registry.example.com:5000`.
     public var name: String
-    /// URLs, asked in this order before the registry itself.
+    /// Mirror URLs, which are tried in order before the registry itself.
     public var mirrors: [String]
-    /// PEM. Vouches for the registry and its mirrors in the place of the authorities that the machine trusts.
+    /// The PEM certificate authority for the registry and its mirrors. It replaces the machine's trusted authorities.
     public var certificateAuthority: String?
-    /// Names the user and password among the cluster's secrets that machines log in with; or `noLogin`.
+    /// The id of the cluster secret with the user name and password, or `noLogin`.
     public var login: String?
 
-    /// Takes a login away. A spec that says nothing of it leaves it as it is.
+    /// The value that removes a login. Omitting the field keeps the current login.
     public static let noLogin = "none"
     public static let loginDigits = 16
 
@@ -158,10 +157,10 @@ public struct RegistrySpec: Codable, Sendable, Hashable {
         text == noLogin || text.utf8.count == loginDigits && text.utf8.allSatisfy { "0123456789abcdef".utf8.contains($0) }
     }
 
-    /// Of a registry beside local machines, which they call as their host does: `localhost:5000`.
+    /// The port of a registry on the host of local machines. They use the same name for it as the host does: `localhost:5000`.
     public var portOnHost: String? { name.hasPrefix("localhost:") ? String(name.dropFirst("localhost:".count)) : nil }
 
-    /// Whether nothing is said of the registry but its name.
+    /// Whether the entry has nothing but a name.
     public var isEmpty: Bool { mirrors.isEmpty && certificateAuthority == nil && login == nil }
 
     public init(name: String, mirrors: [String] = [], certificateAuthority: String? = nil, login: String? = nil) {
@@ -173,17 +172,17 @@ public struct RegistrySpec: Codable, Sendable, Hashable {
 }
 
 public struct AccessSpec: Codable, Sendable, Equatable {
-    /// Who may reach the Kubernetes API.
+    /// The ranges that may reach the Kubernetes API.
     public var api: [IPv4CIDR]
-    /// Who may reach the machines' SSH port.
+    /// The ranges that may reach the machines' SSH port.
     public var ssh: [IPv4CIDR]
-    /// More keys, in `authorized_keys` form, that may log in to the machines.
+    /// Additional keys that may log in to the machines, in `authorized_keys` format.
     public var sshPublicKeys: [String]
-    /// Who may use the Kubernetes API, besides whoever has the cluster's secrets. Nil: nobody.
+    /// The users of the Kubernetes API. Holders of the cluster's secrets have access regardless.
     public var people: [PersonSpec]?
-    /// Groups of the issuer whose people may use the API. Nil: none.
+    /// The OIDC groups whose members may use the API.
     public var groups: [PersonSpec]?
-    /// Nil: nobody logs in elsewhere.
+    /// The external identity provider, if there is one.
     public var oidc: OIDCSpec?
 
     public init(api: [IPv4CIDR] = [], ssh: [IPv4CIDR] = [], sshPublicKeys: [String] = [], people: [PersonSpec]? = nil) {
@@ -195,13 +194,13 @@ public struct AccessSpec: Codable, Sendable, Equatable {
 }
 
 public struct ControlPlaneSpec: Codable, Sendable, Equatable {
-    /// Odd, so that a quorum always exists.
+    /// The number of machines. It is odd, so that a majority always exists.
     public var count: Int
     public var zones: [String]
     public var instanceType: String
-    /// Nil: in place while there is one machine, which nothing could stand in for; by replacement otherwise.
+    /// If nil, a single machine is updated in place, because no other could stand in for it. Several machines are replaced.
     public var update: ControlPlaneUpdateSpec?
-    /// Those beyond `count` are spares. Nil where the cloud makes machines.
+    /// The existing hosts. Hosts beyond `count` are spares. Nil on clouds that create machines.
     public var hosts: [HostSpec]?
 
     public init(count: Int, zones: [String], instanceType: String, update: ControlPlaneUpdateSpec? = nil) {
@@ -214,38 +213,39 @@ public struct ControlPlaneSpec: Codable, Sendable, Equatable {
     public var strategy: UpdateStrategy { update?.strategy ?? (count > 1 ? .replace : .inPlace) }
 }
 
-/// How the control plane is rolled.
+/// Rolling update settings for the control plane.
 public struct ControlPlaneUpdateSpec: Codable, Sendable, Equatable {
     public var strategy: UpdateStrategy
 
     public init(strategy: UpdateStrategy) { self.strategy = strategy }
 }
 
-/// What becomes of a machine that differs from its pool.
+/// How a machine that differs from its pool's spec is updated.
 public enum UpdateStrategy: String, Codable, Sendable, CaseIterable {
-    /// A new machine takes its place.
+    /// The machine is replaced with a new one.
     case replace
-    /// It is drained, stopped, changed and started again.
+    /// The machine is drained, stopped, changed and started again.
     case inPlace
 }
 
 public struct PoolSpec: Codable, Sendable, Equatable {
     public var name: String
     public var zones: [String]
-    /// Machines in all, spread over the zones. In a pool that scales it is `minimum`, and `ClusterState.size(of:)` has the size.
+    /// The number of machines across all zones. In an autoscaled pool it equals `minimum`, and `ClusterState.size(of:)` has the actual
+    /// size.
     public var count: Int
-    /// Both are nil in a pool that does not scale.
+    /// The autoscaling limits. Both are nil in a pool of fixed size.
     public var minimum: Int?
     public var maximum: Int?
     public var instanceType: String
     public var labels: [String: String]
     public var taints: [Taint]
-    /// Whether its machines are of capacity that the cloud can take back (`MachineMarket.spot`).
+    /// Whether the pool uses spot capacity, which the cloud can reclaim (`MachineMarket.spot`).
     public var spot: Bool
-    /// What a spot pool takes, in this order, when the cloud has no `instanceType` to spare.
+    /// Fallback types that a spot pool tries in order when the cloud has no capacity for `instanceType`.
     public var otherInstanceTypes: [String]?
     public var update: UpdateSpec
-    /// Those beyond `count` are spares. Nil where the cloud makes machines.
+    /// The existing hosts. Hosts beyond `count` are spares. Nil on clouds that create machines.
     public var hosts: [HostSpec]?
 
     public init(
@@ -262,13 +262,13 @@ public struct PoolSpec: Codable, Sendable, Equatable {
         self.update = update
     }
 
-    /// Nil: at the cloud's usual price.
+    /// The purchasing option, or nil for on-demand.
     public var market: MachineMarket? { spot ? .spot : nil }
-    /// All that its machines may be, the preferred one first.
+    /// All instance types that the pool may use, the preferred one first.
     public var instanceTypes: [String] { [instanceType] + (otherInstanceTypes ?? []) }
 }
 
-/// A node taint, as Kubernetes writes it.
+/// A Kubernetes node taint.
 public struct Taint: Codable, Sendable, Hashable {
     public enum Effect: String, Codable, Sendable, CaseIterable {
         case noSchedule = "NoSchedule"
@@ -286,22 +286,22 @@ public struct Taint: Codable, Sendable, Hashable {
         self.effect = effect
     }
 
-    /// A node has one taint of a key and an effect, whatever its value.
+    /// Whether the key and effect match. A node can have only one such taint, whatever its value.
     public func isSame(as other: Taint) -> Bool { key == other.key && effect == other.effect }
 }
 
 extension Taint: CustomStringConvertible {
-    /// As kubectl writes it: `dedicated=gpu:NoSchedule`.
+    /// The taint in kubectl's notation: `dedicated=gpu:NoSchedule`.
     public var description: String {
         "\(key)\(value.map { "=\($0)" } ?? ""):\(effect.rawValue)"
     }
 }
 
-/// How a pool is rolled.
+/// Rolling update settings for a pool.
 public struct UpdateSpec: Codable, Sendable, Equatable {
-    /// Machines made beyond the count while rolling: a count or a percentage.
+    /// The extra machines that a rolling update may create, as a count or a percentage.
     public var maxSurge: CountOrPercent
-    /// Machines that may be missing while rolling: a count or a percentage.
+    /// The machines that may be unavailable during a rolling update, as a count or a percentage.
     public var maxUnavailable: CountOrPercent
     /// How long a drain may take.
     public var drainTimeout: Seconds
@@ -317,7 +317,7 @@ public struct UpdateSpec: Codable, Sendable, Equatable {
         self.strategy = strategy
     }
 
-    /// States that were stored before there was a choice have no strategy, and the default is still not written.
+    /// Older states have no strategy, and the default is still omitted when encoding.
     public init(from decoder: any Decoder) throws {
         let fields = try decoder.container(keyedBy: CodingKeys.self)
         maxSurge = try fields.decode(CountOrPercent.self, forKey: .maxSurge)
@@ -337,34 +337,34 @@ public struct UpdateSpec: Codable, Sendable, Equatable {
     private enum CodingKeys: CodingKey { case maxSurge, maxUnavailable, drainTimeout, strategy }
 }
 
-/// Who connects the pods of a cluster.
+/// The provider of the pod network.
 public enum PodNetworkProvider: String, Codable, Sendable, CaseIterable {
-    /// Slipway: a bridge on each machine, and routes between them.
+    /// Slipway's own network: a bridge on each machine, and routes between them.
     case bridge
-    /// Something that the user installs, for example Cilium, Calico or flannel.
+    /// A network that the user installs, for example Cilium, Calico or flannel.
     case other = "none"
 }
 
 public struct NetworkSpec: Codable, Sendable, Hashable {
     public static let defaultPodCIDR = "10.244.0.0/16"
     public static let defaultServiceCIDR = "10.96.0.0/16"
-    /// Each machine's share of the pod range has this many leading bits.
+    /// The prefix length of each machine's share of the pod range.
     public static let machinePodPrefix = 24
 
     public var podCIDR: IPv4CIDR
     public var serviceCIDR: IPv4CIDR
-    /// Who connects pods. Nil: Slipway.
+    /// Defaults to Slipway's own pod network.
     public var provider: PodNetworkProvider?
-    /// Whether machines and pods reach what is outside of the cluster. Nil until `create` has resolved it, and for clusters that were
-    /// made before this could be said: their pods reach nothing outside.
+    /// Whether machines and pods can reach addresses outside the cluster. Nil until `create` has resolved it, and for clusters that predate
+    /// this field, whose pods have no egress.
     public var egress: Bool?
 
-    /// Whether Slipway connects pods, and not something that the user installs.
+    /// Whether Slipway provides the pod network, as opposed to the user.
     public var connectsPods: Bool { provider != .other }
 
-    /// The first of the range: the `kubernetes` Service.
+    /// The address of the `kubernetes` Service: the first one in the range.
     public var apiServiceAddress: IPv4Address { IPv4Address(rawValue: serviceCIDR.base.rawValue + 1) }
-    /// Of the cluster's name service, where there is one. It is on every node and in running pods, so it never changes.
+    /// The address of the cluster's DNS service. It never changes, because every node and running pod has it configured.
     public var dnsAddress: IPv4Address { IPv4Address(rawValue: serviceCIDR.base.rawValue + 10) }
 
     public init(podCIDR: IPv4CIDR, serviceCIDR: IPv4CIDR, egress: Bool? = nil) {
@@ -379,10 +379,10 @@ public struct AssetsSpec: Codable, Sendable, Equatable {
 
     /// `official`, or a mirror of the same layout: a directory or a URL.
     public var source: String
-    /// What the mirror holds, by Kubernetes release. Slipway records this itself; it is no field of a spec file.
+    /// The versions that the mirror holds, by Kubernetes release. Slipway records them; they are not a field of spec files.
     public var mirrorVersions: [String: MirrorVersions]?
 
-    /// Machines elsewhere cannot fetch from it.
+    /// Whether the source is a local folder, which remote machines can't download from.
     public var isFolder: Bool { source.hasPrefix("/") }
 
     public init(source: String = AssetsSpec.official) { self.source = source }

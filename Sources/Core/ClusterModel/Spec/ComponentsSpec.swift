@@ -1,4 +1,4 @@
-/// Settings for the programs that run beside Kubernetes.
+/// Settings for the components that run alongside Kubernetes.
 public struct ComponentsSpec: Codable, Sendable, Hashable {
     public var etcd: ComponentSpec?
     public var containerd: ComponentSpec?
@@ -14,7 +14,7 @@ public struct ComponentsSpec: Codable, Sendable, Hashable {
 }
 
 public struct ComponentSpec: Codable, Sendable, Hashable {
-    /// Nil for the version that goes with the Kubernetes release.
+    /// Defaults to the version that matches the Kubernetes release.
     public var version: ComponentVersion?
 
     public init(version: ComponentVersion? = nil) { self.version = version }

@@ -1,10 +1,10 @@
-/// `slipway serve` on each control plane machine.
+/// Settings for the keeper, which runs `slipway serve` on each control plane machine.
 public struct KeeperSpec: Codable, Sendable, Hashable {
     /// Slipway's tarball or Debian package: a URL, or a path on those machines.
     public var package: String
     /// The package's digest.
     public var sha256: String
-    /// The cluster's state store, as a URL (`S3Folder`). The spec repeats it, as units and permissions follow from the spec alone.
+    /// The URL of the cluster's state store (`S3Folder`). The spec repeats it, because units and permissions derive from the spec alone.
     public var store: String
     /// The ARN of the KMS key that encrypts the cluster's secrets. Nil where machines have no roles.
     public var kmsKey: String?
@@ -16,6 +16,6 @@ public struct KeeperSpec: Codable, Sendable, Hashable {
         self.kmsKey = kmsKey
     }
 
-    /// Nil for a URL that was not checked.
+    /// The parsed `store`, or nil if it is invalid.
     public var folder: S3Folder? { try? S3Folder(store) }
 }

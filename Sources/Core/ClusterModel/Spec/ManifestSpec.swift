@@ -1,7 +1,7 @@
-/// Kubernetes objects of the user's own that are part of the cluster.
+/// The user's own Kubernetes objects, which Slipway applies as part of the cluster.
 public struct ManifestSpec: Codable, Sendable, Hashable {
     public var name: String
-    /// Where the objects are written, beside the spec. Nil once they are read: `content` has them then.
+    /// The files that contain the objects, relative to the spec. Nil once they have been read into `content`.
     public var files: [String]?
     /// The objects as YAML.
     public var content: String

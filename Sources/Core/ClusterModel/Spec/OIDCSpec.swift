@@ -1,19 +1,19 @@
-/// Where people log in who have an account already: an issuer of OpenID Connect.
+/// An OpenID Connect issuer at which users log in with their existing accounts.
 public struct OIDCSpec: Codable, Sendable, Hashable {
-    /// Its URL, as its tokens name it.
+    /// The issuer's URL, as it appears in tokens.
     public var issuer: String
-    /// Whom its tokens have to be for.
+    /// The audience that tokens must have.
     public var clientID: String
-    /// Which claim of a token is the person's name.
+    /// The claim that holds the user's name.
     public var usernameClaim: String
-    /// Which claim names the person's groups.
+    /// The claim that holds the user's groups.
     public var groupsClaim: String
-    /// What kubectl asks for, besides the person's identity.
+    /// The scopes that kubectl requests in addition to the user's identity.
     public var scopes: [String]
-    /// PEM of who vouches for the issuer. Nil: whom the machines trust.
+    /// The issuer's certificate authority, as PEM. Defaults to the authorities that the machines trust.
     public var certificateAuthority: String?
 
-    /// Before the names that the issuer gives, so that none of them is one of Kubernetes' own, as `system:masters`.
+    /// The prefix for user and group names from the issuer, so that they can't collide with built-in names such as `system:masters`.
     public static let prefix = "oidc:"
 
     public init(

@@ -1,10 +1,10 @@
-/// Somebody who uses the cluster under a name of their own, or a group of such people.
+/// A named user of the cluster, or a group of users.
 public struct PersonSpec: Codable, Sendable, Hashable {
     public enum Role: String, Codable, Sendable, CaseIterable {
         case admin, edit, view
     }
 
-    /// As the API knows them, and its audit log names them.
+    /// The name that the API and its audit log use.
     public var name: String
     public var role: Role
 

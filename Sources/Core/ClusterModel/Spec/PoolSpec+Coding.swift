@@ -1,4 +1,4 @@
-/// States that were stored before there were spot pools do not say whether one is, and where it is not that is still not written.
+/// Older states have no `spot` field, and it is still omitted when false.
 extension PoolSpec {
     public init(from decoder: any Decoder) throws {
         let fields = try decoder.container(keyedBy: CodingKeys.self)

@@ -1,8 +1,8 @@
-/// The URL of a registry's mirror. Two are equal when they lead to one place.
+/// The normalized URL of a registry mirror. Equivalent URLs compare as equal.
 public struct RegistryMirror: Hashable, Sendable {
     public var scheme: String
     public var host: String
-    /// Nil for the scheme's own.
+    /// The port, or nil for the scheme's default.
     public var port: String?
     public var path: String
 
@@ -16,7 +16,7 @@ public struct RegistryMirror: Hashable, Sendable {
         path = parts.dropFirst().map { "/\($0)" }.joined()
     }
 
-    /// Whether who asks it asks the machine that it is on itself.
+    /// Whether the host is a loopback name or address, so that each machine would connect to itself.
     public var isOnAsker: Bool { host == "localhost" || host.hasPrefix("127.") && IPv4Address(host) != nil }
 
     public var text: String { "\(scheme)://\(host)\(port.map { ":\($0)" } ?? "")\(path)" }

@@ -1,4 +1,4 @@
-/// A place in a text, both from 1; columns count Unicode scalars.
+/// A position in a text. Line and column start at 1, and columns count Unicode scalars.
 public struct SourceMark: Hashable, Comparable, Sendable {
     public var line: Int
     public var column: Int

@@ -1,6 +1,6 @@
-/// What a field is when its user said nothing. The only place that knows.
+/// The default values of spec fields. They are defined only here.
 ///
-/// `kubernetesVersion` and the local cloud's range have no default here: create resolves them once and writes them down.
+/// `kubernetesVersion` and the local cloud's range have no default here: `create` resolves them once and stores them.
 public enum SpecDefaults {
     public static let poolName = "nodes"
     public static let podCIDR = constant(NetworkSpec.defaultPodCIDR)
@@ -10,18 +10,18 @@ public enum SpecDefaults {
     public static let assetsSource = AssetsSpec.official
     public static let deletionProtection = false
     public static let vpcCIDR = constant("172.20.0.0/16")
-    /// In GiB: the system, binaries and images of a small node.
+    /// The root volume size in GiB. It fits the system, binaries and images of a small node.
     public static let volumeSize = 20
-    /// What `--bastion` asks for.
+    /// The instance type for `--bastion`.
     public static let bastionType = "t3.micro"
     public static let apiExposure = AWSAPIExposure.internetFacing
 
-    /// One control plane node a zone, one fewer when that would be an even number.
+    /// Returns one control plane node per zone, minus one if that would be an even number.
     public static func controlPlaneCount(zones: Int) -> Int {
         zones <= 0 ? 1 : zones.isMultiple(of: 2) ? zones - 1 : zones
     }
 
-    /// One machine a zone.
+    /// Returns one machine per zone.
     public static func poolCount(zones: Int) -> Int { max(1, zones) }
 
     private static func constant(_ text: String) -> IPv4CIDR {

@@ -1,7 +1,7 @@
-/// Text that others wrote, made safe to print: it must not be able to move the cursor, hide itself or break a line.
+/// Makes untrusted text safe to print, so that it can't move the cursor, hide itself or break a line.
 public enum TerminalText {
-    /// Whole output, as the one place does it that all output goes through. Lines and tabs stay, and so do styles that are ended
-    /// again where there may be any; whatever else a terminal would take for a command is replaced.
+    /// Sanitizes output; everything that is printed passes through here. Keeps newlines and tabs, and with `styles` also styles that are
+    /// reset again. Replaces all other terminal control characters.
     public static func harmless(_ text: String, styles: Bool) -> String {
         guard !text.utf8.allSatisfy({ (0x20..<0x7F).contains($0) || $0 == 0x0A || $0 == 0x09 }) else { return text }
         var scalars = String.UnicodeScalarView()
@@ -20,7 +20,7 @@ public enum TerminalText {
         return String(scalars)
     }
 
-    /// JSON that says the same without any character that a terminal would take for a command.
+    /// Returns equivalent JSON in which all terminal control characters are escaped.
     public static func harmless(json: String) -> String {
         guard !json.utf8.allSatisfy({ (0x20..<0x7F).contains($0) || $0 == 0x0A }) else { return json }
         return json.unicodeScalars.reduce(into: "") { text, scalar in
@@ -37,23 +37,23 @@ public enum TerminalText {
 
     private static let escape: Unicode.Scalar = "\u{1B}"
 
-    /// The codes that our own pages use.
+    /// The style codes that Slipway's own output uses.
     private static let styleCodes: Set<String> = ["1", "2", "31", "32", "33", "1;31", "1;33"]
 
-    /// Of `ESC [ CODE m`, which the text begins with.
+    /// Returns the code of the `ESC [ CODE m` sequence at the start of the text.
     private static func styleCode(_ text: Substring.UnicodeScalarView) -> String? {
         let head = text.dropFirst().prefix(6)
         guard head.first == "[", let end = head.firstIndex(of: "m") else { return nil }
         return String(String.UnicodeScalarView(head.dropFirst().prefix(upTo: end)))
     }
 
-    /// True when the next escape ends the style.
+    /// Whether the code is a known style and the next escape sequence resets it.
     private static func startsStyle(_ code: String, _ text: Substring.UnicodeScalarView) -> Bool {
         guard styleCodes.contains(code), let next = text.dropFirst().firstIndex(of: escape) else { return false }
         return styleCode(text[next...]) == "0"
     }
 
-    /// Whether a terminal may take a character for a command, or show nothing of it.
+    /// Whether a terminal may interpret the character as a command, or not display it.
     public static func isCommand(_ scalar: Unicode.Scalar) -> Bool {
         switch scalar.properties.generalCategory {
         case .control, .format, .surrogate, .lineSeparator, .paragraphSeparator, .unassigned: true
@@ -61,21 +61,21 @@ public enum TerminalText {
         }
     }
 
-    /// Control and invisible formatting characters replaced, tabs turned into single spaces.
+    /// Replaces control and invisible formatting characters, and turns each tab into a space.
     public static func clean(_ text: some StringProtocol) -> String {
         var scalars = String.UnicodeScalarView()
         for scalar in text.unicodeScalars { scalars.append(scalar == "\t" ? " " : isCommand(scalar) ? "\u{FFFD}" : scalar) }
         return String(scalars)
     }
 
-    /// The text in single quotes, clean and of bearable length.
+    /// Returns the text sanitized, truncated and in single quotes.
     public static func quoted(_ text: some StringProtocol) -> String {
         let limit = 60
         let clean = clean(text)
         return clean.count > limit ? "'\(clean.prefix(limit))…'" : "'\(clean)'"
     }
 
-    /// How many columns a terminal gives the text.
+    /// Returns the number of terminal columns that the text occupies.
     public static func width(_ text: some StringProtocol) -> Int {
         text.unicodeScalars.reduce(0) { $0 + width($1) }
     }
@@ -110,6 +110,6 @@ public enum TerminalText {
         return line.isEmpty ? lines : lines + [line]
     }
 
-    /// `1 error`, `2 errors`.
+    /// Returns a count with its noun: `1 error`, `2 errors`.
     public static func counted(_ count: Int, _ noun: String) -> String { "\(count) \(noun)\(count == 1 ? "" : "s")" }
 }

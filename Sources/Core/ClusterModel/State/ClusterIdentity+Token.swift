@@ -1,4 +1,4 @@
 extension ClusterIdentity {
-    /// What a machine of this cluster is made under, and found again by (`MachineEntry.token`).
+    /// Returns the idempotency token that a machine is created with and can be found by (`MachineEntry.token`).
     public func token(of machine: String) -> String { "\(uid)-\(machine)" }
 }

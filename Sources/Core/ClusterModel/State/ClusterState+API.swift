@@ -1,6 +1,6 @@
 extension ClusterState {
-    /// `https://NAME:PORT` of the API for people; nil while there is no network. Slipway itself goes to the network's own address,
-    /// which needs nobody's resolver to know a name of the spec's.
+    /// The API's `https://NAME:PORT` for users, or nil while there is no network. Slipway itself uses the network's own address, so that it
+    /// doesn't depend on resolving a custom name.
     public var apiURL: String? {
         guard let network else { return nil }
         if let name = desired.spec.cloud.settings.dnsName { return "https://\(name):\(NodePorts.api)" }
@@ -15,7 +15,7 @@ extension ClusterState {
         return apiMachines.first?.accessAddress == nil ? nil : "kubernetes"
     }
 
-    /// The control plane machines that were made, oldest first.
+    /// The control plane machines that have been created, oldest first.
     public var apiMachines: [MachineEntry] {
         machines.controlPlane.filter { $0.address != nil }.sorted { $0.ordinal < $1.ordinal }
     }

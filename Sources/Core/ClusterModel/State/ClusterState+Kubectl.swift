@@ -1,4 +1,4 @@
 extension ClusterState {
-    /// How a hint begins. The current context may be another cluster's; the cluster's own has its name.
+    /// The start of a kubectl command in a hint. It selects the context, because the current one may belong to another cluster.
     public var kubectl: String { "kubectl --context \(name)" }
 }

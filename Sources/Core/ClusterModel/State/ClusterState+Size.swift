@@ -1,12 +1,12 @@
 extension PoolSpec {
-    /// Whether cluster-autoscaler decides its size.
+    /// Whether cluster-autoscaler controls the pool's size.
     public var scales: Bool { maximum != nil }
     public var largestSize: Int { maximum ?? count }
 }
 
 extension ClusterState {
-    /// How many machines a pool should have. One that scales should have those that it has, within its limits. A machine and its
-    /// successor count as one.
+    /// Returns the desired number of machines. For an autoscaled pool that is its current size, clamped to its limits. A machine and its
+    /// replacement count as one.
     public func size(of pool: PoolSpec) -> Int {
         guard let maximum = pool.maximum else { return pool.count }
         let members = machines.values.filter { $0.pool == pool.name }

@@ -1,37 +1,37 @@
-/// What Slipway remembers of one cluster: identity, ownership, high-water marks and the etcd marks.
-/// Everything else is read from the cloud and the machines each time. Holds no secret.
+/// The stored state of a cluster: its identity, ownership, high-water marks and etcd marks. It contains no secrets. Everything else is read
+/// from the cloud and the machines on each run.
 public struct ClusterState: Codable, Sendable, Equatable {
     public static let currentFormatVersion = 1
 
     public var formatVersion = ClusterState.currentFormatVersion
-    /// Made once with the cluster's first state; two states with different lineages are of different clusters.
+    /// An id generated with the cluster's first state. States with different lineages belong to different clusters.
     public var lineage: String
-    /// Grows by one with every change applied.
+    /// A counter that increases by one with every change.
     public var serial: Int
-    /// Made once, eight lower-case hexadecimal digits. Names of links, namespaces and cgroups derive from it.
+    /// Eight lower-case hexadecimal digits, generated once. The names of links, namespaces and cgroups derive from it.
     public var uid: String
-    /// The spec as its user last stored it, every default filled in.
+    /// The spec that the user last stored, with all defaults filled in.
     public var desired: Cluster
     public var etcd: EtcdMark
     public var network: NetworkRecord?
-    /// By machine name. A machine enters before it is made and leaves when it is gone.
+    /// The machines by name. An entry is added before the machine is created, and removed after it is deleted.
     public var machines: MachineTable
-    /// The highest ordinal ever given out, by pool. Never shrinks.
+    /// The highest ordinal ever assigned, by pool. It never decreases.
     public var highWater: [String: Int]
-    /// True from the moment a delete began; nothing but delete works then.
+    /// True once deletion has begun. Only delete is allowed from then on.
     public var deleting: Bool
-    /// The URL of the store that the cluster is being moved to; nothing but the end of that move works then.
+    /// The URL of the store that the cluster is being moved to. While it is set, only finishing the move is allowed.
     public var movingTo: String?
-    /// Where its machines were made, as `Cloud.account` has it. Nil until then, and for clusters of versions that did not note it.
+    /// The `Cloud.account` that the machines were created in. Nil before that, and for clusters that an older Slipway created.
     public var account: String?
-    /// By pool the highest ordinal that a roll of all machines began with, until it is done: newer ones are its own. A pool that
-    /// was changed in place is left out from then on.
+    /// Each pool's highest ordinal when an unfinished rolling update of all machines began. That update created any higher ordinals. A pool
+    /// is removed once it has been updated in place.
     public var rolling: [String: Int]?
-    /// The restore that was begun last, until the cluster is what its spec says again.
+    /// The latest restore. It is cleared when the cluster matches its spec again.
     public var restoring: RestoreNote?
-    /// Digest of the plan file that was begun last: it may be resumed.
+    /// The digest of the plan file that was started last, which may be resumed.
     public var begunPlan: String?
-    /// Nil for a cluster that never named an issuer for its tokens.
+    /// The token issuers, or nil if the cluster never had a custom issuer.
     public var issuers: IssuerNote?
 
     public init(lineage: String, uid: String, desired: Cluster) {
@@ -44,29 +44,29 @@ public struct ClusterState: Codable, Sendable, Equatable {
         machines = [:]
         highWater = [:]
         deleting = false
-        // A new cluster has no tokens to keep valid, and one whose state is rebuilt signs as its spec says.
+        // A new cluster has no tokens to keep valid, and a cluster whose state is rebuilt already signs as its spec says.
         issuers = TokenIssuer(desired.spec, uid: uid).map { IssuerNote().signing(as: $0.url) }
     }
 
     public var name: String { desired.name }
     public var identity: ClusterIdentity { ClusterIdentity(name: name, uid: uid) }
 
-    /// The machine that logins to this one lead through; nil where it is reached directly. Of two bastions it is the older one,
-    /// which stays until the other is ready.
+    /// Returns the bastion for logging in to a machine, or nil if the machine is reached directly. Of two bastions it picks the older one,
+    /// which stays until the newer one is ready.
     public func bastion(to machine: MachineEntry) -> MachineEntry? {
         guard machine.isNode, machine.accessAddress == nil, desired.spec.hasBastion else { return nil }
         return machines.bastions.filter { $0.loginAddress != nil }.min { $0.ordinal < $1.ordinal }
     }
 }
 
-/// A restore that was begun: run again, it goes on.
+/// A restore in progress. Running the command again resumes it.
 public struct RestoreNote: Codable, Sendable, Equatable {
-    /// Its own. The same backup may be restored again on purpose.
+    /// A unique id, because the same backup may be restored twice on purpose.
     public var id: String
     public var backup: String
-    /// Whether etcd has served the backup's data. From then on nothing puts it in place a second time.
+    /// Whether etcd has served the backup's data. Once it has, the data is never restored a second time.
     public var isInPlace: Bool
-    /// The cluster whose backup it is, where this one becomes a copy of it.
+    /// The cluster that the backup came from, if this cluster is a clone of it.
     public var from: String?
 
     public init(id: String, backup: String, isInPlace: Bool = false, from: String? = nil) {
@@ -76,7 +76,7 @@ public struct RestoreNote: Codable, Sendable, Equatable {
         self.from = from
     }
 
-    /// The same once etcd has served the data.
+    /// A copy with `isInPlace` set.
     public var inPlace: RestoreNote {
         var note = self
         note.isInPlace = true
@@ -84,16 +84,15 @@ public struct RestoreNote: Codable, Sendable, Equatable {
     }
 }
 
-/// How far the cluster's etcd is from its first start. Only ever moves forward.
+/// The progress of etcd's initial bootstrap. It only moves forward.
 public enum EtcdMark: Codable, Sendable, Equatable {
     case none
-    /// These members, under this token, may start with a new cluster state. Until the next mark their data may be
-    /// wiped and formed again.
+    /// These members may start with a new cluster state under this token. Until the next mark, their data may be wiped and formed again.
     case initialising(token: String, members: [String])
-    /// All members were healthy once: no etcd of this cluster ever starts with a new cluster state again.
+    /// All members have been healthy once. No member of this cluster may ever start with a new cluster state again.
     case initialised(token: String)
 
-    /// The second mark: no API server starts before it.
+    /// Whether the bootstrap is complete. No API server starts before that.
     public var isInitialised: Bool { if case .initialised = self { true } else { false } }
 }
 
@@ -107,49 +106,49 @@ public struct ClusterIdentity: Codable, Sendable, Hashable {
     }
 }
 
-/// A change of the state: what the journal records and replays.
+/// A change to the state. The journal records and replays these.
 public enum StateChange: Codable, Sendable, Equatable {
     case desired(Cluster)
     case etcd(EtcdMark)
     case network(NetworkRecord?)
-    /// The intent to make a machine, written before the cloud is asked.
+    /// The intent to create a machine, recorded before the cloud is called.
     case machineIntended(MachineEntry)
     case machineMade(name: String, providerID: String, address: IPv4Address, accessAddress: IPv4Address? = nil)
-    /// A host key of its own lies ready on the machine, written before it is activated: `key` is its public half.
+    /// A new host key is staged on the machine. Recorded before the key is activated. `key` is its public part.
     case hostKeyStaged(name: String, key: String)
-    /// The machine was seen to serve that key and no other: `fingerprint` is of it.
+    /// The machine was seen to serve only the staged key, which has this fingerprint.
     case hostKeyPinned(name: String, fingerprint: String)
     case machineResized(name: String, instanceType: String)
-    /// Its node is about to be opened to pods for the first time.
+    /// The machine's node is about to accept pods for the first time.
     case machineServes(name: String)
-    /// From now on it is to have the spec's release. Written before its first binary is replaced: from then on there is no way back.
+    /// The machine is being upgraded to the spec's release. Recorded before its first binary is replaced, after which there is no rollback.
     case machineUpgrading(name: String)
-    /// It was healthy with that release.
+    /// The machine was healthy with the new release.
     case machineUpgraded(name: String)
     case machineGone(name: String)
     case deleting
-    /// Nil takes the announcement back.
+    /// A move to another store begins. Nil cancels it.
     case moving(to: String?)
     case account(String)
-    /// A roll of all machines begins with these high-water marks. Nil: it is done, or given up.
+    /// A rolling update of all machines begins with these high-water marks. Nil means that it finished or was abandoned.
     case rolling([String: Int]?)
-    /// A restore begins, or its data is in place. Nil: it is done.
+    /// A restore begins, or its data is in place. Nil means that it finished.
     case restoring(RestoreNote?)
-    /// The plan file of this digest is about to be applied.
+    /// The plan file with this digest is about to be applied.
     case planBegun(String)
     case issuers(IssuerNote)
 }
 
 extension StateChange {
-    /// What the cloud says of a machine that it has made or started.
+    /// Returns the change that records a machine which the cloud has created or started.
     public static func machineMade(_ record: MachineRecord) -> StateChange {
         .machineMade(name: record.name, providerID: record.providerID, address: record.address, accessAddress: record.accessAddress)
     }
 }
 
 extension ClusterState {
-    /// What the cloud says of machines and the state has not noted. One that others stopped and started has another address. One that was
-    /// resized by hand, or after this copy of the store was taken, has another size.
+    /// Returns the changes that bring the state in line with the cloud. An address changes when a machine is stopped and started outside
+    /// Slipway. A type differs after a manual resize, or if the store is an older copy.
     public func drift(in cloud: CloudObservation) -> [StateChange] {
         cloud.machines.flatMap { record -> [StateChange] in
             guard let entry = machines[record.name], entry.providerID == record.providerID else { return [] }
@@ -164,7 +163,7 @@ extension ClusterState {
         }
     }
 
-    /// The same with every machine's address and size as the cloud has them.
+    /// Returns a copy with each machine's address and instance type as the cloud reports them.
     public func refreshed(by cloud: CloudObservation) -> ClusterState {
         var state = self
         for change in drift(in: cloud) { state.apply(change) }
@@ -172,10 +171,10 @@ extension ClusterState {
         return state
     }
 
-    /// Of a machine that is there.
+    /// Returns the Kubernetes release of an existing machine.
     public func version(of entry: MachineEntry) -> KubernetesVersion? { entry.version ?? desired.spec.kubernetesVersion }
 
-    /// The oldest release that the control plane still has; nil once all of it has the spec's. Neither workers nor add-ons may be ahead of it.
+    /// The oldest release on the control plane, or nil once all of it has the spec's release. Workers and add-ons must not be newer.
     public var heldVersion: KubernetesVersion? {
         machines.controlPlane.compactMap(\.version).min()
     }
@@ -195,21 +194,21 @@ extension ClusterState {
         return spec
     }
 
-    /// Whether some machine does not serve with the spec's release yet.
+    /// Whether any machine is not yet running the spec's release.
     public var isBetweenReleases: Bool { machines.values.contains { $0.version != nil || $0.isUpgrading == true } }
 
-    /// What a machine has stays when the spec names another release: only a rolling update changes that.
+    /// Pins each machine's current release when the spec changes to another one. Only a rolling update upgrades machines.
     public mutating func keepVersions(before new: Cluster) {
         guard new.spec.kubernetesVersion != desired.spec.kubernetesVersion else { return }
         for (name, entry) in machines where entry.isNode {
             var version = version(of: entry)
-            // Nothing was installed on one that was only intended: a release that is withdrawn must not come with it.
+            // A machine that wasn't created yet has nothing installed, so it must not get a newer release that the spec has withdrawn.
             if entry.providerID == nil, let wanted = new.spec.kubernetesVersion { version = version.map { min($0, wanted) } }
             machines[name]?.version = version == new.spec.kubernetesVersion ? nil : version
         }
     }
 
-    /// Applies one change. Applying the same change twice is the same as once, but for the serial.
+    /// Applies a change. This is idempotent, except for the serial.
     public mutating func apply(_ change: StateChange) {
         serial += 1
         switch change {
@@ -260,7 +259,7 @@ extension EtcdMark {
 }
 
 extension EtcdMark {
-    /// The mark as the tag on the network: `initialising TOKEN MEMBER,...` or `initialised TOKEN`. Nil for no mark.
+    /// The mark as the value of the network's tag: `initialising TOKEN MEMBER,...` or `initialised TOKEN`. Nil for no mark.
     public var tag: String? {
         switch self {
         case .none: nil
@@ -269,7 +268,7 @@ extension EtcdMark {
         }
     }
 
-    /// Nil when the text is no mark.
+    /// Parses a tag value. Returns nil if it is invalid.
     public init?(tag: String) {
         let parts = tag.split(separator: " ").map(String.init)
         switch (parts.first, parts.count) {
@@ -281,7 +280,7 @@ extension EtcdMark {
 }
 
 extension StateChange {
-    /// Short, for a log.
+    /// A short description for logs.
     public var label: String {
         switch self {
         case .desired: "desired"

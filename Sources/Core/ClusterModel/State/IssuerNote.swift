@@ -1,23 +1,23 @@
-/// What the state remembers of the issuers of a cluster's tokens.
+/// The stored record of a cluster's token issuers.
 public struct IssuerNote: Codable, Sendable, Equatable {
-    /// Every API server accepts these, and is to sign as the first. None is ever dropped, so no token ends before its time: an issuer is
-    /// only a name, and the key decides what is valid.
+    /// The issuers that every API server accepts, the signing one first. None is ever removed, so no token becomes invalid early. That is
+    /// safe, because an issuer is only a name, and the key decides which tokens are valid.
     public var accepted: [String] = [TokenIssuer.inCluster]
-    /// Issuers that may have an identity provider in IAM. Each is noted before its provider is created.
+    /// Issuers that may have an identity provider in IAM. Each is recorded before its provider is created.
     public var providers: [String] = []
-    /// Folders of buckets that may have documents. Each is noted before anything is written there.
+    /// Bucket folders that may contain documents. Each is recorded before anything is written to it.
     public var stores: [String] = []
 
     public init() {}
 
-    /// The same with `url` as the one that signs.
+    /// Returns a copy with `url` as the signing issuer.
     public func signing(as url: String) -> IssuerNote {
         var note = self
         note.accepted = [url] + accepted.filter { $0 != url }
         return note
     }
 
-    /// The same with the places where `issuer` is published.
+    /// Returns a copy that includes the locations where `issuer` is published.
     public func publishing(_ issuer: TokenIssuer) -> IssuerNote {
         var note = self
         if !providers.contains(issuer.url) { note.providers.append(issuer.url) }
@@ -27,10 +27,10 @@ public struct IssuerNote: Codable, Sendable, Equatable {
 }
 
 extension ClusterState {
-    /// Also for a cluster that never named an issuer.
+    /// The stored `issuers`, or the default if the cluster never had a custom issuer.
     public var issuerNote: IssuerNote { issuers ?? IssuerNote() }
 
-    /// While nothing of the cluster exists, it has no tokens to keep valid.
+    /// Switches the issuer immediately if the cluster has no resources yet, and therefore no tokens to keep valid.
     mutating func signFromTheStart(as spec: ClusterSpec) {
         guard etcd == EtcdMark.none, network == nil, machines.isEmpty, let next = nextIssuer(for: spec) else { return }
         var note = issuerNote
@@ -38,14 +38,14 @@ extension ClusterState {
         issuers = note
     }
 
-    /// The issuer that `spec` asks for, if API servers do not sign as it yet.
+    /// Returns the issuer in `spec` if API servers don't sign as it yet.
     public func nextIssuer(for spec: ClusterSpec) -> String? {
         let wanted = TokenIssuer(spec, uid: uid)?.url ?? TokenIssuer.inCluster
         return issuerNote.accepted.first == wanted ? nil : wanted
     }
 
-    /// Those that API servers are to have now; the first one signs. A new one stays behind until all of them accept it: a server that lacks
-    /// it would refuse the others' tokens.
+    /// Returns the issuers to configure on API servers now, the signing one first. A new issuer stays last until all servers accept it,
+    /// because a server without it would reject the other servers' tokens.
     public func apiIssuers(for spec: ClusterSpec) -> [String] {
         let accepted = issuerNote.accepted
         guard let next = nextIssuer(for: spec), !accepted.contains(next) else { return accepted }

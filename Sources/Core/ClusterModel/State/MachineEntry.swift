@@ -1,28 +1,28 @@
-/// One machine that the cluster owns or is about to own. The fields of its two parts read as its own, and are stored side by side.
+/// A machine that the cluster owns or is about to own. The fields of `design` and `instance` are accessible as its own, and stored flat.
 @dynamicMemberLookup
 public struct MachineEntry: Sendable, Equatable {
-    /// What the plan asked for.
+    /// The machine as it was planned.
     public var design: MachineDesign
     private var instance: Instance
 
-    /// What is known of a machine once its cloud is asked for it.
+    /// The details that become known once the machine is requested from the cloud.
     public struct Instance: Codable, Sendable, Equatable {
-        /// Nil where all machines are made from the same, and where it was not noted.
+        /// The image and volume size. Nil if the cloud offers no choice, or if they weren't recorded.
         public var make: MachineMake?
-        /// The intent's token: what is found in the cloud under it was made for this entry.
+        /// The idempotency token. A machine with this token in the cloud was created for this entry.
         public var token: String
-        /// `SHA256:...` of the host key that the machine is known by: the one that it was given, or its own once that is proven.
+        /// The `SHA256:...` fingerprint of the trusted host key: the initial key, or the machine's own once that is verified.
         public var hostKeyFingerprint: String?
-        /// The public half of a host key of its own, as `ssh-ed25519 BASE64`; nil while it has none but the one that it was given.
-        /// Until it is pinned, which is until `hostKeyFingerprint` is of it, either of the two may be served.
+        /// The public part of the machine's own host key, as `ssh-ed25519 BASE64`. Nil while it only has its initial key. The machine may
+        /// serve either key until this one is pinned in `hostKeyFingerprint`.
         public var hostKey: String?
         public var providerID: String?
         public var address: IPv4Address?
-        /// Where to log in from outside of the network; nil when at `address` as well.
+        /// The login address from outside the network, if it differs from `address`.
         public var accessAddress: IPv4Address?
-        /// True until its node is opened to pods for the first time: nothing is lost with it. Nil for one that may have served.
+        /// True until the node first accepts pods, so deleting it loses nothing. Nil if it may have run pods.
         public var isNew: Bool?
-        /// True from the moment that it is to get another release in place until it has been healthy with that.
+        /// True from the start of an in-place upgrade until the machine has been healthy with the new release.
         public var isUpgrading: Bool?
     }
 
@@ -46,7 +46,7 @@ public struct MachineEntry: Sendable, Equatable {
         set { instance[keyPath: field] = newValue }
     }
 
-    /// Where to log in; nil until it was made.
+    /// The address to log in to, or nil until the machine is created.
     public var loginAddress: IPv4Address? { instance.accessAddress ?? instance.address }
     public var isNode: Bool { design.role.isOfNodes }
 }
@@ -66,16 +66,15 @@ extension MachineEntry: Codable {
 public enum MachineRole: String, Codable, Sendable, CaseIterable {
     case controlPlane = "control-plane"
     case worker
-    /// The way in to machines that have no address outside: logins to them lead through it. It is no node of Kubernetes, and leaves
-    /// its pod range unused.
+    /// The SSH jump host for machines without a public address. It isn't a Kubernetes node, and leaves its pod range unused.
     case bastion
 
-    /// The pool name under which control plane machines are counted. No pool of a spec may be called so.
+    /// The reserved pool name of control plane machines.
     public static let controlPlanePool = "control-plane"
-    /// The same of bastions.
+    /// The reserved pool name of bastions.
     public static let bastionPool = "bastion"
 
-    /// Roles of machines that are nodes.
+    /// The roles of machines that are Kubernetes nodes.
     public static let ofNodes: [MachineRole] = [.controlPlane, .worker]
     public var isOfNodes: Bool { self != .bastion }
 }

@@ -27,12 +27,12 @@ public struct MachineTable: Sendable, Equatable {
     public var count: Int { shards.reduce(0) { $0 + $1.count } }
     public var isEmpty: Bool { shards.allSatisfy(\.isEmpty) }
 
-    /// Sorted by name. Takes the same time for any number of workers.
+    /// The control plane machines, sorted by name. The cost doesn't depend on the number of workers.
     public var controlPlane: [MachineEntry] { machines(.controlPlane) }
-    /// Sorted by name. Takes the same time for any number of workers.
+    /// The bastions, sorted by name. The cost doesn't depend on the number of workers.
     public var bastions: [MachineEntry] { machines(.bastion) }
 
-    /// The table without any worker but this one.
+    /// Returns the table without any worker but this one.
     public func droppingWorkers(except name: String) -> MachineTable {
         nonWorkers.union([name]).reduce(into: [:]) { $0[$1] = self[$1] }
     }

@@ -1,4 +1,4 @@
-/// The name of anything that a plan can act on, as `machine/demo-nodes-a-3`.
+/// The name of a resource that a plan can act on, for example `machine/demo-nodes-a-3`.
 public struct Address: Hashable, Sendable, Comparable {
     public enum Kind: String, Codable, Sendable, CaseIterable, Comparable {
         case cluster, network, machine, host, route, etcd, service, node, pod, volume, manifests, addon, secrets, state, kubeconfig

@@ -1,8 +1,8 @@
-/// The processors that all upstreams build for.
+/// The processor architectures that all upstream projects build for.
 public enum Architecture: String, Codable, Sendable, CaseIterable {
     case amd64, arm64
 
-    /// That of this machine.
+    /// The architecture of this host.
     #if arch(arm64)
         public static let host = Architecture.arm64
     #else

@@ -4,13 +4,13 @@ public enum CAName: String, Codable, Sendable, CaseIterable {
     case frontProxy = "front-proxy"
 }
 
-/// A leaf certificate as it is to be issued. Pure data: compared to decide whether an existing one still serves.
+/// A leaf certificate to issue. It is plain data, so that it can be compared to decide whether an existing certificate still fits.
 public struct CertificateRequest: Codable, Sendable, Equatable {
     public enum Usage: String, Codable, Sendable {
         case server, client
     }
 
-    /// Names the certificate on its machine, as `apiserver`.
+    /// The certificate's name on its machine, for example `apiserver`.
     public var name: String
     public var authority: CAName
     public var commonName: String
@@ -33,22 +33,21 @@ public struct CertificateRequest: Codable, Sendable, Equatable {
     }
 }
 
-/// A secret of the cluster, by name. Content refers to secrets so; only the driver that delivers it sees their bytes.
+/// A reference to one of the cluster's secrets. Node content only holds references; only the driver that installs it sees the bytes.
 public enum SecretReference: Codable, Sendable, Hashable {
-    /// PEM of the certificates that are trusted as this authority (public, but they come from the same place): two while it is exchanged.
+    /// PEM of the certificates trusted for this authority: two during a rotation. They are public, but stored with the secrets.
     case authorityCertificate(CAName)
-    /// PEM of the one that it issues with.
+    /// PEM of the certificate that the authority currently issues with.
     case issuerCertificate(CAName)
     /// PEM of an authority's private key.
     case authorityKey(CAName)
     /// PEM of the key that signs service account tokens.
     case serviceAccountKey
-    /// PEM of the public halves of those whose tokens are taken.
+    /// PEM of the public keys whose tokens are accepted.
     case serviceAccountPublicKey
-    /// What Secrets are encrypted with in etcd, as the list that the API server takes: the first for writing, all for reading.
+    /// The keys that encrypt Secrets in etcd, in the API server's list format. The first is used for writing, and all for reading.
     case encryptionKeys
-    /// The public half of the key that Slipway logs in to machines with, as a line of `authorized_keys` without comment: two while it is
-    /// exchanged.
+    /// The public key that Slipway logs in to machines with, as an `authorized_keys` line without a comment: two during a rotation.
     case sshPublicKey
     /// Base64 of `USER:PASSWORD` for a registry; the value is `RegistrySpec.login`.
     case registryLogin(String)

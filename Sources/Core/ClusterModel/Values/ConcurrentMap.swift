@@ -1,5 +1,5 @@
 extension Sequence where Element: Sendable {
-    /// Works on several elements at once, and on no more than the other side can be asked to bear. The results are in the elements' order.
+    /// Maps the elements concurrently, at most `atOnce` at a time so as not to overload the remote side. The results keep their order.
     public func concurrentMap<Result: Sendable>(
         atOnce: Int = 16, _ work: @escaping @Sendable (Element) async throws -> Result
     ) async throws -> [Result] {

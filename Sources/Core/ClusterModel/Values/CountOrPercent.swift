@@ -13,7 +13,7 @@ public enum CountOrPercent: Hashable, Sendable {
         self = isShare ? .percent(number) : .count(number)
     }
 
-    /// The number of machines that it means for a pool of `total`. Kubernetes rounds a surge up and unavailable machines down.
+    /// Returns the number of machines for a pool of `total`. Kubernetes rounds a surge up and unavailable machines down.
     public func count(of total: Int, roundingUp: Bool) -> Int {
         switch self {
         case .count(let count): count

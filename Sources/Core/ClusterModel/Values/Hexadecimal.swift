@@ -1,7 +1,7 @@
 extension Sequence<UInt8> {
     /// Two lower-case hexadecimal digits for each byte.
     public var hexadecimal: String {
-        // A plain loop: without optimization it is five times as fast as `flatMap`, and every checksum comes through here.
+        // Every checksum is formatted here, and in debug builds a plain loop is five times as fast as `flatMap`.
         let bytes = Array(self)
         let count = bytes.count
         var text = [UInt8](repeating: 0, count: 2 * count)

@@ -1,7 +1,6 @@
-/// What a host can be called where an IPv4 address would do as well.
+/// Validates host names in places that also accept an IPv4 address.
 public enum HostName {
-    /// A DNS name (RFC 1123): labels of letters, digits and hyphens, the last one not of digits alone, so that no address that is
-    /// written badly is taken for a name.
+    /// Whether the text is a DNS name (RFC 1123). The last label must not be all digits, so that a mistyped address isn't taken for a name.
     public static func isDNSName(_ text: String) -> Bool {
         let labels = text.split(separator: ".", omittingEmptySubsequences: false)
         guard text.utf8.count <= 253, let last = labels.last, !last.utf8.allSatisfy(isDigit) else { return false }

@@ -7,7 +7,7 @@ public struct IPv4Address: Hashable, Comparable, Sendable {
 
     /// Parses dotted-quad notation. Leading zeros are refused, as some parsers read them as octal.
     public init?(_ text: some StringProtocol) {
-        // A plain loop: without optimization `split` is slow, and states are full of addresses.
+        // States are full of addresses, and `split` is slow in debug builds, so this uses a plain loop.
         let bytes = Array(text.utf8)
         var value: UInt32 = 0
         var index = 0
@@ -26,7 +26,7 @@ public struct IPv4Address: Hashable, Comparable, Sendable {
             octets += 1
             index += 1
         }
-        // The last octet ended with the text, not with a dot.
+        // The text must end right after the fourth octet.
         guard index > bytes.count else { return nil }
         rawValue = value
     }
@@ -47,7 +47,7 @@ public struct IPv4CIDR: Hashable, Sendable {
     /// How many leading bits are fixed, 0 to 32.
     public let prefix: Int
 
-    /// Nil when `prefix` is outside 0...32 or `base` has host bits set.
+    /// Returns nil if `prefix` is outside 0...32 or `base` has host bits set.
     public init?(base: IPv4Address, prefix: Int) {
         guard (0...32).contains(prefix), base.rawValue & ~Self.mask(prefix) == 0 else { return nil }
         self.base = base
@@ -63,7 +63,7 @@ public struct IPv4CIDR: Hashable, Sendable {
         self.init(base: base, prefix: prefix)
     }
 
-    /// The bits that a prefix of this length fixes.
+    /// Returns the network mask for a prefix length.
     public static func mask(_ prefix: Int) -> UInt32 { prefix == 0 ? 0 : ~UInt32(0) << UInt32(32 - prefix) }
 
     private init() {
@@ -83,13 +83,13 @@ public struct IPv4CIDR: Hashable, Sendable {
     public func contains(_ other: IPv4CIDR) -> Bool { other.prefix >= prefix && contains(other.base) }
     public func overlaps(_ other: IPv4CIDR) -> Bool { contains(other.base) || other.contains(base) }
 
-    /// The address `offset` places after the first, nil when it lies outside.
+    /// Returns the address at `offset` from the first, or nil if it is outside the range.
     public func address(at offset: Int) -> IPv4Address? {
         guard offset >= 0, offset < count else { return nil }
         return IPv4Address(rawValue: base.rawValue + UInt32(offset))
     }
 
-    /// The `index`-th subrange with `prefix` bits, nil when there is none.
+    /// Returns the `index`-th subrange with `prefix` bits, or nil if there is none.
     public func subrange(prefix: Int, at index: Int) -> IPv4CIDR? {
         guard (self.prefix...32).contains(prefix), index >= 0, index < 1 << (prefix - self.prefix) else { return nil }
         return IPv4CIDR(base: IPv4Address(rawValue: base.rawValue + UInt32(index << (32 - prefix))), prefix: prefix)

@@ -1,4 +1,4 @@
-/// A size of machines. The one list of them serves the rules of the spec and the cloud that enforces them.
+/// A machine size. Spec validation and the cloud that enforces the sizes share one list of them.
 public struct InstanceType: Sendable, Hashable {
     public var name: String
     /// Virtual processors.
@@ -13,23 +13,23 @@ public struct InstanceType: Sendable, Hashable {
 
     public var resources: ComputeResources { ComputeResources(milliCPUs: cpus * 1000, memoryMiB: memoryMiB) }
 
-    /// What a node of this type offers to pods, as its `status.allocatable` has it.
-    /// - Parameter sharesHost: as the cloud's traits have it.
+    /// Returns the resources that a node of this type offers to pods, as in its `status.allocatable`.
+    /// - Parameter sharesHost: the value of `CloudTraits.sharesHost`.
     public func allocatable(_ role: MachineRole, sharesHost: Bool = true) -> ComputeResources {
         resources - NodeReservation.total(role, on: sharesHost ? nil : self)
     }
 
-    /// The local cloud's, smallest first: the first is the default.
+    /// The local cloud's types, smallest first. The first is the default.
     public static let local = [
         InstanceType(name: "local.small", cpus: 2, memoryMiB: 2048), InstanceType(name: "local.medium", cpus: 2, memoryMiB: 4096),
         InstanceType(name: "local.large", cpus: 2, memoryMiB: 8192),
     ]
 }
 
-/// What a node keeps from pods, for its system and for Kubernetes' own programs.
+/// The resources that a node reserves for the operating system and Kubernetes' own processes.
 public enum NodeReservation {
-    /// All of it. Tried on real machines: control plane nodes live in 2 GiB, and nothing of a worker's system is killed beside
-    /// pods that use all they may.
+    /// Returns the total reservation. Verified on real machines: a control plane node runs in 2 GiB, and no system process on a worker is
+    /// killed when pods use all they are allowed.
     public static func total(_ role: MachineRole) -> ComputeResources {
         switch role {
         case .controlPlane: ComputeResources(milliCPUs: 500, memoryMiB: 1024)
@@ -38,29 +38,29 @@ public enum NodeReservation {
         }
     }
 
-    /// The same with what pods take beside their own memory. Types of machines that share a host are too small to make much of it.
-    /// - Parameter type: of a machine that shares no host.
+    /// Returns the total reservation including per-pod overhead, which is negligible on the small machines that share a host.
+    /// - Parameter type: the instance type, or nil if the machine shares a host.
     public static func total(_ role: MachineRole, on type: InstanceType?) -> ComputeResources {
         guard let type, role == .worker else { return total(role) }
         let all = total(role)
         return ComputeResources(milliCPUs: all.milliCPUs, memory: all.memory + forPods(memoryMiB: type.memoryMiB) << 20)
     }
 
-    /// Measured: 3.4 MiB for each pod, of which a machine has one for each 128 MiB, up to 110. Each machine reckons it for itself when it
-    /// starts for the first time (`node-kubelet-prepare.sh`).
+    /// Returns the per-pod overhead in MiB: a measured 3.4 MiB per pod, with one pod per 128 MiB of memory, up to 110. Each machine
+    /// computes the same at its first boot (`node-kubelet-prepare.sh`).
     static func forPods(memoryMiB: Int) -> Int { min(110, memoryMiB / 128) * 17 / 5 }
 
-    /// Free memory below which kubelet evicts pods. Part of the total, and kubelet leaves it out by itself.
+    /// The free memory below which kubelet evicts pods. It is part of the total, but kubelet subtracts it by itself.
     public static let evictionThreshold = ComputeResources(milliCPUs: 0, memoryMiB: 100)
 
-    /// What kubelet is told to reserve.
+    /// Returns the reservation to pass to kubelet.
     public static func told(_ role: MachineRole) -> ComputeResources { total(role) - evictionThreshold }
 }
 
 /// An instance type as a cloud offers it.
 public struct InstanceOffer: Sendable, Equatable {
     public var type: InstanceType
-    /// Why it cannot be had here, nil when it can.
+    /// The reason why the type is unavailable here, or nil if it is available.
     public var obstacle: String?
 
     public init(_ type: InstanceType, obstacle: String? = nil) {

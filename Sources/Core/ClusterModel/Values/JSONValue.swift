@@ -20,10 +20,10 @@ public enum JSONValue: Sendable, Equatable {
 }
 
 extension JSONValue: Codable {
-    /// From JSON, or what tells texts from numbers as it does.
+    /// Decodes from JSON, or from another format that distinguishes strings from numbers.
     public init(from decoder: any Decoder) throws {
         let container = try decoder.singleValueContainer()
-        // To be of another kind is an error that is thrown and caught, which is slow: the most frequent kinds come first.
+        // Each type mismatch throws an error, which is slow, so try the most frequent types first.
         if container.decodeNil() {
             self = .null
         } else if let text = try? container.decode(String.self) {

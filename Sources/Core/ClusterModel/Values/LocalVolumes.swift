@@ -1,5 +1,5 @@
-/// Where volumes of a local cluster are.
+/// The location of a local cluster's volumes.
 public enum LocalVolumes {
-    /// On every machine, the same folder of the host.
+    /// The path at which every machine sees the same folder of the host.
     public static let onMachines = "/var/lib/slipway/volumes"
 }

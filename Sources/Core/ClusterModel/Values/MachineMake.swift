@@ -1,10 +1,9 @@
-/// What a machine is made from, besides its zone and its type. It cannot be changed where it is: one that is made from something
-/// else than the spec says is to be replaced.
+/// A machine's image and volume size. They can't be changed in place, so a machine that differs from the spec has to be replaced.
 public struct MachineMake: Codable, Sendable, Equatable {
-    /// As the spec had it when the machine was made; nil for the default. Of an image that is named by a pattern the name counts:
-    /// that there is a newer one replaces nothing.
+    /// The image as the spec had it when the machine was created, or nil for the default. For a pattern, only the pattern is compared, so a
+    /// newer matching image doesn't replace any machine.
     public var image: String?
-    /// Of its root volume, in GiB.
+    /// The size of the root volume, in GiB.
     public var volumeSize: Int
 
     public init(image: String?, volumeSize: Int) {
@@ -12,7 +11,7 @@ public struct MachineMake: Codable, Sendable, Equatable {
         self.volumeSize = volumeSize
     }
 
-    /// The field in which one made from this differs from `wanted`; nil when it does in none.
+    /// Returns the first field that differs from `wanted`, or nil if they are equal.
     public func difference(from wanted: MachineMake) -> Reason? {
         if image != wanted.image { return Reason("image", old: image ?? Self.defaultImage, new: wanted.image ?? Self.defaultImage) }
         if volumeSize != wanted.volumeSize { return Reason("volumeSize", old: "\(volumeSize) GiB", new: "\(wanted.volumeSize) GiB") }
@@ -23,10 +22,10 @@ public struct MachineMake: Codable, Sendable, Equatable {
 }
 
 extension MachineMake {
-    /// As tags of the machine: a lost state is rebuilt from them.
+    /// The values as machine tags, from which a lost state is rebuilt.
     public var tags: [String: String] { [Tag.image: image ?? "", Tag.volumeSize: "\(volumeSize)"] }
 
-    /// Nil for a machine whose tags do not say it.
+    /// Reads the values from a machine's tags. Returns nil if they are missing.
     public init?(tags: [String: String]) {
         guard let volumeSize = tags[Tag.volumeSize].flatMap({ Int($0) }) else { return nil }
         let image = tags[Tag.image] ?? ""

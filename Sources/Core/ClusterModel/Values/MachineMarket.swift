@@ -1,5 +1,5 @@
-/// How a machine is paid for, where that is not the cloud's usual price.
+/// A purchasing option other than on-demand.
 public enum MachineMarket: String, Codable, Sendable, CaseIterable {
-    /// Of capacity that the cloud has to spare: cheaper, taken back whenever the cloud needs it, and never stopped.
+    /// Spare capacity. It is cheaper, but the cloud can reclaim it at any time, and the machine can't be stopped.
     case spot
 }

@@ -1,14 +1,14 @@
 import Synchronization
 
-/// The results of a pure function that is slow and often asked the same. It forgets all of them when it is full. Not for secrets.
+/// A cache for a slow, pure function that is often called with the same arguments. It is emptied when full. Don't use it for secrets.
 public final class Memo<Key: Hashable & Sendable, Value: Sendable>: Sendable {
     private let limit: Int
     private let known = Mutex<[Key: Value]>([:])
 
-    /// - Parameter limit: how many results it holds at most.
+    /// - Parameter limit: the maximum number of cached results.
     public init(limit: Int) { self.limit = limit }
 
-    /// Errors are not remembered. Callers that come at once may each work the value out: none waits for another.
+    /// Returns the cached value, or computes it. Errors aren't cached. Concurrent callers don't wait, and may each compute the value.
     public func value(for key: Key, _ compute: () throws -> Value) rethrows -> Value {
         if let value = known.withLock({ $0[key] }) { return value }
         let value = try compute()

@@ -1,4 +1,4 @@
-/// Ports of a node.
+/// The ports that a node's services listen on.
 public enum NodePorts {
     public static let api = 6443
     public static let etcdClient = 2379

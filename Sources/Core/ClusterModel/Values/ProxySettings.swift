@@ -1,25 +1,25 @@
 import Foundation
 
-/// The proxies that the environment names for HTTP, by the rules that curl and Go share.
+/// The HTTP proxy settings from the environment, following the rules that curl and Go share.
 public struct ProxySettings: Sendable, Equatable {
-    /// A proxy that is spoken to in plain HTTP.
+    /// A proxy that is reached over plain HTTP.
     public struct Server: Sendable, Equatable {
         public var host: String
         public var port: Int
-        /// `USER:PASSWORD`; nil where it asks for none.
+        /// The `USER:PASSWORD`, or nil if the proxy needs none.
         public var credentials: Secret?
     }
 
     private var http: Server?
     private var https: Server?
-    /// Names of hosts and domains, addresses and ranges, in lower case.
+    /// The hosts, domains, addresses and ranges that bypass the proxy, in lower case.
     private var exceptions: [String] = []
 
-    /// None.
+    /// Creates settings without any proxy.
     public init() {}
 
-    /// Reads `HTTPS_PROXY`, `HTTP_PROXY`, `ALL_PROXY` and `NO_PROXY`, of which the lower-case names count first.
-    /// - Throws: `.usage` for a proxy that is not spoken to in HTTP.
+    /// Reads `HTTPS_PROXY`, `HTTP_PROXY`, `ALL_PROXY` and `NO_PROXY`. The lower-case names take precedence.
+    /// - Throws: `.usage` for a proxy that doesn't use plain HTTP.
     public init(_ environment: [String: String]) throws {
         func value(_ name: String) -> String? {
             [name.lowercased(), name].lazy.compactMap { environment[$0] }.first { !$0.isEmpty }
@@ -31,8 +31,8 @@ public struct ProxySettings: Sendable, Equatable {
         exceptions = (value("NO_PROXY") ?? "").split { $0 == "," || $0.isWhitespace }.map { $0.drop { $0 == "." }.lowercased() }
     }
 
-    /// The proxy on the way to a server; nil where none is. This machine itself is never reached through one, nor the service of a
-    /// cloud that gives it its credentials, which is at an address of the link.
+    /// Returns the proxy for a server, or nil for a direct connection. Loopback addresses bypass the proxy, and so do link-local ones,
+    /// where a cloud serves instance credentials.
     public func server(for host: String, isSecure: Bool) -> Server? {
         let host = host.lowercased()
         let address = IPv4Address(host)
@@ -49,7 +49,7 @@ public struct ProxySettings: Sendable, Equatable {
 extension ProxySettings.Server {
     fileprivate init(_ text: String, named variable: String) throws {
         func refusal(_ cause: String) -> SlipwayError {
-            // The value is not repeated: it may hold a password.
+            // Don't print the value: it may contain a password.
             SlipwayError(.usage, doing: "reading \(variable)", cause: cause, hint: "give it as http://HOST:PORT, or unset it")
         }
         var rest = text[...]

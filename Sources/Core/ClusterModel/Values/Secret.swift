@@ -1,5 +1,5 @@
-/// Bytes that must not be seen: no description, no reflection and no encoding prints them.
-/// Only `reveal` gives them out, so every use can be found by its name.
+/// Bytes that must never be printed, whether by a description, reflection or encoding. Only `reveal` returns them, so every use can be
+/// found by searching for it.
 public struct Secret: Sendable, Equatable, CustomStringConvertible, CustomDebugStringConvertible, CustomReflectable {
     private let bytes: [UInt8]
 

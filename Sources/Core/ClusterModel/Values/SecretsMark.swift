@@ -1,9 +1,9 @@
-/// Names one stage of a cluster's secrets. They only go forward: it stands on each machine, so that an older copy of the store takes no key
-/// back that data was encrypted with since.
+/// Identifies a version of a cluster's secrets. Each machine stores it, so that an older copy of the store can't roll back a key that data
+/// has since been encrypted with.
 public struct SecretsMark: Sendable, Equatable, TextCodable {
-    /// How often the secrets have changed.
+    /// The number of times that the secrets have changed.
     public var generation: Int
-    /// Names exactly these; says nothing of what they are.
+    /// An id of exactly these secrets, which reveals nothing about them.
     public var version: String
 
     public init(generation: Int, version: String) {
@@ -20,6 +20,6 @@ public struct SecretsMark: Sendable, Equatable, TextCodable {
     /// `GENERATION-VERSION`
     public var description: String { "\(generation)-\(version)" }
 
-    /// Whether these do not follow the others: they are from before them, or somebody has changed an older copy.
+    /// Whether these secrets are older than the others, or have diverged from them because an older copy was changed.
     public func isBehind(_ other: SecretsMark) -> Bool { version != other.version && generation <= other.generation }
 }

@@ -1,6 +1,6 @@
 extension String {
-    /// This text as one word of a POSIX shell, whatever characters it holds: in single quotes, with each single quote
-    /// of its own written as `'\''`. A shell cannot hold a NUL character; everything else survives.
+    /// This text as one single-quoted POSIX shell word, with each single quote written as `'\''`. Every character survives except NUL,
+    /// which a shell can't hold.
     public var shellQuoted: String {
         var quoted = "'"
         for character in unicodeScalars {
@@ -15,7 +15,7 @@ extension String {
 }
 
 extension String {
-    /// This text as a person types it for one word of a shell: in quotes only where it needs them.
+    /// This text as one shell word, quoted only if necessary.
     public var shellWord: String {
         let isPlain = utf8.allSatisfy { byte in
             switch byte {
@@ -28,6 +28,6 @@ extension String {
 }
 
 extension [String] {
-    /// Words of a shell, one after the other.
+    /// The elements as shell words, separated by spaces.
     public var shellWords: String { map(\.shellWord).joined(separator: " ") }
 }

@@ -1,6 +1,6 @@
 extension SlipwayError {
-    /// Any error as one of ours: what is ours already stays as it is, a cancellation is an interruption, and what nobody
-    /// foresaw is a permanent failure that says what it was.
+    /// Wraps any error. A `SlipwayError` is kept as it is, a cancellation becomes an interruption, and any other error becomes a permanent
+    /// failure with its description.
     public init(wrapping error: any Error, doing: String) {
         switch error {
         case let known as SlipwayError: self = known

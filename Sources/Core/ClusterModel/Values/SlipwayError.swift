@@ -1,10 +1,10 @@
-/// What every failure says: where, while doing what, why, and what to try next.
+/// An error that reports which resource failed, during which operation, why, and what to try next.
 public struct SlipwayError: Error, Sendable {
-    /// What kind of failure it is; decides the exit code (one table, `ExitCode`).
+    /// The kind of failure, which determines the exit code (see `ExitCode`).
     public enum Code: String, Codable, Sendable, CaseIterable {
-        /// The work failed.
+        /// The operation failed.
         case failed
-        /// The answer is no: not healthy, or there is something to do.
+        /// A check had a negative result: the cluster is unhealthy, or changes are pending.
         case no
         /// The command line is wrong.
         case usage
@@ -16,34 +16,34 @@ public struct SlipwayError: Error, Sendable {
         case unreachable
         /// A bug in Slipway.
         case bug
-        /// It exists already.
+        /// The resource already exists.
         case exists
-        /// Locked or interrupted: run it again.
+        /// The cluster is locked, or the command was interrupted. Run it again.
         case tryAgain
-        /// Refused for safety: quorum, a budget, a foreign resource, protection.
+        /// Refused for safety, because of quorum, a disruption budget, a foreign resource or deletion protection.
         case refused
     }
 
-    /// Whether trying the same again can help.
+    /// Whether retrying can help.
     public enum Retry: String, Codable, Sendable {
         case transient, permanent
     }
 
     public var code: Code
-    /// The thing it happened on, nil when it concerns no single thing.
+    /// The affected resource, or nil if the error isn't about a single one.
     public var address: Address?
-    /// What was being done, as "starting etcd".
+    /// The operation that failed, as an -ing phrase such as "starting etcd".
     public var doing: String
-    /// Why it failed. Never holds a secret.
+    /// The reason for the failure. It never contains a secret.
     public var cause: String
-    /// What to try next.
+    /// A suggestion for what to try next.
     public var hint: String?
     /// Last lines of a log that explain the cause.
     public var log: [String]
     /// The last Kubernetes events of the object that failed.
     public var events: [String] = []
     public var retry: Retry
-    /// True where a cloud has plainly said that it makes no such machine in that zone now. Another type or zone may do.
+    /// True if the cloud explicitly reported that it has no capacity for this type in this zone. Another type or zone may work.
     public var lacksCapacity = false
     /// True if a new binary doesn't run with its flags. A machine that was created for that release can never serve.
     public var isIncompatibleRelease = false
@@ -63,7 +63,7 @@ public struct SlipwayError: Error, Sendable {
         self.retry = retry
     }
 
-    /// The same error, with the address filled in when it had none.
+    /// Returns the error with this address, unless it already has one.
     public func at(_ address: Address) -> SlipwayError {
         var copy = self
         copy.address = copy.address ?? address

@@ -2,8 +2,8 @@
 public enum SlipwayVersion {
     public static let text = "0.2.0"
 
-    /// Whether this is an earlier release. What stands behind the three numbers names a build, and locks nobody out. Nor does a text that is
-    /// no version.
+    /// Whether this release is older than `other`. Build suffixes are ignored, and an invalid version returns false, so that neither locks
+    /// a user out.
     public static func isOlder(than other: String) -> Bool {
         guard other != text, let own = numbers(of: text), let others = numbers(of: other) else { return false }
         return own.lexicographicallyPrecedes(others)

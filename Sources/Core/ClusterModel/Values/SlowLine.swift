@@ -1,5 +1,5 @@
-/// What a line needs that is as slow as any.
+/// Transfer time at the slowest supported speed.
 public enum SlowLine {
-    /// How long so many bytes may take: 100 kB a second.
+    /// Returns the time allowed for this many bytes, at 100 kB per second.
     public static func time(for size: Int) -> Duration { .seconds(size / 100_000) }
 }

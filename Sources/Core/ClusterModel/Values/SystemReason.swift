@@ -1,8 +1,8 @@
 import Foundation
 
-/// Why the system did not do something, in words for people: Foundation's errors describe themselves by domains and numbers.
+/// Readable descriptions of system errors. Foundation's own descriptions only give a domain and a number.
 public enum SystemReason {
-    /// Nil for an error that is not the system's.
+    /// Describes a system error, or returns nil for any other error.
     public static func text(_ error: any Error) -> String? {
         switch error {
         case let error as POSIXError: String(cString: strerror(error.code.rawValue))
@@ -13,14 +13,14 @@ public enum SystemReason {
         }
     }
 
-    /// The same for any error.
+    /// Describes any error.
     public static func of(_ error: any Error) -> String { text(error) ?? "\(error)" }
 
     private static func words(_ code: CocoaError.Code) -> String {
         switch code {
         case .fileNoSuchFile, .fileReadNoSuchFile: "there is no such file or folder"
-        case .fileReadNoPermission, .fileWriteNoPermission: "you have no right to do that"
-        case .fileWriteFileExists: "something else is there already"
+        case .fileReadNoPermission, .fileWriteNoPermission: "permission denied"
+        case .fileWriteFileExists: "the file or folder already exists"
         case .fileWriteOutOfSpace: "the disk is full"
         case .fileWriteVolumeReadOnly: "the file system is mounted read-only"
         case .fileReadInapplicableStringEncoding, .fileReadCorruptFile: "the file is not text"

@@ -1,9 +1,9 @@
-/// The text of a file, whatever saved it.
+/// Decodes text files, regardless of which program saved them.
 public enum TextFile {
-    /// Of UTF-8, or of UTF-16 that says so by its first two bytes, as PowerShell writes what is redirected. Nil for what is neither.
+    /// Decodes UTF-8, or UTF-16 with a byte order mark, which PowerShell writes for redirected output. Returns nil for anything else.
     public static func text(_ bytes: [UInt8]) -> String? { String(validating: body(bytes), as: UTF8.self) }
 
-    /// The text's bytes in UTF-8, without a byte order mark; those of what is no text as they are.
+    /// Returns the text as UTF-8 without a byte order mark. Bytes that aren't text are returned unchanged.
     public static func body(_ bytes: [UInt8]) -> [UInt8] {
         if bytes.starts(with: [0xEF, 0xBB, 0xBF]) { return Array(bytes.dropFirst(3)) }
         let isLittle = bytes.starts(with: [0xFF, 0xFE])
@@ -15,7 +15,7 @@ public enum TextFile {
         return String(validating: units, as: UTF16.self).map { Array($0.utf8) } ?? bytes
     }
 
-    /// What comes before the first byte that belongs to no character.
+    /// Returns the text before the first invalid byte.
     public static func validPart(_ bytes: [UInt8]) -> String {
         var valid = String.UnicodeScalarView()
         var decoder = UTF8()

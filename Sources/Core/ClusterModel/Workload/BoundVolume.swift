@@ -1,10 +1,10 @@
-/// The persistent volume of a claim that not every node can have.
+/// The persistent volume of a claim that only some nodes can use.
 public struct BoundVolume: Codable, Sendable, Equatable {
     public var namespace: String
     public var claim: String
-    /// Those that can have it now.
+    /// The nodes that can currently use the volume.
     public var nodes: [String]
-    /// Its data is on a machine's own disk: another one in the same zone does not help.
+    /// Whether the data is on a machine's own disk, so that another machine in the same zone can't use it.
     public var isOfMachine: Bool
 
     public init(namespace: String, claim: String, nodes: [String], isOfMachine: Bool) {

@@ -1,9 +1,9 @@
-/// A PodDisruptionBudget, as far as it decides about evictions.
+/// The parts of a PodDisruptionBudget that affect evictions.
 public struct DisruptionBudget: Codable, Sendable, Equatable {
     public var namespace: String
     public var name: String
     public var selector: LabelSelector
-    /// How many of its pods may be evicted right now.
+    /// The number of pods that may be evicted right now.
     public var disruptionsAllowed: Int
 
     public init(namespace: String, name: String, selector: LabelSelector, disruptionsAllowed: Int) {
@@ -16,7 +16,7 @@ public struct DisruptionBudget: Codable, Sendable, Equatable {
     public func covers(_ pod: PodObservation) -> Bool { pod.namespace == namespace && selector.matches(pod.labels) }
 }
 
-/// Which labels an object must have.
+/// A Kubernetes label selector.
 public struct LabelSelector: Codable, Sendable, Equatable {
     public struct Requirement: Codable, Sendable, Equatable {
         public enum Operator: String, Codable, Sendable {

@@ -1,14 +1,14 @@
-/// What a drain may do, and for how long.
+/// The options and the timeout of a drain.
 public struct DrainOptions: Codable, Sendable, Equatable {
-    /// When it is over, the drain gives up.
+    /// The time after which the drain gives up.
     public var timeout: Seconds
     /// Evict pods with `emptyDir` volumes, whose content is lost.
     public var deletesEmptyDirData: Bool
-    /// Evict pods that nothing makes again.
+    /// Evict pods that no controller recreates.
     public var deletesUnmanagedPods: Bool
-    /// Volumes on the machine's own disk may go with it, or it keeps its disk. Nil: they may not.
+    /// True if volumes on the machine's own disk may be deleted with it, or if the machine keeps its disk.
     public var deletesVolumes: Bool?
-    /// Its pods run again elsewhere before the drain is done. Nil: nobody waits for them.
+    /// True if the drain waits until the evicted pods run again elsewhere.
     public var awaitsPods: Bool?
     /// For a machine that is changed in place: `validate-node` waits for the evicted pods, because a full cluster has no room for them
     /// until the node is back.

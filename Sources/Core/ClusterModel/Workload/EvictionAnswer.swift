@@ -1,13 +1,13 @@
-/// What the API says to an eviction.
+/// The API's response to an eviction request.
 public enum EvictionAnswer: Sendable, Equatable {
-    /// The pod is on its way out.
+    /// The pod is terminating.
     case accepted
-    /// There is no such pod any more, or one of the same name that is another.
+    /// The pod no longer exists, or a different pod has its name.
     case gone
-    /// A budget or a limit on requests forbids it now.
+    /// A disruption budget or a rate limit prevents the eviction for now.
     case blocked(reason: String)
-    /// The API broke off, as when a webhook that it asks does not answer.
+    /// The API failed, for example because a webhook didn't respond.
     case failed(reason: String)
-    /// It can never be allowed as things are, as when two budgets cover the pod.
+    /// The eviction can't succeed until the configuration changes, for example because two budgets cover the pod.
     case impossible(reason: String)
 }

@@ -22,11 +22,11 @@ extension AWSCloudSpec: CloudSettings {
             Self.change("topology", (old.topology ?? .public).rawValue, (topology ?? .public).rawValue),
             old.isPrivate ? Self.change("natGateways", (old.natGateways ?? .perZone).rawValue, (natGateways ?? .perZone).rawValue) : nil,
             Self.change("apiExposure", old.apiExposure.rawValue, apiExposure.rawValue),
-            // IAM moves no role.
+            // IAM can't move a role to another path.
             Self.change("rolePath", old.rolePath ?? "/", rolePath ?? "/"),
-            // Neither a volume nor a storage class can be given another.
+            // The key of a volume or a storage class can't be changed.
             Self.change("volumeKey", old.volumeKey ?? "the default", volumeKey ?? "the default"),
-            // Of one name nobody could say in which of two zones it is to be looked for.
+            // If the name stays and the zone changes, there is no telling which zone holds the record.
             old.dnsName != nil && old.dnsName == dnsName ? Self.change("hostedZone", old.hostedZone ?? "none", hostedZone ?? "none") : nil,
         ]
         return changes.lazy.compactMap { $0 }.first
@@ -36,7 +36,7 @@ extension AWSCloudSpec: CloudSettings {
         old == new ? nil : Reason("spec.cloud.aws.\(field)", old: old, new: new)
     }
 
-    /// One for a new zone may be added.
+    /// Returns the first subnet that was changed or removed. Adding a subnet for a new zone is allowed.
     private static func changedSubnet(_ old: [String: String]?, _ new: [String: String]?, _ field: String) -> Reason? {
         change(field, old == nil ? "none" : "some", new == nil ? "none" : "some")
             ?? (old ?? [:]).sorted { $0.key < $1.key }.lazy.compactMap { zone, id in
@@ -51,17 +51,17 @@ extension AWSCloudSpec: CloudSettings {
 extension CloudTraits {
     static let aws = CloudTraits(
         settingsField: "aws", instanceTypes: [], defaultInstanceType: "t3.medium", defaultZones: [], zoneExample: "us-east-1a",
-        // A /4 of it is a zone's subnet, and a subnet is a /28 at least.
+        // A zone's subnet has a prefix 4 bits longer, and the smallest subnet on AWS is a /28.
         machineRangePrefixes: 16...24, reservedAddresses: nil, sharesAPIAddress: false,
-        // User data can be read by whoever may describe instances, and by whatever runs on them.
+        // User data is readable by anyone who may describe instances, and by every process on the instance.
         hostKeysAreSeeds: true, sharesHost: false, alwaysHasEgress: true, borrowsHosts: false,
         hasSpotInstances: true, machinesHaveRoles: true, isCheckedInPreview: true, buildsImageInPreflight: false,
         cloudController: "aws", accessNote: nil,
         changesNetworkPart: { name, desired, observed in
             if AWSNetworkPart.isOwn(name) { return true }
-            // A record that is left over misleads users. A subnet that is left over does no harm, and machines may still be in it.
+            // A leftover record misleads users. A leftover subnet does no harm, and may still contain machines.
             guard AWSNetworkPart.isRule(name) else { return desired != nil || AWSNetworkPart.isRecord(name) }
-            // A rule lets in whatever it is there for; and what others have let in is theirs.
+            // A rule works whatever its description says. Rules that others added are left alone.
             return observed == nil || (desired == nil && observed != AWSNetworkPart.othersRule)
         })
 }

@@ -1,55 +1,55 @@
 /// Settings of a cluster on AWS.
 public struct AWSCloudSpec: Codable, Sendable, Equatable {
-    /// As `us-east-1`. All zones are in it.
+    /// The region that contains all zones, for example `us-east-1`.
     public var region: String
-    /// A VPC that is there and stays, as `vpc-0a1b`: the cluster makes subnets of its own in it. Nil: one is made for the cluster.
+    /// The id of an existing VPC to create the cluster's subnets in. Slipway never deletes it. If nil, Slipway creates a VPC.
     public var vpcID: String?
-    /// The range of the VPC that is made for the cluster, or the part of the one that is there that its subnets are cut from.
+    /// The range of the new VPC, or the part of an existing VPC that the cluster's subnets are allocated from.
     public var vpcCIDR: IPv4CIDR
-    /// Subnets that are there and stay, by zone: machines are in these. Nil: the cluster has some of its own.
+    /// Ids of existing subnets for machines, by zone. Slipway never deletes them. If nil, Slipway creates subnets.
     public var subnets: [String: String]?
-    /// The same for what is before machines in private ones: the bastion, and the load balancer that faces the internet.
+    /// Ids of existing public subnets, by zone, for the bastion and the internet-facing load balancer of a private cluster.
     public var publicSubnets: [String: String]?
-    /// Nil: `public`.
+    /// Defaults to `public`.
     public var topology: AWSTopology?
-    /// How private subnets reach the outside. Nil: `perZone`, where they are private.
+    /// How private subnets reach the internet. Defaults to `perZone` in a private cluster.
     public var natGateways: AWSNATGateways?
-    /// The instance type of the bastion that logins lead through. Nil: there is none.
+    /// The instance type of the SSH bastion, or nil for no bastion.
     public var bastionType: String?
-    /// What machines boot from. Nil: the Debian that the cluster was created with, for the architecture of their instance type.
+    /// The machine image. Defaults to the Debian release that the cluster was created with, for the instance type's architecture.
     public var image: AWSImage?
-    /// Of each machine's root volume, in GiB.
+    /// The size of each machine's root volume, in GiB.
     public var volumeSize: Int
     public var apiExposure: AWSAPIExposure
-    /// Under which people reach the API, besides the load balancer's own name: a record of Route 53.
+    /// The name of a Route 53 record for the API, in addition to the load balancer's own name.
     public var dnsName: String?
-    /// The id of the hosted zone that the record is in. Nil: the one with the longest name that holds it.
+    /// The id of the hosted zone for the record. Defaults to the zone with the longest matching name.
     public var hostedZone: String?
-    /// The user's own, on all that is made for the cluster.
+    /// Custom tags for every resource that Slipway creates for the cluster.
     public var tags: [String: String]?
-    /// The ARN of the policy that limits what machines' roles can be permitted.
+    /// The ARN of the permissions boundary for the machines' roles.
     public var permissionsBoundary: String?
-    /// Of machines' roles and instance profiles in IAM. Nil: `/`.
+    /// The IAM path of the machines' roles and instance profiles. Defaults to `/`.
     public var rolePath: String?
-    /// The ARN of the KMS key of machines' and claims' volumes. Nil: the account's default key.
+    /// The ARN of the KMS key for root volumes and persistent volumes. Defaults to the account's default key.
     public var volumeKey: String?
-    /// Ids of security groups that are there and stay: the control plane's machines are in them besides their own.
+    /// Ids of existing security groups that control plane machines join in addition to their own.
     public var controlPlaneSecurityGroups: [String]?
-    /// The same for workers.
+    /// Ids of existing security groups that workers join in addition to their own.
     public var nodeSecurityGroups: [String]?
-    /// ARNs of managed policies that are there and stay, attached to the role of the control plane's machines.
+    /// ARNs of existing managed policies to attach to the control plane's role.
     public var controlPlanePolicies: [String]?
-    /// The same for workers.
+    /// ARNs of existing managed policies to attach to the workers' role.
     public var nodePolicies: [String]?
-    /// Ids of managed prefix lists whose ranges reach the API, besides those of `access`.
+    /// Ids of managed prefix lists that may reach the API, in addition to the ranges in `access`.
     public var apiPrefixLists: [String]?
-    /// The same for SSH.
+    /// Ids of managed prefix lists that may reach SSH, in addition to the ranges in `access`.
     public var sshPrefixLists: [String]?
-    /// `s3://BUCKET/PREFIX`: where Slipway puts the documents by which AWS checks the tokens of pods (`TokenIssuer`).
+    /// The `s3://BUCKET/PREFIX` where Slipway publishes the documents that AWS uses to verify pod tokens (see `TokenIssuer`).
     public var issuerStore: String?
-    /// Where AWS reads them. Nil: at the bucket's own address.
+    /// The URL at which AWS reads the issuer's documents. Defaults to the bucket's own URL.
     public var issuerURL: String?
-    /// Whether nodes pull images from ECR with their machine's role. Nil: they don't.
+    /// Whether nodes pull images from ECR with their machine's role. Off by default.
     public var pullFromECR: Bool?
 
     public init(
@@ -76,22 +76,22 @@ public struct AWSCloudSpec: Codable, Sendable, Equatable {
 
     public var isPrivate: Bool { topology == .private }
 
-    /// Those that are attached to the role of such machines, sorted.
+    /// Returns the custom managed policies for machines of this role, sorted.
     public func policies(of role: MachineRole) -> [String] {
         guard role.isOfNodes else { return [] }
         let given: [String]? = role == .controlPlane ? controlPlanePolicies : nodePolicies
         return Set(given ?? []).sorted()
     }
 
-    /// Those that machines of a role are in besides their own, sorted.
+    /// Returns the additional security groups for machines of this role, sorted.
     public func securityGroups(of role: MachineRole) -> [String] {
         guard role.isOfNodes else { return [] }
         let given: [String]? = role == .controlPlane ? controlPlaneSecurityGroups : nodeSecurityGroups
         return Set(given ?? []).sorted()
     }
 
-    /// AWS lets the network have 50 tags. Slipway's are up to 17, the long ones in their pieces, and one for the control plane. Each
-    /// pool takes one of the rest, and so does each of `tags`.
+    /// The tags left for pools and custom `tags`, which take one each. AWS allows 50 tags on the network. Slipway uses up to 17, counting
+    /// each piece of a long value, plus one for the control plane.
     public static let spareTags = 32
 }
 
@@ -99,30 +99,30 @@ extension ClusterSpec {
     public var pullsFromECR: Bool { cloud.aws?.pullFromECR == true }
 }
 
-/// Where machines are.
+/// The kind of subnet that machines are in.
 public enum AWSTopology: String, Codable, Sendable, CaseIterable {
-    /// In public subnets, with a public address each.
+    /// Public subnets. Each machine has a public address.
     case `public`
-    /// In private subnets: nobody outside reaches them, and they reach the outside through NAT gateways.
+    /// Private subnets. Machines are unreachable from outside, and reach the internet through NAT gateways.
     case `private`
 }
 
 /// How many NAT gateways private subnets share.
 public enum AWSNATGateways: String, Codable, Sendable, CaseIterable {
-    /// One in each zone: the loss of a zone costs no other one its egress, and traffic stays in its zone.
+    /// One per zone, so that a zone outage doesn't affect egress elsewhere, and traffic stays in its zone.
     case perZone
-    /// One for all, in the first zone.
+    /// A single gateway in the first zone.
     case one
 }
 
-/// Ids of things on EC2 by their form.
+/// Checks the format of EC2 resource ids.
 public enum AWSID {
     public static func isVPC(_ text: String) -> Bool { isID(text, of: "vpc-") }
     public static func isSubnet(_ text: String) -> Bool { isID(text, of: "subnet-") }
     public static func isPrefixList(_ text: String) -> Bool { isID(text, of: "pl-") }
     public static func isSecurityGroup(_ text: String) -> Bool { isID(text, of: "sg-") }
 
-    /// The kind and hexadecimal digits, of which there were eight once and are seventeen now.
+    /// An id is a prefix and hexadecimal digits: 8 in old ids, 17 in new ones.
     private static func isID(_ text: String, of kind: String) -> Bool {
         guard text.hasPrefix(kind) else { return false }
         let digits = text.dropFirst(kind.count)
@@ -130,21 +130,21 @@ public enum AWSID {
     }
 }
 
-/// From where the API's endpoint can be reached. Who may use it is said by `access`.
+/// Where the API endpoint is reachable from. `access` controls which addresses may connect.
 public enum AWSAPIExposure: String, Codable, Sendable, CaseIterable {
-    /// By public addresses: one load balancer for people, and one inside of the VPC for the machines.
+    /// From the internet. There is a public load balancer for users and an internal one for the machines.
     case internetFacing
-    /// Inside of the VPC and of networks connected to it only.
+    /// Only from the VPC and from networks connected to it.
     case `internal`
 
-    /// Part of the name of the load balancer that is for it.
+    /// The suffix of the load balancer's name.
     public var suffix: String { self == .internal ? "internal" : "public" }
 }
 
-/// A way to name a machine image: `ami-ID`, `ssm:PARAMETER`, or `OWNER/NAME` where the name may hold `*` and the newest counts.
+/// A reference to a machine image: `ami-ID`, `ssm:PARAMETER` or `OWNER/NAME`. The name may contain `*`; the newest match is used.
 public enum AWSImage: Sendable, Hashable {
     case id(String)
-    /// A parameter of Systems Manager whose value is an image's id.
+    /// A Systems Manager parameter whose value is an image id.
     case parameter(String)
     case newest(owner: String, name: String)
 
@@ -160,10 +160,10 @@ public enum AWSImage: Sendable, Hashable {
         }
     }
 
-    /// The release that new clusters get.
+    /// The Debian release for new clusters.
     public static let debianRelease = 13
 
-    /// Debian's own account publishes these; https://wiki.debian.org/Cloud/AmazonEC2Image
+    /// Returns the image that Debian's own account publishes. See https://wiki.debian.org/Cloud/AmazonEC2Image
     public static func debian(_ release: Int, _ architecture: Architecture) -> AWSImage {
         .newest(owner: "136693071363", name: "debian-\(release)-\(architecture.rawValue)-*")
     }
@@ -181,9 +181,9 @@ extension AWSImage: TextCodable {
     }
 }
 
-/// Zones and regions by their names: `us-east-1a` is a zone of `us-east-1`.
+/// Parses the names of zones and regions: `us-east-1a` is a zone of `us-east-1`.
 public enum AWSZone {
-    /// Nil for a text that is no availability zone's name.
+    /// Returns the zone's region, or nil if the text is not an availability zone name.
     public static func region(of zone: String) -> String? {
         guard let letter = zone.last, letter.isASCII, letter.isLowercase else { return nil }
         let region = String(zone.dropLast())

@@ -1,24 +1,23 @@
-/// The network that a cluster on AWS has, as its spec asks for it: pure, so that preview, creation, update and validation go by
-/// the same list.
+/// The desired network of a cluster on AWS. It depends only on the spec, so preview, create, update and validate all agree on it.
 ///
-/// One VPC, of the cluster's own or one that is there and left as it is, with a subnet a zone for machines. These are public, and
-/// machines have public addresses that nobody reaches but who `access` names; or they are private, and lead out through NAT
-/// gateways, which are in public subnets of their own, as is what faces the internet.
+/// The network is one VPC, new or existing, with one machine subnet per zone. An existing VPC is left unchanged. In public subnets,
+/// machines have public addresses that only the ranges in `access` can reach. Private subnets use NAT gateways, which are in separate
+/// public subnets along with everything that faces the internet.
 public struct AWSNetworkDesign: Sendable, Equatable {
     public struct Subnet: Sendable, Hashable {
         public enum Place: Sendable, Hashable {
-            /// It is made, with this range.
+            /// A subnet that Slipway creates with this range.
             case own(IPv4CIDR)
-            /// It is there, under this id, and stays as it is.
+            /// An existing subnet with this id, which Slipway leaves unchanged.
             case shared(String)
         }
 
         public var zone: String
         public var place: Place
-        /// Whether it is for machines, or for what leads to them and out.
+        /// Whether the subnet is for machines or for edge resources.
         public var use: AWSSubnetUse
 
-        /// As a part of the network.
+        /// The subnet's value in `parts`.
         public var text: String {
             switch place {
             case .own(let cidr): "\(cidr)"
@@ -32,66 +31,65 @@ public struct AWSNetworkDesign: Sendable, Equatable {
     /// A network load balancer in front of the control plane.
     public struct LoadBalancer: Sendable, Hashable {
         public var exposure: AWSAPIExposure
-        /// Part of its name, which has at most 32 characters.
+        /// The suffix of the load balancer's name, which is limited to 32 characters.
         public var suffix: String { exposure.suffix }
     }
 
-    /// Of a VPC that is shared with others; nil for one that is made for the cluster.
+    /// The id of an existing, shared VPC, or nil if Slipway creates one.
     public let sharedVPC: String?
     public let vpcCIDR: IPv4CIDR
     public let isPrivate: Bool
-    /// Its subnets are there, and their route tables, too.
+    /// Whether the cluster uses existing subnets and their route tables.
     public let sharesSubnets: Bool
-    /// Those for machines before the others, each sorted by zone.
+    /// Machine subnets followed by edge subnets, each sorted by zone.
     public let subnets: [Subnet]
-    /// Those that machines' subnets use: each has a route to every machine's pods.
+    /// The route tables of the machine subnets. Each has a route to every machine's pods.
     public let machineTables: [AWSRouteTable]
-    /// Zones with a NAT gateway, sorted; empty where machines are in public subnets.
+    /// Zones with a NAT gateway, sorted. Empty if machines are in public subnets.
     public let natZones: [String]
     public let rules: [SecurityRule]
-    /// Of machines that there can be.
+    /// The roles that the cluster's machines can have.
     public let roles: [MachineRole]
-    /// The one inside of the VPC first: machines use it, so that none of their packets has to leave and come back.
+    /// The API load balancers, the internal one first. Machines use that one, so that their traffic stays in the VPC.
     public let loadBalancers: [LoadBalancer]
-    /// Zones with control plane machines, sorted: those that load balancers are in.
+    /// Zones with control plane machines, sorted. The load balancers are in these zones.
     public let controlPlaneZones: [String]
     public let exposure: AWSAPIExposure
-    /// What the control plane's machines are permitted to ask AWS for: what these add-ons need, sorted, then each
-    /// `KeeperPermission`, and last `backups` to a folder.
+    /// The control plane's AWS permissions: the add-ons that need any, sorted, then each `KeeperPermission`, then `backups` to a folder.
     public let permitted: [String]
-    /// Of the record under which people reach the API; nil without one.
+    /// The name of the API's DNS record, if there is one.
     public let dnsName: String?
-    /// The hosted zone that it is to be in; nil for the one with the longest name.
+    /// The hosted zone for the record, or nil for the zone with the longest matching name.
     public let hostedZone: String?
-    /// The user's own, on all that is made.
+    /// Custom tags for every resource.
     public let tags: [String: String]
-    /// Of machines' roles: a policy's ARN.
+    /// The ARN of the permissions boundary for the machines' roles.
     public let boundary: String?
-    /// Of machines' roles and instance profiles; nil for IAM's default.
+    /// The IAM path of the machines' roles and instance profiles, or nil for the default.
     public let rolePath: String?
-    /// The user's, which machines are in besides their own: ids, sorted. A role without any is left out.
+    /// Sorted ids of the user's additional security groups, by role. Roles without any are omitted.
     public let ownGroups: [MachineRole: [String]]
-    /// The same for managed policies of machines' roles: ARNs.
+    /// Sorted ARNs of the user's managed policies, by role. Roles without any are omitted.
     public let ownPolicies: [MachineRole: [String]]
-    /// What the roles of all nodes are permitted: `ecr`, or nothing.
+    /// The permissions of all nodes: `ecr`, or none.
     public let nodeRights: [String]
     public static let ecr = "ecr"
     public static let askingAddons = ["load-balancer", "snapshots", "storage"]
     public static let backups = "backups"
     private static func backups(to folder: S3Folder) -> String { "\(backups):\(folder.path)" }
-    /// Before a record's name it is that of the text which says whose the record is.
+    /// The label that is prepended to a record's name to form the name of its TXT ownership record.
     public static let ownerLabel = "_slipway"
-    /// How many of the VPC's bits number its subnets.
+    /// The number of bits after the VPC's prefix that select a subnet.
     private static let subnetBits = 4
-    /// The last of the parts that subnets are cut from: it holds the public ones where machines are in private ones.
+    /// The index of the last subrange. A private cluster's public subnets are allocated from it.
     private static let publicPart = 15
-    /// What is smaller has no public subnets of 16 addresses, the least that AWS makes.
+    /// The prefix of the smallest VPC whose public subnets still have 16 addresses, which is the minimum on AWS.
     public static let smallestPrivateVPC = 20
 
-    /// - Throws: `.bug` for a spec that is none of AWS or was not checked.
+    /// - Throws: `.bug` if the spec is not for AWS or wasn't validated.
     public init(_ spec: ClusterSpec) throws {
         guard let aws = spec.cloud.aws else {
-            throw SlipwayError(.bug, doing: "designing the network", cause: "the spec has no settings of AWS")
+            throw SlipwayError(.bug, doing: "planning the network", cause: "the spec has no AWS settings")
         }
         sharedVPC = aws.vpcID
         vpcCIDR = aws.vpcCIDR
@@ -104,11 +102,11 @@ public struct AWSNetworkDesign: Sendable, Equatable {
         subnets = try uses.flatMap { use in
             try zones.compactMap { zone in
                 guard aws.subnets == nil else {
-                    // Not every zone has something before its machines.
+                    // Not every zone has a public subnet.
                     return given[use]?[zone].map { Subnet(zone: zone, place: .shared($0), use: use) }
                 }
                 guard let cidr = Self.subnet(of: aws.vpcCIDR, zone: zone, use: use) else {
-                    throw SlipwayError(.bug, doing: "designing the network", cause: "\(aws.vpcCIDR) has no subnet for the zone \(zone)")
+                    throw SlipwayError(.bug, doing: "planning the network", cause: "\(aws.vpcCIDR) has no subnet for the zone \(zone)")
                 }
                 return Subnet(zone: zone, place: .own(cidr), use: use)
             }
@@ -140,7 +138,7 @@ public struct AWSNetworkDesign: Sendable, Equatable {
         return all.filter { !$0.value.isEmpty }
     }
 
-    /// A zone's share is fixed by its letter: zones that come or go move no other's.
+    /// Returns a zone's range. It depends only on the zone's letter, so adding or removing a zone doesn't move the others.
     static func subnet(of vpc: IPv4CIDR, zone: String, use: AWSSubnetUse = .machines) -> IPv4CIDR? {
         guard let letter = zone.utf8.last, letter >= UInt8(ascii: "a"), vpc.prefix + subnetBits <= 28 else { return nil }
         let number = Int(letter - UInt8(ascii: "a"))
@@ -149,22 +147,22 @@ public struct AWSNetworkDesign: Sendable, Equatable {
         return vpc.subrange(prefix: vpc.prefix + 2 * subnetBits, at: publicPart << subnetBits + number)
     }
 
-    /// The table of a subnet that is made.
+    /// Returns the route table for a subnet that Slipway creates.
     public func table(of subnet: Subnet) -> AWSRouteTable {
         if !isPrivate { return .main }
         if subnet.use == .edge { return .edge }
         return machineTables.first { $0 == .nat(subnet.zone) } ?? machineTables.first ?? .main
     }
 
-    /// Those that are made.
+    /// The route tables that Slipway creates.
     public var tables: [AWSRouteTable] { machineTables + (isPrivate && !sharesSubnets ? [.edge] : []) }
 
-    /// Where a load balancer is.
+    /// Returns the kind of subnet that the load balancer is in.
     public func use(by loadBalancer: LoadBalancer) -> AWSSubnetUse {
         isPrivate && loadBalancer.exposure == .internetFacing ? .edge : .machines
     }
 
-    /// What there has to be, by name.
+    /// The parts that the network should have, by name.
     public var parts: [String: String] {
         var parts = [AWSNetworkPart.vpc: sharedVPC.map(AWSNetworkPart.shared) ?? "\(vpcCIDR)"]
         if !sharesSubnets { parts[AWSNetworkPart.gateway] = "attached" }
@@ -192,7 +190,7 @@ public struct AWSNetworkDesign: Sendable, Equatable {
         return parts
     }
 
-    /// All of it in a few words, for previews.
+    /// A one-line description for previews.
     public var summary: String {
         let kind = isPrivate ? "private and public " : ""
         let nats = natZones.isEmpty ? "" : ", \(TerminalText.counted(natZones.count, "NAT gateway"))"
@@ -204,27 +202,27 @@ public struct AWSNetworkDesign: Sendable, Equatable {
     }
 }
 
-/// What a subnet is for.
+/// The purpose of a subnet.
 public enum AWSSubnetUse: String, Sendable, Hashable, CaseIterable {
     case machines
-    /// NAT gateways, the bastion, and load balancers that face the internet, before machines in private subnets.
+    /// A public subnet of a private cluster, for NAT gateways, the bastion and internet-facing load balancers.
     case edge
 }
 
-/// A route table by what its subnets are led out by.
+/// A route table, identified by its subnets and the target of its default route.
 public enum AWSRouteTable: Sendable, Hashable {
-    /// Of machines in public subnets: the internet gateway.
+    /// Routes machines in public subnets to the internet gateway.
     case main
-    /// Of what is before machines in private ones: the internet gateway.
+    /// Routes the public subnets of a private cluster to the internet gateway.
     case edge
-    /// Of machines in private subnets: the NAT gateway of this zone.
+    /// Routes machines in private subnets to the NAT gateway of this zone.
     case nat(String)
-    /// Of subnets that are shared, by its id: what its owner has chosen. Routes to pods are added to it, and nothing else is changed.
+    /// The existing table of shared subnets, by id. Slipway adds pod routes to it and changes nothing else.
     case shared(String)
 
     public var isShared: Bool { if case .shared = self { true } else { false } }
 
-    /// As a tag has it.
+    /// The value of the table's tag.
     public var text: String {
         switch self {
         case .main: "main"
@@ -234,7 +232,7 @@ public enum AWSRouteTable: Sendable, Hashable {
         }
     }
 
-    /// - Parameter text: nil for a table without the tag, which is one of machines.
+    /// - Parameter text: the tag's value. A table without the tag is the main table.
     public init?(_ text: String?) {
         switch text {
         case nil, "main": self = .main
@@ -245,7 +243,7 @@ public enum AWSRouteTable: Sendable, Hashable {
     }
 }
 
-/// Names of the parts of a network on AWS, as people read them.
+/// The human-readable names of the parts of an AWS network.
 public enum AWSNetworkPart {
     public static let vpc = "vpc"
     public static let gateway = "internet gateway"
@@ -257,12 +255,12 @@ public enum AWSNetworkPart {
         case .shared(let id): "route 0.0.0.0/0 of \(id)"
         }
     }
-    /// What its default route leads to.
+    /// Returns the target of the table's default route.
     public static func target(_ table: AWSRouteTable) -> String {
         if case .nat(let zone) = table { nat(zone) } else { gateway }
     }
     public static func nat(_ zone: String) -> String { "NAT gateway \(zone)" }
-    /// From which machines of the zone are seen outside.
+    /// Returns the name of the public address that the zone's outbound traffic comes from.
     public static func natAddress(_ zone: String) -> String { "address of NAT gateway \(zone)" }
     public static func table(_ table: AWSRouteTable) -> String {
         switch table {
@@ -272,26 +270,26 @@ public enum AWSNetworkPart {
         case .shared(let id): "route table \(id), shared"
         }
     }
-    /// What stands for a VPC that is not the cluster's own.
+    /// Returns the value for a VPC or subnet that the cluster doesn't own.
     public static func shared(_ vpc: String) -> String { "\(vpc), shared" }
     public static func isRule(_ part: String) -> Bool { part.hasPrefix("rule ") }
-    /// Of a rule that Slipway has not made.
+    /// The value for a rule that Slipway didn't create.
     public static let othersRule = "created by others"
     public static func record(_ dnsName: String) -> String { "record \(dnsName)" }
     public static func isRecord(_ part: String) -> Bool { part.hasPrefix("record ") }
-    /// Of a record that is as it should be.
+    /// The value for a correct DNS record.
     public static let pointsToAPI = "points to the API"
     public static func subnet(_ zone: String, _ use: AWSSubnetUse = .machines) -> String {
         use == .edge ? "public subnet \(zone)" : "subnet \(zone)"
     }
     public static func group(_ role: MachineRole) -> String { "security group \(role.groupName)" }
     public static func profile(_ role: MachineRole) -> String { "instance profile \(role.groupName)" }
-    /// Of the control plane's machines.
+    /// The part for the control plane's permissions.
     public static let permissions = "permissions"
     public static func permitted(_ addons: [String]) -> String { addons.isEmpty ? "none" : "for \(addons.joined(separator: ", "))" }
     public static func loadBalancer(_ suffix: String) -> String { "load balancer \(suffix)" }
     public static func listener(_ suffix: String) -> String { "listener \(suffix)" }
-    /// What the user has added by the spec: it goes when the spec no longer has it.
+    /// Whether the user added this part through the spec. Such a part is removed when the spec no longer has it.
     public static func isOwn(_ part: String) -> Bool { part.hasPrefix("own ") }
     public static func ownRights(_ role: MachineRole) -> String { "own rights \(role.groupName)" }
     public static func ownTag(_ key: String) -> String { "own tag \(key)" }
@@ -301,6 +299,6 @@ public enum AWSNetworkPart {
 }
 
 extension MachineRole {
-    /// What its machines share on AWS is called by.
+    /// The name of the AWS resources that machines of this role share.
     public var groupName: String { self == .worker ? "nodes" : rawValue }
 }

@@ -1,12 +1,12 @@
-/// What the keeper on the control plane machines is permitted, as the kinds of items in `AWSNetworkDesign.permitted`.
+/// The keeper's permissions. Each is an item in `AWSNetworkDesign.permitted`, with its argument after a colon.
 public enum KeeperPermission: String, Sendable, CaseIterable {
-    /// Workers and their routes, and the cluster's part of the store that follows the colon.
+    /// Access to workers, their routes, and the cluster's part of the given state store.
     case cluster = "keeper"
-    /// The KMS key that follows.
+    /// Use of the given KMS key.
     case key = "keeper-key"
-    /// The VPC that follows, and after each `+` a subnet or group in it that workers use and that is not the cluster's own.
+    /// Use of the given VPC. Each `+` is followed by a subnet or security group that workers use and the cluster doesn't own.
     case sharedVPC = "keeper-vpc"
-    /// A look at the API's record.
+    /// Read access to the API's DNS record.
     case record = "keeper-record"
 
     static func items(for spec: ClusterSpec) -> [String] {

@@ -1,11 +1,11 @@
-/// A folder of a bucket, as `s3://BUCKET/PREFIX` names it.
+/// A folder in a bucket, written as `s3://BUCKET/PREFIX`.
 public struct S3Folder: Sendable, Hashable {
     public var bucket: String
-    /// Without slashes at its ends; may be empty.
+    /// The key prefix, without leading or trailing slashes. May be empty.
     public var prefix: String
 
     public struct Problem: Error {
-        /// What is wrong, about the text that was read.
+        /// The reason why the URL is invalid.
         public var cause: String
     }
 
@@ -15,7 +15,7 @@ public struct S3Folder: Sendable, Hashable {
         guard url.hasPrefix(Self.scheme) else { throw Problem(cause: "'\(url)' does not begin with \(Self.scheme)") }
         let parts = url.dropFirst(Self.scheme.count).split(separator: "/", omittingEmptySubsequences: false).map(String.init)
         bucket = parts[0]
-        // AWS' own rules, as far as they matter for an address.
+        // The AWS naming rules that matter for building a URL.
         let isName =
             bucket.allSatisfy { Self.isLetterOrDigit($0) && !$0.isUppercase || "-.".contains($0) }
             && (3...63).contains(bucket.count) && !bucket.contains("..")
@@ -38,18 +38,18 @@ public struct S3Folder: Sendable, Hashable {
     }
 
     public var url: String { Self.scheme + path }
-    /// Without the scheme.
+    /// The URL without its scheme.
     var path: String { bucket + (prefix.isEmpty ? "" : "/\(prefix)") }
 
-    /// What the keys of a cluster's copies begin with.
+    /// Returns the key prefix of a cluster's backups.
     public func backups(of cluster: ClusterIdentity) -> String {
         "\(prefix.isEmpty ? "" : "\(prefix)/")\(BackupSpec.storeFolder)/\(BackupSpec.path(of: cluster))"
     }
 
-    /// Where a bucket answers, and what its objects' paths begin with there.
+    /// Returns a bucket's endpoint and the path prefix of its objects there.
     public static func address(of bucket: String, region: String) -> (server: String, root: String) {
         let domain = AWSPartition(assumedFor: region).domain
-        // A certificate's wildcard covers no name with a further dot.
+        // The wildcard certificate doesn't cover bucket names that contain a dot.
         let isInHost = !bucket.contains(".")
         return ("https://\(isInHost ? "\(bucket)." : "")s3.\(region).\(domain)", isInHost ? "" : "/\(bucket)")
     }

@@ -1,10 +1,10 @@
-/// One thing that a security group lets through. What no rule names is dropped.
+/// A security group rule. Traffic that no rule allows is dropped.
 public struct SecurityRule: Sendable, Hashable {
     public enum Direction: String, Sendable, Hashable {
         case ingress, egress
     }
 
-    /// Who is on the other side.
+    /// The other end of the traffic.
     public enum Peer: Sendable, Hashable {
         case range(IPv4CIDR)
         case group(MachineRole)
@@ -20,23 +20,23 @@ public struct SecurityRule: Sendable, Hashable {
         }
     }
 
-    /// The machines it is for.
+    /// The role whose security group has the rule.
     public var group: MachineRole
     public var direction: Direction
-    /// As EC2 has it: `tcp`, `udp`, `icmp`, or `-1` for all.
+    /// The protocol in EC2's notation: `tcp`, `udp`, `icmp`, or `-1` for all.
     public var ipProtocol: String
-    /// Nil where the protocol has none, or all of them are meant. Of `icmp` a type.
+    /// The port, or the type for `icmp`. Nil for all ports, or if the protocol has none.
     public var port: Int?
-    /// Of an `icmp` type.
+    /// The code of the `icmp` type.
     public var code: Int?
     public var peer: Peer
-    /// Why it is there. EC2 takes letters, digits, blanks and `._-:/()#,@[]+=&;{}!$*` in a rule's description, and no apostrophe.
+    /// The rule's description. EC2 allows letters, digits, spaces and `._-:/()#,@[]+=&;{}!$*`, but no apostrophe.
     public var purpose: String
 
-    /// Every description of a rule begins with it: rules of others in our groups are left alone.
+    /// The prefix of every description. It identifies Slipway's rules, so that rules added by others are left alone.
     public static let mark = "slipway: "
 
-    /// Of the rule that a group has from the start.
+    /// The purpose of the egress rule that every new group has.
     public static let egressPurpose = "to anywhere"
 
     public init(
@@ -51,7 +51,7 @@ public struct SecurityRule: Sendable, Hashable {
         self.purpose = purpose
     }
 
-    /// Its name among the parts of a network.
+    /// The rule's name among the parts of a network.
     public var part: String {
         let what =
             ipProtocol == "-1"
@@ -65,7 +65,7 @@ public struct SecurityRule: Sendable, Hashable {
         SecurityRule(group: group, direction: .ingress, ipProtocol: ipProtocol, port: port, peer: peer, purpose: purpose)
     }
 
-    /// Those of a cluster. Each is needed by something that a test does.
+    /// Returns all rules of a cluster. Each rule is needed by at least one test.
     static func all(_ spec: ClusterSpec, vpcCIDR: IPv4CIDR) -> [SecurityRule] {
         let pods = Peer.range(spec.network.podCIDR)
         let api = NodePorts.api
@@ -84,7 +84,7 @@ public struct SecurityRule: Sendable, Hashable {
                 SecurityRule(
                     group: role, direction: .egress, ipProtocol: "-1", port: nil, peer: .range(.everywhere), purpose: egressPurpose)
             )
-            // Any router on the way may say it, and a connection whose packets are too large for one of them hangs without it.
+            // Any router on the path may send this message. Without it, a connection hangs when its packets exceed the path MTU.
             rules.append(
                 SecurityRule(
                     group: role, direction: .ingress, ipProtocol: "icmp", port: 3, code: 4, peer: .range(.everywhere),
@@ -93,7 +93,7 @@ public struct SecurityRule: Sendable, Hashable {
         rules += spec.access.api.map { allow(.controlPlane, "tcp", api, from: .range($0), "API") }
         rules += apiLists.map { allow(.controlPlane, "tcp", api, from: .prefixList($0), "API") }
         rules += [
-            // A load balancer keeps its clients' addresses; its health checks come from its own, in the VPC.
+            // A load balancer preserves client addresses, but its health checks come from its own addresses in the VPC.
             allow(.controlPlane, "tcp", api, from: .range(vpcCIDR), "API for machines, and health checks"),
             allow(.controlPlane, "tcp", api, from: pods, "API for pods"),
             allow(.controlPlane, "tcp", NodePorts.etcdClient, from: .group(.controlPlane), "clients of etcd"),
@@ -109,11 +109,11 @@ public struct SecurityRule: Sendable, Hashable {
             let closed: [MachineRole] = hasBastion ? [.controlPlane, .bastion] : [.controlPlane]
             rules += closed.map { allow($0, "tcp", 22, from: .group(.controlPlane), "SSH of the keeper") }
         }
-        // Tunnels, routing protocols and health checks between nodes: which ones depends on what the user installs.
+        // A pod network that the user installs may need any tunnel, routing protocol or health check between nodes.
         if !spec.network.connectsPods {
             rules += MachineRole.ofNodes.map { allow(.controlPlane, "-1", from: .group($0), "network of pods") }
         }
-        // A range that stands twice is one rule.
+        // A range that is listed twice yields one rule.
         var seen: Set<String> = []
         return rules.filter { seen.insert($0.part).inserted }
     }

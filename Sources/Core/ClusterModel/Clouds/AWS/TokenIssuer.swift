@@ -1,22 +1,22 @@
 import Foundation
 
-/// Under whose name the API signs the tokens of service accounts, so that AWS takes them for IAM roles.
+/// The issuer of service account tokens that AWS accepts for assuming IAM roles.
 public struct TokenIssuer: Sendable, Equatable {
-    /// Ends with the cluster's uid: no two clusters share documents or a provider, not even a copy and its original.
+    /// The issuer's URL. It ends with the cluster's uid, so no two clusters share documents or a provider, not even a clone and its source.
     public var url: String
-    /// Where Slipway puts the documents. Nil: the user does.
+    /// The folder that Slipway publishes the documents to, or nil if the user publishes them.
     public var store: S3Folder?
 
-    /// The issuer of a cluster that names none, and the audience of all tokens that are meant for the API.
+    /// The default issuer, and the audience of all tokens for the Kubernetes API.
     public static let inCluster = "https://kubernetes.default.svc.cluster.local"
-    /// Of tokens that are meant for AWS.
+    /// The audience of tokens for AWS.
     public static let audience = "sts.amazonaws.com"
-    /// Of the documents, below the URL. The keys come first, as the other one leads to them.
+    /// The documents' paths below the URL. The keys come first, because the discovery document refers to them.
     public static let paths = [keysPath, discoveryPath]
     private static let keysPath = "openid/v1/jwks"
     private static let discoveryPath = ".well-known/openid-configuration"
 
-    /// Nil for a spec that names none.
+    /// Returns nil if the spec has no issuer.
     public init?(_ spec: ClusterSpec, uid: String) {
         guard let aws = spec.cloud.aws else { return nil }
         let folder: S3Folder? = aws.issuerStore.flatMap { try? S3Folder($0) }
@@ -30,19 +30,19 @@ public struct TokenIssuer: Sendable, Equatable {
         store = folder
     }
 
-    /// Where the bucket itself serves a cluster's documents.
+    /// Returns the URL at which the bucket itself serves a cluster's documents.
     public static func url(of store: S3Folder, uid: String, region: String) -> String {
         let address = S3Folder.address(of: store.bucket, region: region)
         return "\(address.server)\(address.root)/\(folder(in: store, uid: uid))"
     }
 
-    /// What the keys of a cluster's documents begin with, without a slash at its end.
+    /// Returns the key prefix of a cluster's documents, without a trailing slash.
     public static func folder(in store: S3Folder, uid: String) -> String { store.prefix.isEmpty ? uid : "\(store.prefix)/\(uid)" }
 
-    /// Whether its API servers accept further issuers besides the one that they sign as.
+    /// Whether API servers of this version can accept other issuers besides the one that they sign as.
     public static func areSeveralAccepted(by version: KubernetesVersion) -> Bool { version.isAtLeast(1, 22) }
 
-    /// What AWS reads to check a token, in the order of `paths`.
+    /// Returns the documents that AWS reads to verify a token, in the order of `paths`.
     public func documents(_ keys: [TokenKey]) -> [IssuerDocument] {
         let listed: [JSONValue] = keys.sorted { $0.id < $1.id }.map { key -> JSONValue in
             ["kty": "EC", "crv": "P-256", "use": "sig", "alg": "ES256", "kid": .string(key.id), "x": .string(key.x), "y": .string(key.y)]
@@ -58,16 +58,16 @@ public struct TokenIssuer: Sendable, Equatable {
         ]
     }
 
-    /// Of the identity provider in IAM for the issuer at `url`.
+    /// Returns the ARN of the IAM identity provider for the issuer at `url`.
     public static func providerARN(of url: String, account: String, region: String) -> String {
         let partition = AWSPartition(assumedFor: region).rawValue
         return "arn:\(partition):iam::\(account):oidc-provider/\(name(of: url))"
     }
 
-    /// What IAM calls the issuer at `url`.
+    /// Returns IAM's name for the issuer at `url`.
     public static func name(of url: String) -> String { String(url.dropFirst("https://".count)) }
 
-    /// Lets the pods of one service account take on the role that has it.
+    /// Returns a trust policy that lets the pods of one service account assume a role.
     public func trustPolicy(namespace: String, serviceAccount: String, account: String, region: String) -> JSONValue {
         let name = Self.name(of: url)
         let claims: [String: JSONValue] = [
@@ -82,7 +82,7 @@ public struct TokenIssuer: Sendable, Equatable {
     }
 }
 
-/// The public half of a P-256 key that signs tokens. All three are base64url without padding.
+/// The public part of a P-256 key that signs tokens. All fields are base64url without padding.
 public struct TokenKey: Sendable, Equatable {
     /// The `kid` of its tokens.
     public var id: String
@@ -97,7 +97,7 @@ public struct TokenKey: Sendable, Equatable {
 }
 
 public struct IssuerDocument: Sendable, Equatable {
-    /// Below the issuer's URL.
+    /// The path below the issuer's URL.
     public var path: String
     public var content: JSONValue
 
@@ -108,15 +108,15 @@ public struct IssuerDocument: Sendable, Equatable {
     }
 }
 
-/// An issuer as it is to be published.
+/// An issuer to publish.
 public struct IssuerRequest: Sendable {
     public var cluster: ClusterIdentity
     public var issuer: TokenIssuer
     public var keys: [TokenKey]
-    /// The user's own.
+    /// The user's custom tags.
     public var tags: [String: String]
 
-    /// Nil for a spec that names no issuer.
+    /// Returns nil if the spec has no issuer.
     public init?(_ cluster: ClusterIdentity, spec: ClusterSpec, keys: [TokenKey]) {
         guard let issuer = TokenIssuer(spec, uid: cluster.uid) else { return nil }
         self.cluster = cluster

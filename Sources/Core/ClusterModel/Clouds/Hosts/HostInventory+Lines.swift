@@ -1,8 +1,8 @@
-/// Finds each machine's line in a spec. A login address can change, so it is the weakest sign of which host a line means.
+/// Matches machines to the host entries of a spec. A login address can change, so it is the weakest evidence of a match.
 extension HostInventory {
-    /// The line of each member, by the login address that the member has now. Members without a line are left out.
+    /// Returns each member's spec entry, keyed by the member's current login address. Members without an entry are omitted.
     ///
-    /// A wrong match does no harm to a host: every login checks the host key, and every script checks the receipt.
+    /// A wrong match can't harm a host: every login checks the host key, and every script checks the claim file.
     public func lines(among lines: [IPv4Address: HostSpec]) -> [IPv4Address: HostSpec] {
         let all = members.values.sorted { $0.design.name < $1.design.name }
         let keys = Set(all.compactMap(\.hostKey))
@@ -30,7 +30,7 @@ extension HostInventory {
         return found
     }
 
-    /// Takes over the new login addresses that `lines` give to members, and ignores every other difference.
+    /// Adopts the new login addresses that `lines` give to members, and ignores all other differences.
     public mutating func followLogins(in lines: [IPv4Address: HostSpec]) {
         let moved = self.lines(among: lines).filter { $0.key != $0.value.address }
         for address in moved.keys { listed[address] = nil }
@@ -42,7 +42,7 @@ extension HostInventory {
 }
 
 extension HostInventory.Member {
-    /// Nil for a machine that is no host.
+    /// Returns nil if the machine is not an existing host.
     init?(_ entry: MachineEntry) {
         guard let host = entry.host else { return nil }
         self.init(design: entry.design, host: host, address: entry.address, hostKey: host.hostKey ?? entry.hostKeyFingerprint)
@@ -50,7 +50,7 @@ extension HostInventory.Member {
 }
 
 extension HostSpec {
-    /// Whether the line leaves the host at this address in the cluster.
+    /// Whether this entry leaves the host's cluster address unchanged.
     public func keeps(clusterAddress current: IPv4Address, network: IPv4CIDR?) -> Bool {
         if let clusterAddress { return clusterAddress == current }
         guard let network, !network.contains(address) else { return address == current }
@@ -59,7 +59,7 @@ extension HostSpec {
 }
 
 extension ClusterState {
-    /// The same state, with each machine at the login address that `spec` gives its host.
+    /// Returns a copy in which each machine has the login address that `spec` gives its host.
     public func followingHosts(of spec: ClusterSpec) -> ClusterState {
         guard let settings = spec.cloud.hosts else { return self }
         var known = HostInventory()
@@ -74,12 +74,12 @@ extension ClusterState {
                 if entry.address.map({ line.keeps(clusterAddress: $0, network: settings.network) }) ?? (line.address != host.address) {
                     host.clusterAddress = line.clusterAddress
                 } else if line.address != host.address {
-                    // The difference to its line makes the host leave and join again.
+                    // Keep the old cluster address. It differs from the spec entry, which makes the host leave and join again.
                     host.clusterAddress = entry.address
                 }
                 host.address = line.address
             } else if taken.contains(host.address), let address = entry.address, !taken.contains(address) {
-                // Its line is gone, and its login address now leads to another machine.
+                // The host's entry was removed, and its login address now belongs to another machine.
                 host.address = address
             }
             state.machines[name]?.host = host

@@ -1,13 +1,13 @@
-/// The hosts that a cluster has or may get. No service lists them, so spec and state have to.
+/// The hosts that a cluster has or may claim. No API lists them, so they come from the spec and the state.
 public struct HostInventory: Sendable, Hashable {
-    /// A machine of the state.
+    /// A host that is recorded as a machine in the state.
     public struct Member: Sendable, Hashable {
         public var design: MachineDesign
-        /// Its line in the spec; the last one where that is gone.
+        /// The host's entry in the spec, or its last known entry if that was removed.
         public var host: HostSpec
-        /// Where the other hosts reach it; nil until it is claimed.
+        /// The address at which other hosts reach this one. Nil until the host is claimed.
         public var address: IPv4Address?
-        /// `SHA256:...` of the host key that it was claimed with.
+        /// The `SHA256:...` fingerprint of the host key at the time of the claim.
         public var hostKey: String?
 
         public init(design: MachineDesign, host: HostSpec, address: IPv4Address? = nil, hostKey: String? = nil) {
@@ -20,28 +20,28 @@ public struct HostInventory: Sendable, Hashable {
 
     public var settings: HostsCloudSpec
     public var network: NetworkSpec
-    /// By address, each with its whole login.
+    /// The hosts in the spec by address, with login defaults filled in.
     public var listed: [IPv4Address: HostSpec]
-    /// Nil where there is no state: only the hosts say then whose they are.
+    /// The cluster, or nil if there is no state. Only the hosts themselves then record which cluster they belong to.
     public var cluster: ClusterIdentity?
-    /// By machine name.
+    /// The members by machine name.
     public var members: [String: Member] = [:]
-    /// The person's word that hosts which do not answer are gone, though the spec lists them.
+    /// Whether the user confirmed that unresponsive hosts are gone for good, although the spec lists them.
     public var forgetsSilentHosts = false
-    /// Whether a look without a state is satisfied with the hosts that answer. Nothing is taken for gone by that.
+    /// Whether an observation without a state skips unresponsive hosts. Skipped hosts are not treated as deleted.
     public var passesOverSilentHosts = false
 
-    /// Without a state nobody knows whether a silent host is a machine. It would be taken for gone.
+    /// Whether every host must respond. Without a state, an unresponsive machine would be mistaken for a deleted one.
     public var needsEveryAnswer: Bool { cluster == nil && !forgetsSilentHosts && !passesOverSilentHosts }
 
-    /// Of no hosts at all.
+    /// Creates an empty inventory.
     public init() {
         settings = HostsCloudSpec()
         network = NetworkSpec(podCIDR: SpecDefaults.podCIDR, serviceCIDR: SpecDefaults.serviceCIDR)
         listed = [:]
     }
 
-    /// Nil for a spec of another cloud.
+    /// Returns nil if the spec is for another cloud.
     public init?(_ spec: ClusterSpec, state: ClusterState? = nil) {
         guard let settings = spec.cloud.hosts else { return nil }
         self.settings = settings
@@ -57,17 +57,17 @@ public struct HostInventory: Sendable, Hashable {
 }
 
 extension ClusterState {
-    /// Where its cloud is asked.
+    /// The location of the cluster's cloud.
     public var place: CloudPlace { place(towards: desired) }
 
-    /// The same while it is brought to another spec.
+    /// Returns the location of the cluster's cloud while the cluster is updated to another spec.
     public func place(towards desired: Cluster) -> CloudPlace {
         var place = desired.spec.cloud.place
         place.inventory = HostInventory(desired.spec, state: self)
         return place
     }
 
-    /// A host is cleaned after its line is gone, so each machine keeps the last line that it had.
+    /// Saves each host's login in its machine entry, because a host is cleaned up after it has been removed from the spec.
     mutating func keepLogins(of new: Cluster) {
         machines = followingHosts(of: new.spec).machines
         let listed = new.spec.listedHosts
@@ -80,7 +80,7 @@ extension ClusterState {
 }
 
 extension ClusterSpec {
-    /// Where its cloud is asked while there is no state.
+    /// The location of the cluster's cloud, for use while there is no state.
     public var place: CloudPlace {
         var place = cloud.place
         place.inventory = HostInventory(self)

@@ -1,14 +1,14 @@
-/// What a look at hosts has found. Nothing was changed for it.
+/// The result of a read-only check of hosts.
 public struct HostReport: Codable, Sendable, Equatable {
     public struct Finding: Codable, Sendable, Equatable {
         public enum Severity: String, Codable, Sendable {
-            /// The host is not taken.
+            /// The host can't be used.
             case error
             case warning
         }
 
         public var severity: Severity
-        /// What was checked, in a word: `login`, `clock`.
+        /// The name of the check, for example `login` or `clock`.
         public var check: String
         public var cause: String
         public var remedy: String
@@ -24,9 +24,9 @@ public struct HostReport: Codable, Sendable, Equatable {
     public struct Host: Codable, Sendable, Equatable {
         public var address: IPv4Address
         public var pool: String
-        /// The machine of this cluster that it is; nil for none.
+        /// The name of the machine, if the host is a member of this cluster.
         public var machine: String?
-        /// As `Debian GNU/Linux 13 (trixie)`; nil where it was not asked.
+        /// The operating system, for example `Debian GNU/Linux 13 (trixie)`. Nil if it wasn't queried.
         public var system: String?
         public var findings: [Finding]
 
@@ -41,7 +41,7 @@ public struct HostReport: Codable, Sendable, Equatable {
         public var errors: [Finding] { findings.filter { $0.severity == .error } }
     }
 
-    /// In the spec's order.
+    /// The hosts in the order of the spec.
     public var hosts: [Host]
     public var isReady: Bool
 
@@ -51,12 +51,12 @@ public struct HostReport: Codable, Sendable, Equatable {
     }
 }
 
-/// A cloud that can say what is wrong with the hosts of a spec.
+/// A cloud that can check the hosts of a spec for problems.
 public protocol HostChecking: Sendable {
-    /// Looks at all of them, spares too.
+    /// Checks all hosts, including spares.
     func check(_ cluster: Cluster) async throws -> HostReport
 
-    /// Asks the hosts of `lines` which of `members` they are. Logs in only where the host key is that of one of the members.
-    /// - Returns: the host key of each that is one, by its line's address.
+    /// Finds out which hosts in `lines` are `members`. Logs in only if the host key belongs to a member.
+    /// - Returns: the host key of each match, keyed by the address in its spec entry.
     func identify(_ lines: [HostSpec], among members: [HostInventory.Member]) async throws -> [IPv4Address: String]
 }

@@ -1,4 +1,4 @@
-/// Flat, as in a spec's YAML, so that a spec which was printed as JSON can be read as a file.
+/// The login fields are flattened as in YAML, so that a spec printed as JSON can be read back as a spec file.
 extension HostSpec {
     public init(from decoder: any Decoder) throws {
         let fields = try decoder.container(keyedBy: CodingKeys.self)

@@ -1,17 +1,16 @@
-/// A host that somebody already has, as a pool or the control plane lists it.
+/// An existing host, as listed by a pool or the control plane.
 public struct HostSpec: Codable, Sendable, Hashable {
-    /// Of hosts that name none.
     public static let defaultZone = "a"
 
-    /// Where Slipway logs in. No two lines have the same.
+    /// The address that Slipway logs in to. It is unique within a spec.
     public var address: IPv4Address
-    /// What differs from the cluster's `login`.
+    /// Overrides of the cluster's `login`.
     public var login: HostLogin
-    /// `SHA256:...` of its host key. Nil: the one that it was claimed with, or else those of `known_hosts`.
+    /// The `SHA256:...` fingerprint of the host key. Defaults to the key at the time of the claim, and then to `known_hosts`.
     public var hostKey: String?
-    /// Nil: `defaultZone`.
+    /// Defaults to `defaultZone`.
     public var zone: String?
-    /// Where the other hosts reach it. Nil: its address in the cluster's `network`, or else `address`.
+    /// The address at which other hosts reach this one. Defaults to its address in the cluster's `network`, and then to `address`.
     public var clusterAddress: IPv4Address?
 
     public init(
@@ -27,23 +26,23 @@ public struct HostSpec: Codable, Sendable, Hashable {
 
     public var zoneName: String { zone ?? Self.defaultZone }
 
-    /// Whether a machine on `other` can stay as it is. A node can change neither its zone nor its address.
+    /// Whether a machine on `other` can stay as it is. A node can't change its zone or its address.
     public func isSamePlace(as other: HostSpec) -> Bool {
         address == other.address && zoneName == other.zoneName && clusterAddress == other.clusterAddress
     }
 }
 
-/// How a person logs in to hosts.
+/// The SSH login settings for hosts.
 public struct HostLogin: Codable, Sendable, Hashable {
     public static let defaultUser = "root"
     public static let defaultPort = 22
 
-    /// Anybody but root needs sudo.
+    /// The user name. Any user but root needs sudo.
     public var user: String?
     public var port: Int?
-    /// The path of a private key on the operator's machine; may begin with `~/`. Nil: the keys of the agent, and OpenSSH's usual files.
+    /// The path of a private key on the operator's machine, which may start with `~/`. Defaults to the agent and OpenSSH's usual files.
     public var identity: String?
-    /// The first is reached from here, each next one from the one before.
+    /// The jump hosts, in the order in which the connection passes through them.
     public var via: [JumpHostSpec]?
 
     public init(user: String? = nil, port: Int? = nil, identity: String? = nil, via: [JumpHostSpec]? = nil) {
@@ -53,24 +52,24 @@ public struct HostLogin: Codable, Sendable, Hashable {
         self.via = via
     }
 
-    /// With the values of `defaults` where it says nothing.
+    /// Returns a copy with unset fields taken from `defaults`.
     public func filled(from defaults: HostLogin) -> HostLogin {
         HostLogin(
             user: user ?? defaults.user, port: port ?? defaults.port, identity: identity ?? defaults.identity, via: via ?? defaults.via)
     }
 }
 
-/// A host that logins lead through. Nothing runs on it.
+/// An SSH jump host. Slipway runs nothing on it.
 public struct JumpHostSpec: Codable, Sendable, Hashable {
     /// An IPv4 address, or a name that the operator's machine resolves.
     public var address: String
-    /// Nil: as for the host behind it.
+    /// Defaults to the user of the target host.
     public var user: String?
-    /// Nil: `HostLogin.defaultPort`.
+    /// Defaults to `HostLogin.defaultPort`.
     public var port: Int?
-    /// Nil: as for the host behind it.
+    /// Defaults to the identity of the target host.
     public var identity: String?
-    /// `SHA256:...` of its host key. Nil: those of `known_hosts`.
+    /// The `SHA256:...` fingerprint of the host key. Defaults to the keys in `known_hosts`.
     public var hostKey: String?
 
     public init(address: String, user: String? = nil, port: Int? = nil, identity: String? = nil, hostKey: String? = nil) {
@@ -83,14 +82,14 @@ public struct JumpHostSpec: Codable, Sendable, Hashable {
 }
 
 extension ClusterSpec {
-    /// The hosts of a pool or of the control plane, each with its whole login. Nil where the cloud makes machines, and for a pool that the
-    /// spec does not have.
+    /// Returns the hosts of a pool or the control plane, with login defaults filled in. Returns nil for an unknown pool, and on clouds that
+    /// create machines.
     public func hosts(of pool: String) -> [HostSpec]? {
         let listed = pool == MachineRole.controlPlanePool ? controlPlane.hosts : pools.first { $0.name == pool }?.hosts
         return listed?.map(withWholeLogin)
     }
 
-    /// All of them by address.
+    /// All hosts in the spec, by address.
     public var listedHosts: [IPv4Address: HostSpec] {
         Dictionary(poolNames.flatMap { hosts(of: $0) ?? [] }.map { ($0.address, $0) }, uniquingKeysWith: { first, _ in first })
     }

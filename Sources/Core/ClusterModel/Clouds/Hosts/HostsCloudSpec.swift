@@ -1,11 +1,11 @@
-/// Settings of a cluster on hosts that people already have. The hosts themselves stand in their pools.
+/// Settings of a cluster on existing hosts. The hosts themselves are listed in their pools.
 public struct HostsCloudSpec: Codable, Sendable, Hashable {
-    /// For every host that does not say otherwise.
+    /// The default login for all hosts.
     public var login: HostLogin
-    /// Chooses among the addresses of a new host. Nil: the one at which Slipway logs in.
+    /// The range that selects a new host's cluster address from its addresses. If nil, the login address is used.
     public var network: IPv4CIDR?
-    /// A name or an address that leads people to the control plane hosts. Slipway puts it into certificates and kubeconfigs, and never
-    /// makes it. Nil: the first control plane host.
+    /// A name or address at which users reach the control plane. Slipway puts it into certificates and kubeconfigs, but doesn't create it.
+    /// Defaults to the first control plane host.
     public var apiAddress: String?
     public var tunnel: TunnelSpec
 
@@ -22,9 +22,9 @@ public struct TunnelSpec: Codable, Sendable, Hashable {
     /// Bytes that the tunnel adds to each packet.
     public static let overhead = 50
 
-    /// Of UDP.
+    /// The UDP port.
     public var port: Int
-    /// The largest packet of a pod.
+    /// The MTU of pods.
     public var mtu: Int
 
     public init(port: Int = 8472, mtu: Int = 1450) {
@@ -34,16 +34,16 @@ public struct TunnelSpec: Codable, Sendable, Hashable {
 }
 
 extension HostsCloudSpec: CloudSettings {
-    /// The one part of their network: what each host knows of the others.
+    /// The only part of a hosts network: each host's table of the other hosts.
     public static let peersPart = "table of peers"
     public static let peersAreCurrent = "current"
 
-    /// Their owners have given the hosts their addresses.
+    /// Always nil, because Slipway doesn't assign the hosts' addresses.
     public var machineRange: IPv4CIDR? { nil }
     public var dnsName: String? { apiAddress }
     public var podMTU: Int? { tunnel.mtu }
 
-    /// Hosts with different ports would not hear each other, and running pods keep their MTU.
+    /// The tunnel is immutable: hosts with different ports couldn't reach each other, and running pods keep their MTU.
     public func fixedChange(since old: CloudSpec, network: NetworkRecord?) -> Reason? {
         guard let old = old.hosts?.tunnel else { return nil }
         if old.port != tunnel.port { return Reason("spec.cloud.hosts.tunnel.port", old: "\(old.port)", new: "\(tunnel.port)") }
@@ -59,7 +59,7 @@ extension HostsCloudSpec: CloudSettings {
 }
 
 extension InstanceType {
-    /// Hosts have the size that they have. This is the least that Slipway accepts.
+    /// A placeholder type for existing hosts, with the minimum size that Slipway accepts.
     public static let host = InstanceType(name: "host", cpus: 2, memoryMiB: 2048)
 }
 
@@ -69,6 +69,6 @@ extension CloudTraits {
         zoneExample: "rack-1", machineRangePrefixes: 0...32, reservedAddresses: nil, sharesAPIAddress: false, hostKeysAreSeeds: false,
         sharesHost: false, alwaysHasEgress: true, borrowsHosts: true, hasSpotInstances: false,
         machinesHaveRoles: false, isCheckedInPreview: false, buildsImageInPreflight: false, cloudController: nil,
-        accessNote: "the hosts' own firewalls decide who reaches them: the ranges open and close nothing",
+        accessNote: "the hosts' own firewalls decide who reaches them: these ranges have no effect",
         changesNetworkPart: { _, desired, _ in desired != nil })
 }

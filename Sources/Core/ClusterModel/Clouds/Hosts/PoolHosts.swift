@@ -3,18 +3,18 @@ public struct PoolHosts: Sendable {
     private let lines: [HostSpec]
     private let byAddress: [IPv4Address: HostSpec]
 
-    /// Nil where the cloud makes machines, and for a pool that the spec does not have.
+    /// Returns nil for an unknown pool, and on clouds that create machines.
     public init?(_ pool: String, of spec: ClusterSpec) {
         guard let lines = spec.hosts(of: pool) else { return nil }
         self.lines = lines
         byAddress = Dictionary(lines.map { ($0.address, $0) }, uniquingKeysWith: { first, _ in first })
     }
 
-    /// Whether the machine may stay where it is.
+    /// Whether the machine's host is still listed, with the same zone and addresses.
     public func lists(_ machine: MachineDesign) -> Bool {
         machine.host.flatMap { host in byAddress[host.address]?.isSamePlace(as: host) } ?? false
     }
 
-    /// Those that new machines get, in this order.
+    /// Returns the unused hosts, in the order in which new machines get them.
     public func free(besides taken: Set<IPv4Address>) -> [HostSpec] { lines.filter { !taken.contains($0.address) } }
 }

@@ -1,5 +1,5 @@
 public struct LocalCloudSpec: Codable, Sendable, Equatable {
-    /// The machines' range. Nil: a free one is chosen at create and kept in the state.
+    /// The machines' address range. If nil, `create` picks a free range and stores it in the state.
     public var cidr: IPv4CIDR?
 
     public init(cidr: IPv4CIDR? = nil) { self.cidr = cidr }
@@ -15,16 +15,16 @@ extension LocalCloudSpec: CloudSettings {
 
     public func networkParts(_ spec: ClusterSpec) throws -> [String: String]? { spec.network.egress.map { Self.parts(egress: $0) } }
 
-    /// The parts of a network on a host.
+    /// Returns the parts of a local network.
     public static func parts(egress: Bool) -> [String: String] { ["egress": egress ? "open" : "closed"] }
 }
 
 extension LocalCloudSpec {
-    /// Under which machines reach their host: the last usable one.
+    /// Returns the address at which machines reach the host: the last usable one in the range.
     public static func hostAddress(in range: IPv4CIDR) -> IPv4Address? { range.address(at: range.count - 2) }
 
-    /// What Services of type LoadBalancer get: the last eighth of the machines' range, 64 addresses at most, before the host's own. Machines
-    /// get theirs from the other end.
+    /// Returns the addresses for LoadBalancer Services: the last eighth of the range, at most 64, just below the host's address. Machines
+    /// are allocated from the other end.
     public static func loadBalancerAddresses(in range: IPv4CIDR) -> (first: IPv4Address, last: IPv4Address)? {
         let last = range.count - 3
         guard let end = range.address(at: last), let start = range.address(at: last + 1 - min(64, range.count / 8)) else { return nil }
@@ -36,11 +36,11 @@ extension CloudTraits {
     static let local = CloudTraits(
         settingsField: "local", instanceTypes: InstanceType.local, defaultInstanceType: InstanceType.local[0].name,
         defaultZones: ["local-a"], zoneExample: "local-a", machineRangePrefixes: 16...28,
-        // The network's own, its broadcast, the router's, the API's, and a few in reserve.
+        // The network and broadcast addresses, the router, the API, and a few spares.
         reservedAddresses: 8, sharesAPIAddress: true, hostKeysAreSeeds: false, sharesHost: true, alwaysHasEgress: false,
         borrowsHosts: false, hasSpotInstances: false, machinesHaveRoles: false, isCheckedInPreview: false,
         buildsImageInPreflight: true, cloudController: nil,
-        accessNote: "local machines are reached from this host only: the ranges open nothing",
+        accessNote: "local machines are only reachable from this host: these ranges have no effect",
         changesNetworkPart: { _, desired, _ in desired != nil }
     )
 
@@ -48,7 +48,7 @@ extension CloudTraits {
     static let simulated: CloudTraits = {
         var traits = local
         traits.buildsImageInPreflight = false
-        traits.accessNote = "simulated machines are reached by nobody: the ranges open nothing"
+        traits.accessNote = "simulated machines are not reachable at all: these ranges have no effect"
         return traits
     }()
 
