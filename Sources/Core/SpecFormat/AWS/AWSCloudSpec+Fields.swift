@@ -1,9 +1,9 @@
 import ClusterModel
 
-/// `spec.cloud.aws`. A new setting has its line here, its property in `AWSCloudSpec`, and its rules.
+/// The fields of `spec.cloud.aws`. A new setting needs an entry here, a property in `AWSCloudSpec`, and validation rules.
 extension AWSCloudSpec {
     static let fields: [SpecField<AWSCloudSpec>] = [
-        SpecField("region", \.region, .text, "For example us-east-1. Default: that of the control plane's first zone."),
+        SpecField("region", \.region, .text, "For example us-east-1. Default: the region of the control plane's first zone."),
         SpecField(
             "vpcID", \.vpcID,
             .text(like: "^vpc-[0-9a-f]{8,17}$", accepted: { AWSID.isVPC($0) }) {
@@ -11,17 +11,17 @@ extension AWSCloudSpec {
             }, "An existing VPC, which is never deleted. Absent: one is created."),
         SpecField(
             "vpcCIDR", \.vpcCIDR, .range,
-            "The range of the cluster's VPC, or its part of the one that is there. Default: \(SpecDefaults.vpcCIDR)."),
+            "The range of the cluster's VPC, or its part of an existing VPC. Default: \(SpecDefaults.vpcCIDR)."),
         SpecField(
             "subnets", \.subnets, .subnetsByZone,
             "Existing subnets of vpcID for the machines, by zone; they are never deleted. Absent: subnets are created."),
         SpecField(
             "publicSubnets", \.publicSubnets, .subnetsByZone,
-            "The same for the bastion and for load balancers, in front of machines in private subnets."
+            "Existing public subnets for the bastion and the load balancers of a private cluster, by zone."
         ),
         SpecField(
             "topology", \.topology, .choice("topology"),
-            "Where machines are: with public addresses, or in private subnets behind NAT gateways. Default: public."),
+            "Whether machines have public addresses, or are in private subnets behind NAT gateways. Default: public."),
         SpecField(
             "natGateways", \.natGateways, .choice("number of NAT gateways"), "How many NAT gateways private subnets have. Default: perZone."
         ),
@@ -31,20 +31,21 @@ extension AWSCloudSpec {
             "image", \.image,
             .value(like: "^(ami-.+|ssm:.+|[^/]+/.+)$", isPlain: false, parse: { AWSImage($0) }) {
                 SpecTextProblem(
-                    "\(TerminalText.quoted($0)) names no image",
+                    "\(TerminalText.quoted($0)) is not a valid image reference",
                     "ami-ID, ssm:PARAMETER, or OWNER/NAME such as 136693071363/debian-13-amd64-*")
             }, without: "Debian, the newest when a machine is created",
             "ami-ID, ssm:PARAMETER, or OWNER/NAME. Absent: Debian 13, or the release that the cluster was created with."),
         SpecField(
-            "volumeSize", \.volumeSize, .integer(from: 8), "Of each machine's root volume, in GiB. Default: \(SpecDefaults.volumeSize)."),
+            "volumeSize", \.volumeSize, .integer(from: 8),
+            "Size of each machine's root volume, in GiB. Default: \(SpecDefaults.volumeSize)."),
         SpecField(
             "apiExposure", \.apiExposure, .choice("exposure of the API"),
-            "From where the API can be reached. Default: \(SpecDefaults.apiExposure.rawValue)."),
+            "Where the API is reachable from. Default: \(SpecDefaults.apiExposure.rawValue)."),
         SpecField(
-            "dnsName", \.dnsName, .text, "A name for the API, created as a record of Route 53. Absent: none but the load balancer's own."),
+            "dnsName", \.dnsName, .text, "A name for the API, created as a Route 53 record. Absent: only the load balancer's own name."),
         SpecField(
             "hostedZone", \.hostedZone, .text(like: "^Z[A-Z0-9]+$"),
-            "The id of the zone that dnsName is in. Absent: the one with the longest name."),
+            "The id of the zone that dnsName is in. Absent: the zone with the longest matching name."),
         SpecField("tags", \.tags, .labels, "Your own tags, on everything that is created for the cluster."),
         SpecField(
             "permissionsBoundary", \.permissionsBoundary, .text,
@@ -63,14 +64,14 @@ extension AWSCloudSpec {
         SpecField("apiPrefixLists", \.apiPrefixLists, .lines, "The id of a managed prefix list that may reach the API."),
         SpecField("sshPrefixLists", \.sshPrefixLists, .lines, "The id of a managed prefix list that may reach SSH."),
         SpecField(
-            "issuerStore", \.issuerStore, .text, "s3://BUCKET/PREFIX, which everybody may read: turns on IAM roles for pods. Absent: none."),
+            "issuerStore", \.issuerStore, .text, "A publicly readable s3://BUCKET/PREFIX. Turns on IAM roles for pods. Absent: none."),
         SpecField(
-            "issuerURL", \.issuerURL, .text, "Your own address for the documents of IAM roles for pods. Absent: that of issuerStore."),
+            "issuerURL", \.issuerURL, .text, "A custom issuer URL for IAM roles for pods. Absent: the URL of issuerStore."),
     ]
 }
 
 extension SpecForm where Value == [String: String] {
-    fileprivate static let subnetsByZone = map(of: "^subnet-[0-9a-f]{8,17}$", "Of the zone.")
+    fileprivate static let subnetsByZone = map(of: "^subnet-[0-9a-f]{8,17}$", "The id of the zone's subnet.")
 }
 
 extension FieldPath {

@@ -1,8 +1,8 @@
 import ClusterModel
 
-/// Specs of clusters on AWS.
+/// The spec format for clusters on AWS.
 struct AWSFormat: CloudFormat {
-    /// What an EBS volume of type gp3 can have, and a root volume needs at least.
+    /// The allowed sizes in GiB, from the minimum for a root volume to the maximum of gp3.
     static let volumeSizes = 8...16_384
 
     var field: SpecField<CloudSpec> {
@@ -40,7 +40,7 @@ struct AWSFormat: CloudFormat {
 extension SpecRules {
     fileprivate mutating func checkAWS() {
         guard let aws = spec.cloud.aws else { return }
-        // Without a region of its own it follows from the zones; what is wrong with these is reported where they are written.
+        // An omitted region is derived from the zones. Invalid zones are reported at their own location.
         let followsFromZones = spec.controlPlane.zones.first.flatMap { AWSZone.region(of: $0) } != nil
         if isWritten(.awsRegion) || followsFromZones, !AWSZone.isRegion(aws.region) {
             error(
@@ -53,7 +53,8 @@ extension SpecRules {
                 "\(AWSFormat.volumeSizes.lowerBound) to \(AWSFormat.volumeSizes.upperBound)")
         }
         if spec.network.egress == false {
-            error(.egress, "machines on AWS always have internet access: the network is created with it", "true, or no egress")
+            error(
+                .egress, "machines on AWS always have internet access: the network is created with it", "set egress: true, or leave it out")
         }
         checkTopology(aws)
         checkRecord(aws)
@@ -61,7 +62,7 @@ extension SpecRules {
         checkTokenIssuer(aws)
         let count = spec.access.api.count + spec.access.ssh.count + 2
         if count > 50 {
-            error(.access, "\(count) ranges are more than a security group holds rules for", "fewer, wider ranges")
+            error(.access, "\(count) ranges exceed a security group's limit on rules", "fewer, wider ranges")
         }
     }
 }

@@ -1,10 +1,10 @@
 import ClusterModel
 
-/// Rules for the settings that companies ask for.
+/// Rules for enterprise settings: tags, IAM, encryption keys, security groups and prefix lists.
 extension SpecRules {
-    /// Machines have some twenty of Slipway's, and the workers' group notes the keys in further ones.
+    /// Slipway sets about twenty tags on each machine, and records the custom keys in further tags on the workers' group.
     private static let mostTags = 20
-    /// In lower case. By these AWS, Slipway, the cloud controller and the driver of volumes know what is theirs.
+    /// Lower-case keys by which AWS, Slipway, the cloud controller and the volume driver recognize their resources.
     private static let reservedTags = ["name", "kubernetescluster", "csivolumename", "csivolumesnapshotname"]
     private static let reservedTagPrefixes = ["aws:", "slipway.dev/", "kubernetes.io", "ebs.csi.aws.com/", "elbv2.k8s.aws/"]
 
@@ -32,27 +32,27 @@ extension SpecRules {
             let twice = SpecTextProblem("the tag \(TerminalText.quoted(key)) is given twice: IAM ignores case", "keep one of them")
             let problem: SpecTextProblem? = isFirst ? Self.tagKeyProblem(key) : twice
             error(FieldPath.awsTags.key(key), problem, isAboutKey: true)
-            // One of 256 characters would be read as the first piece of a longer one.
+            // A value of 256 characters would be mistaken for the first piece of a split value.
             if !Self.isTagText(value, marks: "_.:/=+-@", most: 255) {
                 error(
                     FieldPath.awsTags.key(key), "\(TerminalText.quoted(value)) is not a valid tag value",
-                    "at most 255 letters, digits, inner blanks and _.:/=+-@")
+                    "at most 255 letters, digits, inner spaces and _.:/=+-@")
             }
         }
     }
 
     private static func tagKeyProblem(_ key: String) -> SpecTextProblem? {
         let quoted = TerminalText.quoted(key)
-        // The driver of volumes takes the first equals sign for the key's end.
+        // The volume driver treats the first equals sign as the end of the key.
         guard !key.isEmpty, isTagText(key, marks: "_.:/+-@", most: 127) else {
-            return SpecTextProblem("\(quoted) is not a valid tag key", "1 to 127 letters, digits, inner blanks and _.:/+-@")
+            return SpecTextProblem("\(quoted) is not a valid tag key", "1 to 127 letters, digits, inner spaces and _.:/+-@")
         }
         let folded = key.lowercased()
         guard reservedTags.contains(folded) || reservedTagPrefixes.contains(where: { folded.hasPrefix($0) }) else { return nil }
         return SpecTextProblem("the tag \(quoted) is set by AWS, Kubernetes or Slipway", "a key of your own, for example team")
     }
 
-    /// As IAM and load balancers take it.
+    /// Whether both IAM and load balancers accept the text in a tag.
     private static func isTagText(_ text: String, marks: String, most: Int) -> Bool {
         guard text.unicodeScalars.count <= most, text.first != " ", text.last != " " else { return false }
         return text.unicodeScalars.allSatisfy { scalar in
@@ -61,13 +61,13 @@ extension SpecRules {
         }
     }
 
-    /// It is noted in a tag of IAM's, which takes no comma.
+    /// Checks a policy's ARN. It is recorded in an IAM tag, which can't contain a comma.
     private static func policyProblem(_ arn: String) -> SpecTextProblem? {
         let parts = arn.split(separator: ":", omittingEmptySubsequences: false)
         let isPolicy = parts.count == 6 && parts[0] == "arn" && parts[2] == "iam" && parts[5].hasPrefix("policy/")
         if isPolicy, !arn.hasSuffix("/"), !arn.contains(" "), isTagText(arn, marks: "_.:/=+-@", most: 700) { return nil }
         return SpecTextProblem(
-            "\(TerminalText.quoted(arn)) is not a policy's ARN of letters, digits and _.:/=+-@",
+            "\(TerminalText.quoted(arn)) is not a policy ARN that consists of letters, digits and _.:/=+-@",
             "for example arn:aws:iam::123456789012:policy/NAME")
     }
 
@@ -75,10 +75,11 @@ extension SpecRules {
         let isPrintable = path.utf8.allSatisfy { $0 > 32 && $0 < 127 }
         if isPrintable, path.utf8.count <= 512, path.hasPrefix("/"), path.hasSuffix("/"), path != "//" { return nil }
         return SpecTextProblem(
-            "\(TerminalText.quoted(path)) is not a valid path in IAM", "at most 512 characters with a slash at both ends, as /teams/shop/")
+            "\(TerminalText.quoted(path)) is not a valid path in IAM",
+            "at most 512 characters with a slash at both ends, such as /teams/shop/")
     }
 
-    /// No alias: that may come to stand for another key.
+    /// Checks a key's ARN. Aliases are rejected, because an alias can be pointed at another key.
     private static func volumeKeyProblem(_ arn: String, region: String) -> SpecTextProblem? {
         let parts = arn.split(separator: ":", omittingEmptySubsequences: false)
         let isKey = parts.count == 6 && parts[0] == "arn" && parts[2] == "kms" && parts[5].hasPrefix("key/")
@@ -95,7 +96,7 @@ extension SpecRules {
         }
         if ids.count > 4 { error(path, "a machine can be in five security groups, and one is Slipway's", "at most 4") }
         if vpc == nil, !ids.isEmpty {
-            error(path, "existing security groups are in an existing VPC", "vpcID: the one that they are in", related: [.vpcID])
+            error(path, "existing security groups require an existing VPC", "set vpcID to their VPC", related: [.vpcID])
         }
     }
 

@@ -1,8 +1,8 @@
 import ClusterModel
 
-/// Rules for the issuer of the tokens by which pods take on IAM roles.
+/// Rules for the issuer of the tokens with which pods assume IAM roles.
 extension SpecRules {
-    /// IAM takes a URL of 255 characters, and the uid and a bucket's domain need some.
+    /// IAM limits the URL to 255 characters, including the uid and the bucket's domain.
     private static let longestIssuer = 200
 
     mutating func checkTokenIssuer(_ aws: AWSCloudSpec) {
@@ -19,7 +19,7 @@ extension SpecRules {
             return SpecTextProblem("\(TerminalText.quoted(store)) is not a folder of a bucket", "s3://BUCKET or s3://BUCKET/PREFIX")
         }
         guard folder.bucket == backups?.bucket else { return nil }
-        return SpecTextProblem("the issuer's documents are public, and this bucket has the backups", "a bucket of their own")
+        return SpecTextProblem("the issuer's documents are public, and this bucket holds the backups", "use a separate bucket")
     }
 
     private static func issuerURLProblem(_ url: String) -> SpecTextProblem? {
@@ -31,9 +31,9 @@ extension SpecRules {
         }
         let isHost: Bool = parts.first.map { $0.contains(".") && !$0.contains(where: \.isUppercase) } ?? false
         if url.hasPrefix(scheme), url.count <= longestIssuer, isHost, parts.allSatisfy(isPlain) { return nil }
-        // Not quoted: a URL may hold a password.
+        // Don't quote the URL: it may contain a password.
         return SpecTextProblem(
-            "IAM does not take this as the address of an issuer",
+            "IAM does not accept this as an issuer URL",
             "https://HOST or https://HOST/PATH, at most \(longestIssuer) characters, without a port, a query or a slash at the end")
     }
 }

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Rules for the record of Route 53 that leads to the API.
+/// Rules for the API's Route 53 record.
 extension SpecRules {
     mutating func checkRecord(_ aws: AWSCloudSpec) {
         if let name = aws.dnsName {
@@ -20,13 +20,13 @@ extension SpecRules {
     }
 
     private static func recordNameProblem(_ name: String) -> SpecTextProblem? {
-        // The text that says whose it is has a label more.
+        // The TXT ownership record has one more label.
         let fits = name.utf8.count + AWSNetworkDesign.ownerLabel.utf8.count + 1 <= 253
         let plain = name.lowercased().split(separator: ".").joined(separator: ".")
         guard fits, plain.contains("."), HostName.isDNSName(plain) else {
             return SpecTextProblem("\(TerminalText.quoted(name)) is not a valid DNS name in a zone", "for example api.demo.example.com")
         }
         return plain == name
-            ? nil : SpecTextProblem("\(TerminalText.quoted(name)) is not how Slipway writes a DNS name", "did you mean '\(plain)'?")
+            ? nil : SpecTextProblem("\(TerminalText.quoted(name)) is not a normalized DNS name", "did you mean '\(plain)'?")
     }
 }

@@ -1,11 +1,11 @@
 import ClusterModel
 
-/// Rules for where machines on AWS are, and for the ways in and out.
+/// Rules for subnets, NAT gateways and the bastion.
 extension SpecRules {
     mutating func checkTopology(_ aws: AWSCloudSpec) {
         checkSubnets(aws)
         guard aws.isPrivate else {
-            let means = "machines with public addresses have no use for it"
+            let means = "this setting doesn't apply to machines with public addresses"
             for (path, isSet) in [
                 (FieldPath.natGateways, aws.natGateways != nil), (.bastionType, aws.bastionType != nil),
                 (.publicSubnets, aws.publicSubnets != nil),
@@ -24,7 +24,7 @@ extension SpecRules {
             checkMachineNames(pool: MachineRole.bastionPool, zones: spec.controlPlane.zones, at: .name)
         } else {
             warning(
-                .topology, "without a bastion nobody reaches the machines who is not in their network already",
+                .topology, "without a bastion, the machines are only reachable from inside their network",
                 "bastionType: t3.micro, or run Slipway inside of the VPC or a network connected to it")
         }
     }
@@ -38,12 +38,12 @@ extension SpecRules {
         guard let subnets = aws.subnets else {
             if aws.isPrivate, aws.publicSubnets != nil {
                 error(
-                    .publicSubnets, "the cluster creates its subnets itself, both kinds", "subnets: those of its machines, or leave it out")
+                    .publicSubnets, "existing public subnets require existing subnets for the machines", "set subnets, or leave it out")
             }
             return
         }
         if aws.vpcID == nil {
-            error(.subnets, "subnets that are there are in a VPC that is there", "vpcID: the one that they are in", related: [.vpcID])
+            error(.subnets, "existing subnets require an existing VPC", "set vpcID to their VPC", related: [.vpcID])
         }
         if aws.natGateways != nil {
             error(.natGateways, "existing subnets have their own egress", "leave it out", related: [.subnets])
@@ -57,7 +57,7 @@ extension SpecRules {
         guard aws.isPrivate, aws.apiExposure == .internetFacing || aws.bastionType != nil else { return }
         let missing = spec.controlPlane.zones.filter { aws.publicSubnets?[$0] == nil }
         guard let zone = missing.first else { return }
-        let what = aws.bastionType == nil ? "the load balancer that faces the internet" : "the bastion, and what faces the internet,"
+        let what = aws.bastionType == nil ? "the internet-facing load balancer" : "the bastion, like any internet-facing load balancer,"
         error(
             aws.publicSubnets == nil ? .subnets : .publicSubnets, "\(what) has no public subnet in \(TerminalText.quoted(zone))",
             "publicSubnets: {\(zone): subnet-ID}, or apiExposure: internal and no bastion", related: [.topology, .apiExposure])

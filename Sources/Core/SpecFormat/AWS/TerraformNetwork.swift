@@ -1,15 +1,15 @@
 public import ClusterModel
 
-/// The network of a cluster on AWS as a configuration for Terraform, whose output is the cluster's spec in that network. Groups,
-/// roles, load balancers and machines are not in it: Slipway changes them while a cluster lives, and Terraform would undo that.
+/// Renders the network of an AWS cluster as a Terraform configuration, whose output is the cluster's spec for that network. It omits
+/// security groups, roles, load balancers and machines: Slipway keeps changing those, and Terraform would undo the changes.
 public enum TerraformNetwork {
-    /// The first line of the file, by which it is known again.
+    /// Returns the file's first line, by which Slipway recognizes the file later.
     public static func title(_ cluster: String) -> String { "# The network of the cluster \(cluster), written by Slipway." }
 
-    /// - Throws: `.usage` for a cluster whose network is not to be made.
+    /// - Throws: `.usage` if Slipway wouldn't create an AWS network for the cluster.
     public static func configuration(for cluster: Cluster) throws -> String {
         guard let aws = cluster.spec.cloud.aws else {
-            throw refusal(cluster, "Terraform has a part of clusters on AWS only", hint: "leave out --target")
+            throw refusal(cluster, "Terraform output is only available for clusters on AWS", hint: "leave out --target")
         }
         guard aws.subnets == nil else {
             throw refusal(cluster, "its spec names subnets that exist: Slipway creates no network for it", hint: "leave out aws.subnets")
@@ -78,7 +78,7 @@ public enum TerraformNetwork {
             """
     }
 
-    /// What stands before a reference to the VPC or its gateway.
+    /// Returns the prefix for a reference to the VPC or its gateway.
     private static func owner(_ design: AWSNetworkDesign) -> String { design.sharedVPC == nil ? "" : "data." }
 
     private static func subnets(_ design: AWSNetworkDesign, name: String) -> String {
@@ -103,7 +103,7 @@ public enum TerraformNetwork {
 
     private static func resource(_ use: AWSSubnetUse) -> String { use == .edge ? "public" : "machines" }
 
-    /// A table for each zone, which leads to its own NAT gateway or to that of all.
+    /// Renders a route table for each zone, which points to the zone's NAT gateway or to the shared one.
     private static func privateRoutes(_ design: AWSNetworkDesign, name: String) -> String {
         let zones = HCLValue.list(design.natZones.map { .text($0) }).text(depth: 1)
         let gateway = design.natZones.count == 1 ? HCLValue.quoted(design.natZones[0]) : "each.key"
@@ -179,7 +179,7 @@ public enum TerraformNetwork {
         func ids(_ use: AWSSubnetUse) -> HCLValue {
             .expression("{ for zone, subnet in aws_subnet.\(resource(use)) : zone => subnet.id }")
         }
-        // What leads out is Terraform's now.
+        // Terraform now manages the NAT gateways.
         let changes: [(String, HCLValue?)] = [
             ("vpcID", .expression("\(owner(design))aws_vpc.cluster.id")), ("subnets", ids(.machines)),
             ("publicSubnets", design.isPrivate ? ids(.edge) : nil), ("natGateways", nil),

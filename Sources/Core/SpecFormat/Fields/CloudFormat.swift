@@ -1,18 +1,18 @@
 import ClusterModel
 
-/// What reading and checking a spec ask of its cloud. Each cloud answers in its own folder, and no question has a default.
+/// The cloud-specific parts of reading and validating a spec. Each cloud implements all of them in its own folder; there are no defaults.
 protocol CloudFormat: Sendable {
-    /// Its settings in `spec.cloud`.
+    /// The cloud's field in `spec.cloud`.
     var field: SpecField<CloudSpec> { get }
 
-    /// Its own settings alone, with what follows from other fields where the user said nothing.
+    /// Returns only this cloud's settings, with omitted values derived from other fields.
     func filled(_ spec: ClusterSpec, given: Set<FieldPath>) -> CloudSpec
     func zoneProblem(_ zone: String, in spec: ClusterSpec) -> SpecTextProblem?
-    /// Asked where Slipway has no list of the cloud's instance types.
+    /// Checks the format of an instance type. Called if Slipway has no list of the cloud's types.
     func instanceTypeProblem(_ type: String) -> SpecTextProblem?
-    /// Where `CloudSettings.machineRange` is written, what the range is for, and what messages call it.
+    /// The field of `CloudSettings.machineRange`, the range's purpose, and its name in messages.
     var machineRange: (path: FieldPath, what: String, title: String) { get }
-    /// Checks its own settings.
+    /// Validates the cloud's settings.
     func check(_ rules: inout SpecRules)
 }
 

@@ -1,7 +1,7 @@
 import Addons
 import ClusterModel
 
-/// `spec`, in the order in which it is written.
+/// The fields of `spec`, in output order.
 extension ClusterSpec {
     static let fields: [SpecField<ClusterSpec>] = [
         SpecField(
@@ -20,7 +20,7 @@ extension ClusterSpec {
         SpecField("network", \.network, NetworkSpec.fields, example: "{podCIDR: 10.244.0.0/16}"),
         SpecField(
             "addons", listOf: \.addons, blank: AddonSpec(name: ""), AddonSpec.fields, name: \.name, words: { _ in "installed" },
-            example: "{name: dns}", without: "those that the asset source has the images of, resolved at create"),
+            example: "{name: dns}", without: "the add-ons whose images the asset source has, resolved at create"),
         SpecField(
             "manifests", listOf: \.manifests, blank: ManifestSpec(name: ""), ManifestSpec.fields, name: \.name,
             words: { YAMLText.lineCount($0.content) }, example: "{name: shop, files: [shop.yaml]}", without: nil),
@@ -82,7 +82,7 @@ extension ControlPlaneSpec {
             [
                 SpecField(
                     "strategy", \.givenStrategy, .choice("update strategy"),
-                    "How machines that differ are changed. Absent: in place while there is only one.")
+                    "How machines that differ from the spec are updated. Absent: in place while there is only one.")
             ], example: "{strategy: replace}"),
         SpecField<ControlPlaneSpec>.hosts(\.hosts),
     ]
@@ -94,13 +94,13 @@ extension ControlPlaneSpec {
 }
 
 extension PoolSpec {
-    /// What a pool is before anything is said of it; `ClusterDraft` works out the rest.
+    /// The initial value of a pool before its fields are read. `ClusterDraft` derives the remaining defaults.
     static let blank = PoolSpec(name: SpecDefaults.poolName, zones: [], count: 0, instanceType: "")
 
     fileprivate static let fields: [SpecField<PoolSpec>] = [
         SpecField("name", \.name, .name, "The pool's name, part of its machines' names."),
         SpecField("zones", \.zones, .names, where: { !$1.traits.listsHosts }, "A zone."),
-        SpecField<PoolSpec>("count", \.count, .integer(from: 0), "Machines in all, spread over the zones.")
+        SpecField<PoolSpec>("count", \.count, .integer(from: 0), "Total number of machines, spread over the zones.")
             .implied(where: { $0.count == $0.hosts?.count || $0.count == $0.minimum }),
         SpecField("min", \.minimum, .integer(from: 0), "With max: the fewest machines that the pool has. Default: count."),
         SpecField("max", \.maximum, .integer(from: 1), "The most machines that cluster-autoscaler gets from slipway serve."),
@@ -111,10 +111,10 @@ extension PoolSpec {
             example: "{key: dedicated, value: gpu, effect: NoSchedule}"),
         SpecField(
             "spot", \.spot, .flag, where: { $0 || $1.traits.hasSpotInstances },
-            "On AWS: spot instances, cheaper and ended by AWS when it needs them. Default: \(SpecDefaults.spot)."),
+            "On AWS: spot instances, which are cheaper, but which AWS can reclaim. Default: \(SpecDefaults.spot)."),
         SpecField(
             "otherInstanceTypes", \.otherInstanceTypes, .lines,
-            "A type that a spot pool takes when AWS has none of the types before it. Of the same architecture as instanceType."),
+            "A fallback type for a spot pool, used when AWS has none of the earlier types. Must have instanceType's architecture."),
         SpecField("update", \.update, UpdateSpec.fields, example: "{maxSurge: 1}"),
         SpecField<PoolSpec>.hosts(\.hosts),
     ]
@@ -139,7 +139,7 @@ extension UpdateSpec {
     fileprivate static let fields: [SpecField<UpdateSpec>] = [
         SpecField(
             "strategy", \.strategy, .choice("update strategy"),
-            "How machines that differ are changed. Default: \(SpecDefaults.update.strategy.rawValue)."),
+            "How machines that differ from the spec are updated. Default: \(SpecDefaults.update.strategy.rawValue)."),
         SpecField(
             "maxSurge", \.maxSurge, .countOrPercent, where: { !$1.traits.listsHosts },
             "Machines created beyond the count while rolling."),
@@ -156,7 +156,7 @@ extension FieldPath {
     static let pools = spec.field("pools")
 }
 
-// MARK: The rest
+// MARK: Other fields
 
 extension AccessSpec {
     fileprivate static let fields: [SpecField<AccessSpec>] = [
@@ -191,12 +191,12 @@ extension OIDCSpec {
         SpecField(
             "issuer", \.issuer, .text, required: "issuer: https://login.example.com", "The URL where users log in, as its tokens name it."),
         SpecField("clientID", \.clientID, .text, required: "clientID: kubernetes", "The client that its tokens are for."),
-        SpecField("usernameClaim", \.usernameClaim, .text, "The claim that is a person's name. Default: email."),
-        SpecField("groupsClaim", \.groupsClaim, .text, "The claim that names a person's groups. Default: groups."),
-        SpecField("scopes", \.scopes, .lines, "What kubectl asks the issuer for, besides openid. Default: [email]."),
+        SpecField("usernameClaim", \.usernameClaim, .text, "The claim with the user's name. Default: email."),
+        SpecField("groupsClaim", \.groupsClaim, .text, "The claim with the user's groups. Default: groups."),
+        SpecField("scopes", \.scopes, .lines, "The scopes that kubectl requests, besides openid. Default: [email]."),
         SpecField(
             "certificateAuthority", \.certificateAuthority, .wordOrNothing,
-            "Who vouches for the issuer, in PEM. Absent: the certificate authorities that machines trust."),
+            "The issuer's certificate authority, in PEM. Absent: the certificate authorities that machines trust."),
     ]
 }
 
@@ -206,10 +206,10 @@ extension NetworkSpec {
         SpecField("serviceCIDR", \.serviceCIDR, .range, "The services' range. Default: \(NetworkSpec.defaultServiceCIDR)."),
         SpecField(
             "provider", \.provider, .choice("network"),
-            "Who connects pods: bridge, Slipway itself; or none, for a network that you install. Default: bridge."),
+            "The pod network: bridge for Slipway's own, or none for one that you install. Default: bridge."),
         SpecField(
-            "egress", \.egress, .flag, without: "true where the cloud can, resolved at create", isKept: true,
-            "Whether machines and pods reach what is outside of the cluster. Absent: where the cloud can, resolved once at create."),
+            "egress", \.egress, .flag, without: "true if the cloud supports it, resolved at create", isKept: true,
+            "Whether machines and pods can reach outside the cluster. Absent: true if the cloud supports it, resolved once at create."),
     ]
 }
 
@@ -221,11 +221,12 @@ extension AddonSpec {
 
 extension ManifestSpec {
     fileprivate static let fields: [SpecField<ManifestSpec>] = [
-        SpecField("name", \.name, .name, required: "name: shop", "What Slipway calls the objects together."),
+        SpecField("name", \.name, .name, required: "name: shop", "A name for this set of objects."),
         SpecField(
             "files", \.files, .lines,
             "Files, folders, kustomizations and charts with Kubernetes objects, or URL#sha256=DIGEST. Read once and kept as `content`. "
-                + "Absent, and without content: what is published under this name, one of \(Suggestion.choice(PublishedManifests.names))."),
+                + "Absent, and without content: the published manifests with this name, one of \(Suggestion.choice(PublishedManifests.names))."
+        ),
         SpecField("content", \.content, .text, where: { text, _ in !text.isEmpty }, "The objects themselves, as YAML after a |."),
     ]
 }
@@ -234,12 +235,12 @@ extension RegistrySpec {
     fileprivate static let fields: [SpecField<RegistrySpec>] = [
         SpecField(
             "name", \.name, .text, required: "name: docker.io",
-            "The registry as images name it, with its port where it has one. *: all that have no entry. localhost:PORT: one beside local "
-                + "machines, on their host."),
-        SpecField("mirrors", \.mirrors, .lines, "URLs that are asked first, in this order."),
+            "The registry as images name it, with its port where it has one. *: all that have no entry. localhost:PORT: one on the host "
+                + "of local machines."),
+        SpecField("mirrors", \.mirrors, .lines, "Mirror URLs that are tried first, in this order."),
         SpecField(
             "certificateAuthority", \.certificateAuthority, .wordOrNothing,
-            "Who vouches for the registry and its mirrors, in PEM. Absent: the certificate authorities that machines trust."),
+            "The certificate authority of the registry and its mirrors, in PEM. Absent: the authorities that machines trust."),
         SpecField(
             "login", \.login, .wordOrNothing,
             "The user and password that slipway login registry has put among the cluster's secrets. Absent: as before. "
@@ -249,7 +250,7 @@ extension RegistrySpec {
 
 extension ImageSpec {
     fileprivate static let fields: [SpecField<ImageSpec>] = [
-        SpecField("name", \.name, .text, required: "name: docker.io/library/web:1", "An image that slipway load image has brought."),
+        SpecField("name", \.name, .text, required: "name: docker.io/library/web:1", "An image that slipway load image has loaded."),
         SpecField(
             "sha256", \.sha256, .text(like: "^[0-9a-f]{64}$"), required: "sha256: DIGEST", "Digest of its archive in the state store."),
     ]

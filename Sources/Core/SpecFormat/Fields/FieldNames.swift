@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Names of the spec's fields, for telling what an unknown key was probably meant to be.
+/// The names of the spec's fields, for suggesting a replacement for an unknown key.
 enum FieldNames {
     static let document = ["apiVersion", "kind", "metadata", "spec"]
     static let metadata = ["name"]
@@ -13,10 +13,10 @@ enum FieldNames {
             + fields.filter { !$0.fields.isEmpty }.flatMap { homes(of: $0.fields, at: "\(path).\($0.key)\($0.isList ? "[]" : "")") }
     }
 
-    /// Of every mapping.
+    /// The field names of all mappings.
     static var all: Set<String> { Set(homes.flatMap(\.fields)) }
 
-    /// What other tools call our fields.
+    /// The names that other tools use for our fields.
     private static let synonyms: [String: String] = [
         "masters": "controlPlane", "master": "controlPlane", "controlplanes": "controlPlane", "nodes": "pools", "nodepools": "pools",
         "workers": "pools", "nodegroups": "pools", "instancegroups": "pools", "version": "kubernetesVersion",
@@ -32,13 +32,13 @@ enum FieldNames {
         "ip": "address", "host": "address", "username": "user", "identityfile": "identity", "proxyjump": "via", "fingerprint": "hostKey",
     ]
 
-    /// What would be right instead of `key`, where only `known` keys may stand.
+    /// Returns a suggestion for an unknown `key` in a mapping that only allows the `known` keys.
     static func suggestion(forUnknown key: String, known: [String]) -> String {
         if let near = Suggestion.nearest(to: key, among: known) { return "did you mean '\(near)'?" }
         let folded = key.lowercased().filter { $0.isLetter || $0.isNumber }
         if let meant = synonyms[folded], known.contains(meant) { return "did you mean '\(meant)'?" }
         let elsewhere = homes.filter { $0.fields.contains(key) }
-        if elsewhere.count == 1 { return "'\(key)' belongs into \(elsewhere[0].path)" }
+        if elsewhere.count == 1 { return "'\(key)' belongs in \(elsewhere[0].path)" }
         return "known here: \(known.joined(separator: ", "))"
     }
 }

@@ -1,11 +1,11 @@
 import ClusterModel
 
-/// The place of a value in a spec, printed as `spec.pools[0].labels[example.com/tier]`.
+/// The path of a value in a spec, printed as `spec.pools[0].labels[example.com/tier]`.
 struct FieldPath: Hashable, Sendable {
     enum Component: Hashable, Sendable {
         case field(String)
         case index(Int)
-        /// A key that the user chose, as a label's.
+        /// A user-defined key, such as a label's.
         case key(String)
     }
 
@@ -24,10 +24,10 @@ struct FieldPath: Hashable, Sendable {
 
     var parent: FieldPath? { components.isEmpty ? nil : FieldPath(components: components.dropLast()) }
 
-    /// Nil for an item of a list and for a key.
+    /// The name of the last field, or nil if the path ends with an index or a key.
     var lastField: String? { if case .field(let name) = components.last { name } else { nil } }
 
-    /// True when both lie on one line from the root: the same place, or one inside the other.
+    /// Whether the paths are equal, or one is a prefix of the other.
     func isRelated(to other: FieldPath) -> Bool {
         zip(components, other.components).allSatisfy { $0 == $1 }
     }

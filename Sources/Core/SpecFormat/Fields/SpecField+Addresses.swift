@@ -2,8 +2,8 @@ import ClusterModel
 import Yams
 
 extension SpecField {
-    /// A list whose items are mappings, or the value of their first field alone. An empty list is not the same as none.
-    /// - Parameter example: of that value.
+    /// Creates a list field whose items are mappings, or just the value of their first field. An empty list differs from a missing one.
+    /// - Parameter example: an example of the first field's value.
     static func addresses<Item: Sendable>(
         _ key: String, _ path: any WritableKeyPath<Root, [Item]?> & Sendable, blank: Item, _ fields: [SpecField<Item>], example: String,
         written: @escaping @Sendable ([Item]) -> SpecValue
@@ -18,7 +18,7 @@ extension SpecField {
                 reader.note(valueAt: entry.path)
                 var items: [Item] = []
                 for line in entries {
-                    // One that cannot be read stays as a blank one, so that the others keep their places.
+                    // An unreadable item stays blank, so that the other items keep their indices.
                     var value = blank
                     if line.node.scalar != nil, let first = fields.first {
                         first.read(&reader, line, &value)

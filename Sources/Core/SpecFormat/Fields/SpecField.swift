@@ -1,33 +1,32 @@
 import ClusterModel
 
-/// A field of a mapping in a spec: the one place that says its name, its form and its meaning. How it is read, written and compared,
-/// its part of the JSON Schema and the names in messages all follow.
+/// The single definition of a spec field's name, type and description. Reading, writing, diffing, the JSON Schema and the names in messages
+/// all derive from it.
 struct SpecField<Root: Sendable>: Sendable {
     let outline: FieldOutline
     let read: @Sendable (inout SpecReader, SpecReader.Entry, inout Root) -> Void
-    /// Nil: nothing is written of it.
+    /// Returns the field's output, or nil to omit the field.
     let write: @Sendable (Root, CloudProvider) -> SpecValue.Entry?
 
     var key: String { outline.key }
 }
 
-/// What is said of a field whatever it is a part of.
+/// The parts of a field's definition that don't depend on its containing type.
 struct FieldOutline: Sendable {
     var key: String
-    /// What to write where it is missing; nil for a field that may be.
+    /// The suggestion to show if the field is missing, or nil if it is optional.
     var remedy: String?
-    /// What editors are told of its value.
+    /// The JSON Schema of the value, for editors.
     var schema: JSONValue
-    /// Of its mapping, or of each mapping in its list.
+    /// The fields of its mapping, or of each mapping in its list.
     var fields: [FieldOutline] = []
     var isList = false
 }
 
 extension SpecField {
-    /// A field that always has a value.
-    /// - Parameters:
-    ///   - remedy: what to write where it is missing; nil where Slipway has a value for it.
-    ///   - isWritten: where it is worth a line.
+    /// Creates a field that always has a value.
+    /// - Parameter remedy: the suggestion to show if the field is missing, or nil if it has a default.
+    /// - Parameter isWritten: whether to include the field in the output.
     init<Value: Sendable>(
         _ key: String, _ path: any WritableKeyPath<Root, Value> & Sendable, _ form: SpecForm<Value>, required remedy: String? = nil,
         where isWritten: @escaping @Sendable (Value, CloudProvider) -> Bool = { _, _ in true }, _ description: String
@@ -44,10 +43,9 @@ extension SpecField {
         }
     }
 
-    /// A field that may have no value.
-    /// - Parameters:
-    ///   - remark: what there is without one; nil: nothing is written then.
-    ///   - isKept: whether what was chosen for it stays when a later spec leaves it open.
+    /// Creates an optional field.
+    /// - Parameter remark: a comment to write in place of a missing value. If nil, the field is omitted.
+    /// - Parameter isKept: whether the resolved value is kept when a later spec omits the field.
     init<Value: Sendable>(
         _ key: String, _ path: any WritableKeyPath<Root, Value?> & Sendable, _ form: SpecForm<Value>, without remark: String? = nil,
         isKept: Bool = false, _ description: String
@@ -64,7 +62,7 @@ extension SpecField {
         }
     }
 
-    /// A mapping.
+    /// Creates a mapping field.
     init<Part>(
         _ key: String, _ path: any WritableKeyPath<Root, Part> & Sendable, _ fields: [SpecField<Part>], required remedy: String? = nil,
         example: String
@@ -78,8 +76,8 @@ extension SpecField {
         }
     }
 
-    /// A mapping that may be missing.
-    /// - Parameter blank: what it is before anything is said in it.
+    /// Creates an optional mapping field.
+    /// - Parameter blank: the initial value, before any field is read.
     init<Part>(
         _ key: String, _ path: any WritableKeyPath<Root, Part?> & Sendable, blank: Part, _ fields: [SpecField<Part>], example: String
     ) {
@@ -93,10 +91,9 @@ extension SpecField {
         }
     }
 
-    /// A list of mappings that are told apart by their names.
-    /// - Parameters:
-    ///   - blank: what each is before anything is said in it.
-    ///   - words: one whole in a few words.
+    /// Creates a list of mappings that are identified by name.
+    /// - Parameter blank: the initial value of each item, before any field is read.
+    /// - Parameter words: returns a short summary of an item.
     init<Item>(
         _ key: String, listOf path: any WritableKeyPath<Root, [Item]> & Sendable, blank: Item, _ fields: [SpecField<Item>],
         name: any KeyPath<Item, String> & Sendable, words: @escaping @Sendable (Item) -> String, example: String
@@ -114,8 +111,8 @@ extension SpecField {
         }
     }
 
-    /// The same where its user may leave the list to Slipway.
-    /// - Parameter remark: what there is then; nil where it goes without saying.
+    /// Creates an optional list of mappings that are identified by name.
+    /// - Parameter remark: a comment to write in place of a missing list. If nil, the field is omitted.
     init<Item>(
         _ key: String, listOf path: any WritableKeyPath<Root, [Item]?> & Sendable, blank: Item, _ fields: [SpecField<Item>],
         name: any KeyPath<Item, String> & Sendable, words: @escaping @Sendable (Item) -> String, example: String, without remark: String?
@@ -133,7 +130,7 @@ extension SpecField {
         }
     }
 
-    /// A list of mappings without names.
+    /// Creates a list of mappings without names.
     init<Item: CustomStringConvertible>(
         _ key: String, listOf path: any WritableKeyPath<Root, [Item]> & Sendable, blank: Item, _ fields: [SpecField<Item>], example: String
     ) {
@@ -152,7 +149,7 @@ extension SpecField {
 }
 
 extension SpecField {
-    /// The same field without a line of its own where its value follows from others.
+    /// Returns a copy of the field that is omitted from the output when its value follows from other fields.
     func implied(where follows: @escaping @Sendable (Root) -> Bool) -> SpecField<Root> {
         let whole = write
         return SpecField<Root>(
@@ -165,7 +162,7 @@ extension SpecField {
     }
 }
 
-/// A list that is there.
+/// A non-optional list, so that the optional initializer can reuse the required one.
 private struct ListBox<Item: Sendable>: Sendable {
     var items: [Item] = []
 }
@@ -177,7 +174,7 @@ extension FieldOutline {
 }
 
 extension SpecReader {
-    /// Reads what stands in a mapping into `root`. False when it is no mapping.
+    /// Reads a mapping's fields into `root`. Returns false if the entry is not a mapping.
     mutating func read<Root>(_ fields: [SpecField<Root>], of entry: Entry, example: String?, into root: inout Root) -> Bool {
         guard let found = mapping(entry, known: fields.map(\.key), example: example) else { return false }
         for field in fields {
@@ -190,7 +187,7 @@ extension SpecReader {
         return true
     }
 
-    /// The mappings of a list. One that cannot be read stays as a blank one, so that the others keep their places.
+    /// Reads a list of mappings. An unreadable item stays blank, so that the other items keep their indices.
     fileprivate mutating func items<Item>(_ fields: [SpecField<Item>], of entry: Entry, blank: Item, example: String) -> [Item]? {
         guard let entries = list(entry, example: "\(entry.path.lastField ?? ""): [\(example)]") else { return nil }
         note(valueAt: entry.path)

@@ -1,32 +1,32 @@
 import ClusterModel
 
-/// How values of one type stand in a spec: how they are read and written, and what editors are told of them.
+/// Defines how values of one type are read from a spec, written to it, and described in the JSON Schema.
 struct SpecForm<Value: Sendable>: Sendable {
     var read: @Sendable (inout SpecReader, SpecReader.Entry) -> Value?
     var write: @Sendable (Value) -> SpecValue
-    /// - Parameter description: what the field means.
+    /// - Parameter description: the field's description.
     var schema: @Sendable (_ description: String) -> JSONValue
 }
 
-// MARK: Texts
+// MARK: Strings
 
 extension SpecForm where Value == String {
     static let text = SpecForm(read: { $0.text($1) }, write: { .text($0) }, schema: { SchemaPiece.scalar($0) })
 
-    /// As `text`; a value that is there and empty is none.
+    /// Like `text`, but an empty string counts as no value.
     static let wordOrNothing = SpecForm(
         read: { reader, entry in reader.text(entry).flatMap { $0.isEmpty ? nil : $0 } }, write: { .text($0) },
         schema: { SchemaPiece.scalar($0) })
 
-    /// Part of a host's name.
+    /// A name that becomes part of a host name.
     static let name = SpecForm(read: { $0.text($1) }, write: { .text($0) }, schema: { SchemaPiece.name($0) })
 
-    /// - Parameter pattern: for editors; what is wrong with a text is said by a rule.
+    /// - Parameter pattern: the pattern for the JSON Schema only. A validation rule reports invalid values.
     static func text(like pattern: String) -> SpecForm {
         SpecForm(read: { $0.text($1) }, write: { .text($0) }, schema: { SchemaPiece.text($0, pattern: pattern) })
     }
 
-    /// - Parameter explain: what is wrong with a text that is `accepted` by nobody.
+    /// - Parameter explain: describes the problem with a text that `accepted` rejects.
     static func text(
         like pattern: String, accepted: @escaping @Sendable (String) -> Bool, explain: @escaping @Sendable (String) -> SpecTextProblem
     ) -> SpecForm {
@@ -40,7 +40,7 @@ extension SpecForm where Value == [String] {
     static let names = SpecForm(
         read: { $0.texts(inListOf: $1) }, write: { .list($0) }, schema: { SchemaPiece.list(of: SchemaPiece.name($0)) })
 
-    /// Blanks around each are nobody's intention.
+    /// A list of strings, each trimmed of surrounding whitespace.
     static let lines = SpecForm(
         read: { reader, entry in reader.texts(inListOf: entry)?.map { String($0.trimmingSpaces) } }, write: { .list($0) },
         schema: { SchemaPiece.list(of: SchemaPiece.scalar($0)) })
@@ -53,7 +53,7 @@ extension SpecForm where Value == [String: String] {
             SchemaPiece.map(of: .object(["type": .array(["string", "number", "boolean", "null"].map(JSONValue.string))]), $0)
         })
 
-    /// - Parameter each: what a value is, for editors.
+    /// - Parameter each: the description of a value in the JSON Schema.
     static func map(of pattern: String, _ each: String) -> SpecForm {
         SpecForm(
             read: { $0.texts($1) }, write: { .map($0) }, schema: { SchemaPiece.map(of: SchemaPiece.text(each, pattern: pattern), $0) })
@@ -73,7 +73,7 @@ extension SpecForm where Value == Bool {
 }
 
 extension SpecForm where Value: RawRepresentable & CaseIterable, Value.RawValue == String {
-    /// - Parameter what: as "topology", for messages.
+    /// - Parameter what: the name for messages, for example "topology".
     static func choice(_ what: String) -> SpecForm {
         let all = Value.allCases.map(\.rawValue)
         return SpecForm(
@@ -83,10 +83,10 @@ extension SpecForm where Value: RawRepresentable & CaseIterable, Value.RawValue 
     }
 }
 
-// MARK: Values with a text of their own
+// MARK: Values parsed from strings
 
 extension SpecForm where Value: CustomStringConvertible {
-    /// - Parameter isPlain: whether its text never needs quotes.
+    /// - Parameter isPlain: whether the value never needs quotes.
     static func value(
         like pattern: String, isPlain: Bool = true, parse: @escaping @Sendable (String) -> Value?,
         explain: @escaping @Sendable (String) -> SpecTextProblem

@@ -1,32 +1,32 @@
-/// A part of a spec as it is written: the YAML and the comparison of two specs are both made of it.
+/// The output form of a part of a spec. Both the YAML and the diff of two specs are built from it.
 indirect enum SpecValue {
-    /// A text that YAML may need in quotes.
+    /// A string that may need quotes in YAML.
     case text(String)
-    /// A number, a range and the like, which never needs any.
+    /// A value that never needs quotes, such as a number or a range.
     case plain(String)
     case list([String])
-    /// Keys of the user's own.
+    /// A mapping with user-defined keys.
     case map([String: String])
     case fields([Entry])
-    /// Mappings of a list that are told apart by their names. The words say one whole.
+    /// A list of mappings that are identified by name, each with a short summary.
     case named([(name: String, words: String, fields: [Entry])])
-    /// Mappings of a list without names. The words say one whole.
+    /// A list of mappings without names, each with a short summary.
     case items([(words: String, fields: [Entry])])
-    /// Hosts, which are told apart by their addresses and whose order counts. One with no other field is written as its address.
+    /// An ordered list of hosts, identified by address. A host without other fields is written as just its address.
     case hosts([(address: String, fields: [Entry])])
-    /// Jump hosts: written as hosts are, and compared as a whole. The words say one whole.
+    /// A list of jump hosts, each with a summary. They are written like hosts, but compared as a whole.
     case route([(words: String, fields: [Entry])])
 
     /// A field of a mapping.
     struct Entry {
         var key: String
-        /// Nil where its user left it to Slipway.
+        /// The value, or nil if the user left it to Slipway.
         var value: SpecValue?
-        /// What there is instead of a value.
+        /// The comment to write in place of a missing value.
         var remark = ""
-        /// Whether what was chosen for it stays when a later spec leaves it open.
+        /// Whether the resolved value is kept when a later spec omits the field.
         var isKept = false
-        /// Whether it follows from other fields: it is compared, but gets no line, which would have to be changed with them.
+        /// Whether the value follows from other fields. It is compared but not written, so that users don't have to keep it in sync.
         var isImplied = false
     }
 }

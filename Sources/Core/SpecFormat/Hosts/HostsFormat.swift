@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Specs of clusters on hosts that people already have.
+/// The spec format for clusters on existing hosts.
 struct HostsFormat: CloudFormat {
     var field: SpecField<CloudSpec> {
         SpecField("hosts", \.hosts, blank: HostsCloudSpec(), HostsCloudSpec.fields, example: "{login: {user: ops}}")
@@ -16,21 +16,21 @@ struct HostsFormat: CloudFormat {
         SpecName.problem(zone, what: "a zone's name", maximum: SpecName.maximumZoneLength)
     }
 
-    /// There is only one.
+    /// Hosts have a single instance type, so there is no format to check.
     func instanceTypeProblem(_ type: String) -> SpecTextProblem? { nil }
 
     func check(_ rules: inout SpecRules) { rules.checkHosts() }
 
-    /// Those that hosts are in, in the order of the list.
+    /// Returns the zones that the hosts are in, in list order.
     static func zones(of hosts: [HostSpec]) -> [String] {
         var seen: Set<String> = []
         let zones = hosts.map(\.zoneName).filter { seen.insert($0).inserted }
         return zones.isEmpty ? [HostSpec.defaultZone] : zones
     }
 
-    /// Puts in what follows from the lists of hosts where the user said nothing.
+    /// Derives omitted counts, zones and strategies from the host lists.
     static func fillMachines(of spec: inout ClusterSpec, given: Set<FieldPath>) {
-        // A missing list is an error by itself, and a count of 0 would add others.
+        // A missing list is already an error, and a count of 0 would cause more.
         if !given.contains(.controlPlaneCount) { spec.controlPlane.count = spec.controlPlane.hosts?.count ?? 1 }
         if !given.contains(.controlPlaneZones) { spec.controlPlane.zones = zones(of: spec.controlPlane.hosts ?? []) }
         if spec.controlPlane.update == nil { spec.controlPlane.update = ControlPlaneUpdateSpec(strategy: .inPlace) }

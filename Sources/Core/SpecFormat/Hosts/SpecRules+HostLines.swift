@@ -1,8 +1,8 @@
 import ClusterModel
 
-/// Rules for each host of a spec, and for what no two of them may share.
+/// Rules for each host entry, and for values that must be unique among hosts.
 extension SpecRules {
-    /// Ranges that no host may have its address in.
+    /// The ranges that must not contain a host's address.
     var clusterRanges: [(path: FieldPath, range: IPv4CIDR, what: String)] {
         [
             (path: .podCIDR, range: spec.network.podCIDR, what: "pods"),
@@ -24,7 +24,7 @@ extension SpecRules {
             if let problem = SpecTextProblem.unreachable(host.address) {
                 error(place, problem)
             } else if let first = addresses[host.address] {
-                error(place, "\(host.address) is listed twice, first as \(first)", "list each host once: they are told apart by address")
+                error(place, "\(host.address) is listed twice, first as \(first)", "list each host once: hosts are identified by address")
             } else {
                 addresses[host.address] = path
                 if host.clusterAddress == nil, spec.cloud.hosts?.network == nil {

@@ -1,8 +1,8 @@
 import ClusterModel
 
-/// Rules for clusters on hosts: their settings, and what the control plane and the pools may say.
+/// Rules for clusters on existing hosts: their settings, control plane and pools.
 extension SpecRules {
-    /// The largest leaves room for the tunnel in a jumbo frame.
+    /// The upper bound leaves room for the tunnel's overhead in a jumbo frame.
     static let tunnelMTUs = 1200...8950
 
     mutating func checkHosts() {
@@ -28,16 +28,16 @@ extension SpecRules {
         checkHostLines()
     }
 
-    /// For the other clouds.
+    /// Rejects host lists on clouds that create their machines.
     mutating func refuseHostLists() {
         for list in hostLists {
             error(
-                list.path, "the cloud is \(spec.cloud.provider.rawValue): it makes its machines, and takes no list of hosts",
+                list.path, "the cloud is \(spec.cloud.provider.rawValue): it creates its own machines, and doesn't accept a list of hosts",
                 "remove the list, or provider: hosts", related: [.provider])
         }
     }
 
-    /// Those that are written, in the order of the spec.
+    /// The host lists that the spec contains, in order.
     var hostLists: [(path: FieldPath, hosts: [HostSpec])] {
         var lists: [(path: FieldPath, hosts: [HostSpec])] = []
         if let hosts = spec.controlPlane.hosts { lists.append((path: .controlPlaneHosts, hosts: hosts)) }
@@ -51,7 +51,9 @@ extension SpecRules {
 
     private mutating func checkHostSettings() {
         if spec.network.egress == false {
-            error(.egress, "Slipway does not take internet access from hosts: their own firewalls decide", "true, or no egress")
+            error(
+                .egress, "Slipway can't block internet access on hosts: their own firewalls control it", "set egress: true, or leave it out"
+            )
         }
         if !spec.access.sshPublicKeys.isEmpty {
             error(.sshPublicKeys, "Slipway never changes who may log in to a host", "leave it out, and add the keys on the hosts yourself")
@@ -64,7 +66,7 @@ extension SpecRules {
         if !Self.tunnelMTUs.contains(settings.tunnel.mtu) {
             error(
                 path.field("tunnel").field("mtu"), "an MTU of \(settings.tunnel.mtu) is out of range",
-                "\(Self.tunnelMTUs.lowerBound) to \(Self.tunnelMTUs.upperBound): that of the hosts' links less \(TunnelSpec.overhead)")
+                "\(Self.tunnelMTUs.lowerBound) to \(Self.tunnelMTUs.upperBound): the MTU of the hosts' links minus \(TunnelSpec.overhead)")
         }
         guard let network = settings.network else { return }
         for own in clusterRanges where own.range.overlaps(network) {
@@ -74,11 +76,11 @@ extension SpecRules {
         }
     }
 
-    /// - Parameter path: of the control plane or of a pool.
+    /// - Parameter path: the path of the control plane or a pool.
     private mutating func checkList(_ hosts: [HostSpec]?, count: Int, zones: [String], instanceType: String, at path: FieldPath) {
         let listPath = path.field("hosts")
         if instanceType != InstanceType.host.name {
-            error(path.field("instanceType"), "hosts have the size that they have: there are no instance types", "leave it out")
+            error(path.field("instanceType"), "existing hosts have no instance types", "leave it out")
         }
         guard let hosts else {
             error(listPath, "'\(listPath)' is missing", "hosts: [10.0.0.11]")
@@ -102,7 +104,7 @@ extension SpecRules {
         error(path.field("update").field("strategy"), "control plane hosts are changed in place", Self.swapAdvice)
     }
 
-    /// Whoever names no zones has said nothing about what fails together.
+    /// Warns if one zone holds a majority. Without explicit zones the failure domains are unknown, so there is no warning.
     private mutating func checkSpread(of plane: ControlPlaneSpec) {
         guard let hosts = plane.hosts, plane.count >= 3, plane.count <= hosts.count, !plane.count.isMultiple(of: 2),
             hosts.contains(where: { $0.zone != nil })

@@ -2,7 +2,7 @@ import ClusterModel
 
 /// Rules for how Slipway logs in to hosts and jump hosts.
 extension SpecRules {
-    /// - Parameter path: of the mapping that has its fields.
+    /// - Parameter path: the path of the mapping that contains the login's fields.
     mutating func checkLogin(_ login: HostLogin, at path: FieldPath) {
         if let user = login.user, !Self.isUserName(user) {
             error(
@@ -10,7 +10,7 @@ extension SpecRules {
                 "letters, digits, '.', '_', '@' and '-', not beginning with '-'")
         }
         if let port = login.port { checkPort(port, at: path.field("port")) }
-        // Not quoted: people paste the key itself.
+        // Don't quote the value: users sometimes paste the key itself.
         if let identity = login.identity, !identity.hasPrefix("/"), !identity.hasPrefix("~/") {
             error(
                 path.field("identity"), "an identity is the path of a private key, absolute or beginning with ~/",
@@ -45,7 +45,7 @@ extension SpecRules {
             "as ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub prints it on the host", hidesSource: key.contains("PRIVATE KEY"))
     }
 
-    /// To ssh, what begins with a hyphen is an option.
+    /// Rejects a leading hyphen, which ssh would read as an option.
     private static func isUserName(_ text: String) -> Bool {
         !text.isEmpty && !text.hasPrefix("-") && consists(text[...], ofLettersDigitsAnd: "._@-")
     }

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Specs of clusters on this host.
+/// The spec format for clusters on this host.
 struct LocalFormat: CloudFormat {
     var field: SpecField<CloudSpec> {
         SpecField("local", \.local, blank: LocalCloudSpec(), LocalCloudSpec.fields, example: "{cidr: 100.96.8.0/24}")
@@ -16,10 +16,10 @@ struct LocalFormat: CloudFormat {
         SpecName.problem(zone, what: "a zone's name", maximum: SpecName.maximumZoneLength)
     }
 
-    /// Slipway has the list.
+    /// Local instance types are checked against a built-in list instead.
     func instanceTypeProblem(_ type: String) -> SpecTextProblem? { nil }
 
-    /// The range is its only setting, and is checked with the other ranges.
+    /// The only setting is the range, which is checked with the other ranges.
     func check(_ rules: inout SpecRules) {}
 }
 

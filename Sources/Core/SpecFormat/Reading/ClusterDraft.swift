@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// A spec as its user wrote it, with the defaults that depend on nothing. File and flags both become one of these.
+/// A spec as the user wrote it, plus the constant defaults. Both files and flags are read into a draft.
 struct ClusterDraft {
     var cluster = Cluster(
         name: "",
@@ -9,10 +9,10 @@ struct ClusterDraft {
             controlPlane: ControlPlaneSpec(count: 0, zones: [], instanceType: ""), pools: [.blank],
             network: NetworkSpec(podCIDR: SpecDefaults.podCIDR, serviceCIDR: SpecDefaults.serviceCIDR), assets: AssetsSpec(),
             deletionProtection: SpecDefaults.deletionProtection))
-    /// The fields whose value is the user's own.
+    /// The fields that the user set.
     var given: Set<FieldPath> = []
 
-    /// The cluster, with what follows from other fields where its user said nothing.
+    /// The cluster, with omitted values derived from other fields.
     var filled: Cluster {
         var cluster = cluster
         var spec = cluster.spec

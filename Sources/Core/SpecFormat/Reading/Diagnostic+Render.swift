@@ -1,17 +1,16 @@
 import ClusterModel
 
 extension Diagnostic {
-    /// Where it is: `FILE:LINE:COLUMN`, the flag, or the path.
+    /// The location: `FILE:LINE:COLUMN`, the flag, or the path.
     var place: String {
         if let file { return ([TerminalText.clean(file)] + [line, column].compactMap { $0.map(String.init) }).joined(separator: ":") }
         return flag ?? path
     }
 
-    /// Plain text as compilers write it: place, severity and message, then the line with a caret and what would be right.
-    /// No newline at the end.
-    /// - Parameters:
-    ///   - width: columns that the excerpt and the suggestion keep to. The first line is never broken, so that editors find places.
-    ///   - color: with ANSI colours.
+    /// Formats the diagnostic as a compiler would: location, severity and message, then the source line with a caret and the suggestion.
+    /// There is no trailing newline.
+    /// - Parameter width: the maximum width of the excerpt and the suggestion. The first line is never wrapped, so editors can parse it.
+    /// - Parameter color: whether to use ANSI colors.
     public func render(width: Int = 80, color: Bool = false) -> String {
         let paint = Paint(enabled: color)
         let label = severity == .error ? paint.red("error:") : paint.yellow("warning:")
@@ -39,17 +38,17 @@ extension Diagnostic {
 }
 
 extension SpecDiagnostics {
-    /// All of them, and how many there are. No newline at the end.
+    /// Formats all diagnostics, followed by their counts. There is no trailing newline.
     public func render(width: Int = 80, color: Bool = false) -> String {
         let counts = [(errors.count, "error"), (warnings.count, "warning")].filter { $0.0 > 0 }.map { TerminalText.counted($0.0, $0.1) }
         return (diagnostics.map { $0.render(width: width, color: color) } + [counts.joined(separator: ", ")]).joined(separator: "\n")
     }
 }
 
-/// The part of a line around a column that fits a width.
+/// The part of a line around a column, clipped to a width.
 private struct Excerpt {
     let text: String
-    /// Columns before the caret.
+    /// The number of columns before the caret.
     let caret: Int
 
     init(of line: String, column: Int, width: Int) {
@@ -62,7 +61,7 @@ private struct Excerpt {
             caret = columns(0..<target)
             return
         }
-        // Keep the caret in the left half, so that what it points at is seen.
+        // Keep the caret in the left half, so that the text it points at is visible.
         var start = target
         while start > 0, columns(start - 1..<target) <= width / 2 { start -= 1 }
         let clippedLeft = start > 0

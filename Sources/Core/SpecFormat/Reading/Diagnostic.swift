@@ -1,26 +1,26 @@
 public import ClusterModel
 
-/// One thing that is wrong with a spec, or doubtful about it, and where.
+/// An error or a warning about a spec, with its location.
 public struct Diagnostic: Codable, Sendable, Equatable {
     public enum Severity: String, Codable, Sendable {
         case error, warning
     }
 
     public var severity: Severity
-    /// The file it was read from, nil when the spec came from flags or from the state.
+    /// The spec's file, or nil if the spec came from flags or from the state.
     public var file: String?
-    /// From 1. Nil when the place is not known.
+    /// The line, starting at 1, or nil if it is unknown.
     public var line: Int?
-    /// From 1, in Unicode scalars.
+    /// The column in Unicode scalars, starting at 1.
     public var column: Int?
-    /// The command line's flag that gave the value, nil when it came from elsewhere.
+    /// The command-line flag that set the value, if any.
     public var flag: String?
-    /// The field, as `spec.pools[0].count`. Empty for the document as a whole.
+    /// The field, for example `spec.pools[0].count`. Empty for the document as a whole.
     public var path: String
     public var message: String
-    /// The whole offending line. Nil when there is none, or when it may hold a secret.
+    /// The offending line. Nil if there is none, or if it may contain a secret.
     public var sourceLine: String?
-    /// What would be right.
+    /// A suggested fix.
     public var suggestion: String?
 
     public init(
@@ -39,7 +39,7 @@ public struct Diagnostic: Codable, Sendable, Equatable {
     }
 }
 
-/// Everything that was found about one spec, in the order of the file. Holds at least one error when it is thrown.
+/// All diagnostics for one spec, in file order. When thrown, it contains at least one error.
 public struct SpecDiagnostics: Error, Sendable, Equatable {
     public var diagnostics: [Diagnostic]
 
@@ -50,8 +50,8 @@ public struct SpecDiagnostics: Error, Sendable, Equatable {
 }
 
 extension SpecDiagnostics {
-    /// The same as the error that the program ends with (`.invalidSpec`). Every diagnostic is in its log.
-    /// - Parameter doing: as "reading demo.yaml".
+    /// Converts the diagnostics to an `.invalidSpec` error, whose log contains all of them.
+    /// - Parameter doing: the operation, for example "reading demo.yaml".
     public func slipwayError(doing: String) -> SlipwayError {
         let errors = errors
         let cause: String
@@ -73,6 +73,6 @@ extension SpecDiagnostics: CustomStringConvertible {
 extension Diagnostic: CustomStringConvertible {
     public var description: String { located }
 
-    /// Place and message in one line, without severity.
+    /// The location and message on one line, without the severity.
     var located: String { place.isEmpty ? message : "\(place): \(message)" }
 }

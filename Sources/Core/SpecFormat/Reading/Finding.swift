@@ -1,24 +1,24 @@
 import ClusterModel
 
-/// What a rule found, before it is known where its path stands in a file.
+/// A problem that a rule found, before its path is resolved to a location in a file.
 struct Finding {
     var severity = Diagnostic.Severity.error
     var path: FieldPath
-    /// The exact place, when the path's own is not the one.
+    /// An exact position that overrides the path's.
     var mark: SourceMark?
     var message: String
     var suggestion: String?
-    /// Other fields that the finding is about. It is dropped when one of them could not be read, as it would then be about a stand-in.
+    /// Other fields that the finding depends on. If one of them was unreadable, the finding is about a placeholder and is dropped.
     var related: [FieldPath] = []
-    /// The fault is the key's, not the value's.
+    /// Whether the problem is in the key rather than the value.
     var isAboutKey = false
-    /// The line may hold a secret and must not be shown.
+    /// Whether the source line may contain a secret and must not be shown.
     var hidesSource = false
-    /// Of the text that is the field's value, from 1.
+    /// The line within the field's multi-line value, starting at 1.
     var textLine: Int?
 }
 
-/// Where the fields of a spec were written.
+/// Maps the fields of a spec to their source locations.
 struct FindingLocator {
     struct Marks {
         var key: SourceMark?
@@ -29,13 +29,13 @@ struct FindingLocator {
     var lines: [String] = []
     var marks: [FieldPath: Marks] = [:]
     var flags: [FieldPath: String] = [:]
-    /// What texts were made of that came out of files.
+    /// The files that each manifest's content was assembled from.
     var pieces: [FieldPath: [TextPiece]] = [:]
 
-    /// Nothing is known: the spec is a value that came from neither file nor flags.
+    /// The locator for a spec that came from neither a file nor flags.
     static let unknown = FindingLocator()
 
-    /// True when the user gave this field, or when that cannot be known. False for defaults.
+    /// Whether the user set this field. Returns false for defaults, and true if the spec's origin is unknown.
     func isWritten(_ path: FieldPath) -> Bool {
         file == nil && flags.isEmpty || marks[path] != nil || flags[path] != nil
     }
@@ -49,7 +49,7 @@ struct FindingLocator {
             if !finding.hidesSource, lines.indices.contains(mark.line - 1) {
                 let line = lines[mark.line - 1]
                 diagnostic.sourceLine = line
-                // What cannot be seen in the line is why it is wrong.
+                // An invisible or lookalike character in the line is the likely cause.
                 if finding.severity == .error, let pasted = PastedCharacter(in: line) { diagnostic.suggestion = pasted.advice }
             }
         }
@@ -58,7 +58,7 @@ struct FindingLocator {
         return diagnostic
     }
 
-    /// Says where in a text a finding is: in a file of its own, or in the spec itself where that has it line by line.
+    /// Locates a finding within a multi-line value: in the file that the value came from, or in the spec if it is a block scalar.
     private func place(_ diagnostic: inout Diagnostic, inTextOf path: FieldPath, line: Int) {
         if let piece = path.parent.flatMap({ pieces[$0] })?.last(where: { $0.line <= line }) {
             diagnostic.message = "\(TerminalText.clean(piece.name)):\(line - piece.line + 1): \(diagnostic.message)"
@@ -68,11 +68,11 @@ struct FindingLocator {
             diagnostic.line = mark.line + line
             diagnostic.column = lines[mark.line - 1 + line].prefix { $0 == " " }.count + 1
         } else {
-            diagnostic.message += ", in its line \(line)"
+            diagnostic.message += ", on line \(line) of the value"
         }
     }
 
-    /// The value's place, or the key of the nearest field around it that was written.
+    /// Returns the value's position, or that of the key of the nearest enclosing field in the file.
     private func mark(for path: FieldPath) -> SourceMark? {
         if let own = marks[path] { return own.value ?? own.key }
         var next = path.parent

@@ -1,10 +1,10 @@
-/// A character that looks like one of YAML's and is none: web pages, chats and word processors put them into what people copy.
+/// A Unicode lookalike of a YAML character. Web pages, chats and word processors put these into text that users copy.
 struct PastedCharacter {
     let scalar: Unicode.Scalar
-    /// From 1, in Unicode scalars.
+    /// The column in Unicode scalars, starting at 1.
     let column: Int
 
-    /// The first one of a line, comments aside.
+    /// Finds the first lookalike in a line, ignoring comments.
     init?(in line: String) {
         var previous: Unicode.Scalar = " "
         for (index, scalar) in line.unicodeScalars.enumerated() {
@@ -24,12 +24,12 @@ struct PastedCharacter {
         case .spaceSeparator: scalar != " "
         case .format, .initialPunctuation, .finalPunctuation: true
         case .dashPunctuation: scalar != "-"
-        // Low quotation marks, the minus sign, and the wide letters of East Asian keyboards.
+        // Low quotation marks, the minus sign, and the full-width forms of East Asian keyboards.
         default: [0x201A, 0x201E, 0x2212].contains(scalar.value) || (0xFF01...0xFF5E).contains(scalar.value)
         }
     }
 
-    /// As `column 3 holds U+00A0, no-break space: type a plain one`.
+    /// A suggestion that names the character, its code point and its column.
     var advice: String {
         let digits = String(scalar.value, radix: 16, uppercase: true)
         let code = "U+" + String(repeating: "0", count: max(0, 4 - digits.count)) + digits

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Makes a cluster of a draft: fills the defaults in, checks the rules, and puts everything found into the file's order.
+/// Turns a draft into a cluster: fills in the defaults, checks the rules, and sorts the findings in file order.
 struct SpecAssembly {
     var draft: ClusterDraft
     var findings: [Finding]
@@ -17,12 +17,12 @@ struct SpecAssembly {
             ? .failure(SpecDiagnostics(diagnostics)) : .success(ReadSpec(cluster: cluster, warnings: diagnostics))
     }
 
-    /// False for a finding that concerns a stand-in: what the user wrote there is reported already.
+    /// Returns false for a finding about a placeholder, because the unreadable value has already been reported.
     private func isAboutWhatWasRead(_ finding: Finding) -> Bool {
         !([finding.path] + finding.related).contains { path in unreadable.contains { $0.isRelated(to: path) } }
     }
 
-    /// By place, those without one last; the same thing at the same place once.
+    /// Sorts the findings by location, those without one last, and removes duplicates.
     private static func sorted(_ findings: [Finding], _ locator: FindingLocator) -> [Diagnostic] {
         var diagnostics: [Diagnostic] = []
         var seen: Set<String> = []

@@ -1,11 +1,11 @@
 public import ClusterModel
 import Yams
 
-/// A spec that was read and found valid.
+/// A spec that was read and validated.
 public struct ReadSpec: Sendable, Equatable {
-    /// Every default filled in.
+    /// The cluster, with all defaults filled in.
     public var cluster: Cluster
-    /// What is doubtful but allowed.
+    /// Warnings about values that are allowed but questionable.
     public var warnings: [Diagnostic]
 
     public init(cluster: Cluster, warnings: [Diagnostic] = []) {
@@ -14,7 +14,7 @@ public struct ReadSpec: Sendable, Equatable {
     }
 }
 
-/// The text of a file, and what people call the file.
+/// The text of a file, with its display name.
 public struct NamedText: Sendable, Equatable {
     public var name: String
     public var text: String
@@ -25,23 +25,23 @@ public struct NamedText: Sendable, Equatable {
     }
 }
 
-/// Reads a spec file. Everything that is wrong with it is reported at once, each with its place.
+/// Reads a spec file, and reports all of its errors at once, each with its location.
 public enum SpecDecoder {
-    /// Gives the text of a file that a spec names, or of those of a folder, for the spec's release of Kubernetes if it has one.
+    /// Returns the text of a file that a spec refers to, or of the files in a folder, for the spec's Kubernetes release if it has one.
     public typealias FileReader = (_ path: String, _ release: KubernetesVersion?) throws -> [NamedText]
 
-    /// For specs that have no place of their own.
+    /// A `FileReader` that always throws, for specs that didn't come from a file.
     public static func noFiles(_ path: String, _ release: KubernetesVersion?) throws -> [NamedText] {
-        throw SlipwayError(.usage, doing: "reading \(path)", cause: "files are only read for a spec that is one itself")
+        throw SlipwayError(.usage, doing: "reading \(path)", cause: "only a spec that was read from a file can refer to other files")
     }
 
     /// - Parameters:
-    ///   - bytes: the file as it is; UTF-8, at most 4 MiB.
-    ///   - file: its name, for messages.
-    ///   - expectedName: the cluster that the command named; a file of another one is an error.
-    ///   - instanceTypes: the sizes that the cloud offers; nil for those that Slipway knows by itself.
-    ///   - assetsSource: the source of assets where the file names none.
-    ///   - files: reads what the spec names.
+    ///   - bytes: the file's contents, up to `SpecText.maximumBytes`.
+    ///   - file: the file's name, for messages.
+    ///   - expectedName: the cluster named on the command line. A file for another cluster is an error.
+    ///   - instanceTypes: the types that the cloud offers, or nil for the built-in list.
+    ///   - assetsSource: the asset source to use if the file specifies none.
+    ///   - files: reads the files that the spec refers to.
     public static func decode(
         _ bytes: [UInt8], file: String, expectedName: String? = nil, instanceTypes: [InstanceType]? = nil, assetsSource: String? = nil,
         files: FileReader = SpecDecoder.noFiles
@@ -73,7 +73,7 @@ public enum SpecDecoder {
 }
 
 extension SpecReader {
-    /// Nil when the document is not a cluster's at all: looking into it would only make noise.
+    /// Reads a draft. Returns nil if the document isn't a cluster at all, because further errors would only be noise.
     mutating func cluster(_ node: Node) -> ClusterDraft? {
         let document = root(node)
         guard node.mapping != nil else {
@@ -96,7 +96,7 @@ extension SpecReader {
         return draft
     }
 
-    /// Notes what is wrong with the document's own version and kind. False when both say that it is something else.
+    /// Reports a wrong `apiVersion` or `kind`. Returns false if both are wrong.
     private mutating func isCluster(_ fields: Fields, in document: Entry) -> Bool {
         var foreign = 0
         for (name, value) in [("apiVersion", Cluster.apiVersion), ("kind", Cluster.kind)] {
@@ -105,19 +105,19 @@ extension SpecReader {
             }
             guard found != value else { continue }
             foreign += 1
-            report(entry.path, "\(TerminalText.quoted(found)) is not Slipway's", suggestion: "\(name): \(value)")
+            report(entry.path, "\(TerminalText.quoted(found)) is not a value that Slipway supports", suggestion: "\(name): \(value)")
         }
         return foreign < 2
     }
 
-    /// Settings of a cloud that is not the cluster's.
+    /// Rejects settings for any cloud but the selected one.
     private mutating func refuseOtherClouds(_ cloud: CloudSpec) {
         guard values.contains(.provider) else { return }
         let written = CloudProvider.offered.compactMap { $0.format.field.write(cloud, cloud.provider)?.key }
         for name in written where name != cloud.provider.traits.settingsField {
             let path = FieldPath.cloud.field(name)
             report(
-                path, "the cloud is \(cloud.provider.rawValue): settings under '\(name)' mean nothing to it",
+                path, "the cloud is \(cloud.provider.rawValue): settings under '\(name)' don't apply to it",
                 suggestion: "remove them, or provider: \(name)", at: marks[path]?.key, unreadable: false)
         }
     }

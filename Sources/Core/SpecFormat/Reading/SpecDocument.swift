@@ -2,13 +2,13 @@ import Addons
 import ClusterModel
 import Yams
 
-/// The one YAML document of a file, as nodes with places.
+/// The single YAML document of a file, as nodes with source positions.
 struct SpecDocument {
     let root: Node
-    /// The names of keys that are there again, by place.
+    /// The original names of duplicate keys, by position.
     let renamedKeys: [SourceMark: String]
 
-    /// Throws all that keeps the text from being one document.
+    /// Throws diagnostics if the text is not exactly one YAML document.
     init(_ source: SpecText, file: String) throws(SpecDiagnostics) {
         let nodes: YAMLNodes
         do {

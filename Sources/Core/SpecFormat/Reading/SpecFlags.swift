@@ -1,11 +1,11 @@
 public import ClusterModel
 
-/// A spec as flags of the command line give it. Makes the same cluster as a file that says the same.
+/// A spec given by command-line flags. It produces the same cluster as the equivalent file.
 public struct SpecFlags: Sendable, Equatable {
     public var name: String
-    /// `--cloud`; without it, machines on this host.
+    /// `--cloud`. Defaults to the local cloud.
     public var cloud: String?
-    /// `--zones`: of the control plane and of the pool.
+    /// `--zones`: the zones of both the control plane and the pool.
     public var zones: [String]?
     /// `--control-plane-count`
     public var controlPlaneCount: Int?
@@ -29,9 +29,9 @@ public struct SpecFlags: Sendable, Equatable {
     public var serviceCIDR: String?
     /// `--local-cidr`: the machines' range on the local cloud.
     public var localCIDR: String?
-    /// `--topology`: of machines on AWS.
+    /// `--topology`: public or private subnets on AWS.
     public var topology: String?
-    /// `--bastion`: one of the usual size.
+    /// `--bastion`: adds a bastion of the default size.
     public var bastion: Bool
 
     public init(
@@ -58,8 +58,8 @@ public struct SpecFlags: Sendable, Equatable {
         self.bastion = bastion
     }
 
-    /// The cluster, every default filled in, or everything that is wrong with the flags.
-    /// - Parameter instanceTypes: the sizes that the cloud offers; nil for those that Slipway knows by itself.
+    /// Returns the cluster with all defaults filled in, or all errors in the flags.
+    /// - Parameter instanceTypes: the types that the cloud offers, or nil for the built-in list.
     public func read(instanceTypes: [InstanceType]? = nil) -> Result<ReadSpec, SpecDiagnostics> {
         guard cloud.flatMap({ CloudProvider(rawValue: $0) })?.traits.listsHosts != true else {
             let refusal = Diagnostic(
@@ -75,7 +75,7 @@ public struct SpecFlags: Sendable, Equatable {
     }
 }
 
-/// Makes a draft of flags, and remembers which flag each field came from.
+/// Builds a draft from flags, and records which flag each field came from.
 private struct FlagReader {
     private(set) var findings: [Finding] = []
     private(set) var unreadable: [FieldPath] = []
@@ -106,7 +106,7 @@ private struct FlagReader {
     }
 
     private mutating func readAccess(_ given: SpecFlags) {
-        // Whoever names everybody may say so twice, as a message asks for it.
+        // Allow `--access 0.0.0.0/0` together with `--open-to-world`, because an error message asks for that flag.
         let isAgreed = given.access?.contains("0.0.0.0/0") == true
         let texts = given.openToWorld && !isAgreed ? ["0.0.0.0/0"] : given.access
         guard let texts else { return }
@@ -141,7 +141,7 @@ private struct FlagReader {
         draft.cluster.spec.cloud.aws = aws
         guard draft.given.contains(.provider), draft.cluster.spec.cloud.provider != .aws else { return }
         let path = given.topology == nil ? FieldPath.bastionType : .topology
-        lost(path, SpecTextProblem("only on AWS machines are in public or private subnets", "--cloud aws, or leave it out"))
+        lost(path, SpecTextProblem("public and private subnets are only available on AWS", "--cloud aws, or leave it out"))
     }
 
     private mutating func take<Value>(_ value: Value?, _ path: FieldPath, _ flag: String, _ set: (inout ClusterSpec, Value) -> Void) {

@@ -1,22 +1,22 @@
 import Addons
 import ClusterModel
 
-/// A text among those that a manifest's content was made of.
+/// One of the files that a manifest's content was assembled from.
 struct TextPiece {
-    /// Of the file that it was in.
+    /// The file's name.
     var name: String
-    /// Of the content, where it begins.
+    /// The line of the content at which the file starts.
     var line: Int
 }
 
 extension SpecReader {
-    /// Puts the text of the files that manifests name in their place.
-    /// - Parameter read: gives the texts of one; what it throws is said at its place.
+    /// Replaces each manifest's `files` with their content.
+    /// - Parameter read: reads one entry of `files`. Its errors are reported at that entry.
     mutating func fillManifests(_ spec: inout ClusterSpec, read: SpecDecoder.FileReader) {
         for index in spec.manifests?.indices ?? 0..<0 {
             let path = FieldPath.manifests.index(index)
             let given = spec.manifests?[index].files
-            // What only has a name is what is published under it.
+            // An entry with only a name refers to the published manifests of that name.
             let name = spec.manifests?[index].name ?? ""
             let published = values.contains(path.field("content")) ? nil : PublishedManifests.files(name)
             guard let files = given ?? published else { continue }

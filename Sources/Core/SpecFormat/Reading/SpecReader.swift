@@ -1,7 +1,7 @@
 import ClusterModel
 import Yams
 
-/// Reads typed values out of YAML nodes. Never stops at a mistake: it notes it, gives nil and goes on.
+/// Reads typed values from YAML nodes. On an error it records a finding, returns nil and continues.
 struct SpecReader {
     /// A mapping's entry.
     struct Entry {
@@ -14,11 +14,11 @@ struct SpecReader {
 
     private(set) var findings: [Finding] = []
     private(set) var marks: [FieldPath: FindingLocator.Marks] = [:]
-    /// Fields whose value could not be read. What rules find about stand-ins for them is not true.
+    /// Fields whose value could not be read. Rule findings about their placeholders are meaningless.
     private(set) var unreadable: [FieldPath] = []
     /// Fields whose value was read.
     private(set) var values: Set<FieldPath> = []
-    /// What the content of manifests was made of.
+    /// The files that each manifest's content was assembled from.
     private(set) var pieces: [FieldPath: [TextPiece]] = [:]
     private let renamedKeys: [SourceMark: String]
 
@@ -26,7 +26,7 @@ struct SpecReader {
 
     // MARK: Findings
 
-    /// Notes a mistake. `unreadable`: the field's value is lost with it.
+    /// Records an error. With `unreadable`, the field's value is also marked as unreadable.
     mutating func report(
         _ path: FieldPath, _ message: String, suggestion: String? = nil, at mark: SourceMark? = nil, unreadable isLost: Bool = true
     ) {
@@ -68,8 +68,8 @@ struct SpecReader {
         return entry
     }
 
-    /// The entries of a mapping. Keys besides `known` are noted as mistakes. Entries without a value are left out: an empty field
-    /// is one that its user left to Slipway.
+    /// Returns the entries of a mapping, and reports keys that aren't in `known`. Entries without a value are omitted, so they get their
+    /// default.
     mutating func mapping(_ entry: Entry, known: [String], example: String? = nil) -> Fields? {
         guard let pairs = pairs(of: entry, example: example) else { return nil }
         var fields: Fields = [:]
@@ -88,7 +88,7 @@ struct SpecReader {
         return fields
     }
 
-    /// A mapping whose keys are the user's own. A key without a value has an empty one.
+    /// Reads a mapping with user-defined keys. A key without a value maps to an empty string.
     mutating func texts(_ entry: Entry?) -> [String: String]? {
         guard let entry, let pairs = pairs(of: entry) else { return nil }
         var texts: [String: String] = [:]
@@ -151,7 +151,7 @@ struct SpecReader {
             at: Self.mark(entry.node), unreadable: false)
     }
 
-    /// The field, or a note that it is missing.
+    /// Returns the field, or reports that it is missing.
     mutating func required(_ fields: Fields, _ name: String, in parent: Entry, suggestion: String) -> Entry? {
         if let entry = fields[name] { return entry }
         let path = parent.path.field(name)
@@ -181,7 +181,7 @@ struct SpecReader {
         }
     }
 
-    /// Items that cannot be read stay as empty texts, so that the others keep their places.
+    /// Reads a list of strings. Unreadable items become empty strings, so that the other items keep their indices.
     mutating func texts(inListOf entry: Entry?) -> [String]? {
         guard let items = list(entry) else { return nil }
         var texts: [String] = []
@@ -200,7 +200,7 @@ struct SpecReader {
 
     // MARK: Scalars
 
-    /// The scalar's own text, whatever YAML would make of it.
+    /// Returns a scalar's literal text, whatever type YAML would infer for it.
     mutating func text(_ entry: Entry?) -> String? {
         guard let entry else { return nil }
         guard let scalar = entry.node.scalar, !Self.isNull(entry.node) else {
@@ -251,7 +251,7 @@ struct SpecReader {
         }
         if scalar.style == .plain {
             refuseTag(scalar.tag, "tag:yaml.org,2002:bool", entry)
-            // As YAML itself has them.
+            // The spellings of YAML's core schema.
             if ["true", "True", "TRUE"].contains(scalar.string) { return true }
             if ["false", "False", "FALSE"].contains(scalar.string) { return false }
         }
@@ -266,7 +266,7 @@ struct SpecReader {
         return nil
     }
 
-    /// A value with a text form of its own. `explain` says what is wrong with a text that `parse` refuses.
+    /// Reads a value that is parsed from a string. `explain` describes the problem with a string that `parse` rejects.
     mutating func value<Value>(
         _ entry: Entry?, parse: (String) -> Value?, explain: (String) -> SpecTextProblem
     ) -> Value? {

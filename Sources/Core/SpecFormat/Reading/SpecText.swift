@@ -1,16 +1,16 @@
 import Addons
 import ClusterModel
 
-/// The text of a spec file, checked for what a parser should not be asked to read at all.
+/// The text of a spec file, checked for problems that shouldn't reach the parser.
 struct SpecText {
-    /// No spec comes near, also with all objects that its state takes, each line indented; a bigger file is another file.
+    /// No valid spec comes close, even with the maximum of indented manifests. A larger file is the wrong file.
     static let maximumBytes = 16 << 20
 
     let text: String
-    /// Split where YAML 1.1 sees line breaks, so that its line numbers are ours.
+    /// The lines, split at YAML 1.1's line breaks so that the numbers match the parser's.
     let lines: [String]
 
-    /// Throws every reason not to parse the bytes.
+    /// Throws diagnostics if the bytes are too many, aren't text, or contain forbidden characters.
     init(_ bytes: [UInt8], file: String) throws(SpecDiagnostics) {
         guard bytes.count <= Self.maximumBytes else {
             throw SpecDiagnostics([
@@ -51,13 +51,13 @@ struct SpecText {
         let last = before.last ?? ""
         return SpecDiagnostics([
             Diagnostic(
-                .error, path: "", message: "the file is not UTF-8 text: a byte here belongs to no character",
+                .error, path: "", message: "the file is not UTF-8 text: there is an invalid byte here",
                 suggestion: "save it as UTF-8",
                 file: file, line: before.count, column: last.unicodeScalars.count + 1, sourceLine: last)
         ])
     }
 
-    /// What YAML does not allow anywhere in a text. The first of each line.
+    /// Reports the first character on each line that YAML forbids.
     private static func controlCharacters(_ lines: [String], file: String) -> [Diagnostic] {
         lines.enumerated().compactMap { index, line in
             let scalars = line.unicodeScalars

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// What is wrong with a text that should have been a value, and what was probably meant.
+/// The reason why a text is not a valid value, and a suggested fix.
 struct SpecTextProblem: Sendable {
     var message: String
     var suggestion: String?
@@ -76,7 +76,7 @@ struct SpecTextProblem: Sendable {
         return SpecTextProblem("the cloud \(quoted) is not supported", "supported: \(known.joined(separator: ", "))")
     }
 
-    /// - Parameter what: as "topology".
+    /// - Parameter what: the name for messages, for example "topology".
     static func choice(_ what: String, _ text: String, _ known: [String]) -> SpecTextProblem {
         let quoted = TerminalText.quoted(text)
         if let near = Suggestion.nearest(to: text, among: known) {

@@ -1,8 +1,8 @@
 import ClusterModel
 
-/// Finds what someone probably meant.
+/// Suggests corrections for typos.
 enum Suggestion {
-    /// The candidate nearest to `word`, nil when none is near enough to be meant.
+    /// Returns the candidate closest to `word`, or nil if none is close enough.
     static func nearest(to word: String, among candidates: [String]) -> String? {
         guard word.count <= 64 else { return nil }
         let folded = fold(word)
@@ -11,12 +11,12 @@ enum Suggestion {
         return ranked.min { $0.0 < $1.0 }?.1
     }
 
-    /// `instance_type`, `instance-type` and `InstanceType` are all spelled `instancetype` here.
+    /// Normalizes `instance_type`, `instance-type` and `InstanceType` to `instancetype`.
     private static func fold(_ word: String) -> String {
         word.lowercased().filter { $0 != "-" && $0 != "_" }
     }
 
-    /// Insertions, deletions, replacements and swaps of neighbours that turn one word into the other.
+    /// Returns the edit distance, counting insertions, deletions, replacements and swaps of adjacent characters.
     static func distance(_ left: String, _ right: String) -> Int {
         let left = Array(left)
         let right = Array(right)
@@ -35,7 +35,7 @@ enum Suggestion {
         return last[right.count]
     }
 
-    /// `a`, `a or b`, `a, b or c`.
+    /// Joins alternatives: `a`, `a or b`, `a, b or c`.
     static func choice(_ words: [String]) -> String {
         guard let last = words.last, words.count > 1 else { return words.first ?? "" }
         return "\(words.dropLast().joined(separator: ", ")) or \(last)"

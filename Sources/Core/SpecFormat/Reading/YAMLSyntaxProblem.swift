@@ -2,7 +2,7 @@ import Addons
 import ClusterModel
 import Yams
 
-/// What the YAML parser could not read, said so that it can be found and fixed.
+/// Turns YAML parser errors into diagnostics with a location and a suggested fix.
 enum YAMLSyntaxProblem {
     static func diagnostics(_ error: YamlError, source: SpecText, file: String) -> SpecDiagnostics {
         let known = fenceDiagnostics(source, file: file) + tabDiagnostics(error, source, file: file)
@@ -15,7 +15,7 @@ enum YAMLSyntaxProblem {
             mark = place(of: error)
             if let context {
                 message += ", \(context.text)"
-                // Without an end the parser runs to the end of the file; what matters is where it began.
+                // For an unterminated value the parser runs to the end of the file, so report where the value began.
                 if problem.contains("unexpected end of stream") {
                     mark = SourceMark(line: context.mark.line, column: context.mark.column)
                 } else {
@@ -59,16 +59,16 @@ enum YAMLSyntaxProblem {
         return table.first { message.contains($0.0) }?.1
     }
 
-    /// Lines that frame code in a chat or a README, and were copied with it.
+    /// Reports Markdown code fences that were copied along with the spec.
     private static func fenceDiagnostics(_ source: SpecText, file: String) -> [Diagnostic] {
         source.lines.enumerated().filter { $0.element.hasPrefix("```") }.map { index, line in
             Diagnostic(
-                .error, path: "", message: "the line is not part of the spec, but frames it where it was copied", suggestion: "remove it",
+                .error, path: "", message: "this line is a Markdown code fence, not part of the spec", suggestion: "remove it",
                 file: file, line: index + 1, column: 1, sourceLine: line)
         }
     }
 
-    /// Lines that a tab indents where it keeps the text from being YAML: with blanks in its place the parser comes further.
+    /// Reports lines whose tab indentation breaks parsing, which shows when the parser gets further with spaces instead.
     private static func tabDiagnostics(_ error: YamlError, _ source: SpecText, file: String) -> [Diagnostic] {
         var lines = source.lines
         var found: [Int] = []
@@ -96,7 +96,7 @@ enum YAMLSyntaxProblem {
         }
     }
 
-    /// Nothing for a line that has nothing else.
+    /// Returns a line's leading whitespace, or an empty string for a blank line.
     private static func indentation(_ line: String) -> Substring {
         let blanks = line.prefix { $0 == " " || $0 == "\t" }
         return blanks.endIndex < line.endIndex ? blanks : ""

@@ -1,14 +1,14 @@
 import ClusterModel
 
-/// Where Kubernetes' binaries come from: the official release, or a mirror that is a directory or a URL.
+/// Validates an asset source: the official releases, or a mirror in a directory or at a URL.
 enum AssetSourceText {
-    /// True for URLs that carry a password.
+    /// Whether the source is a URL with credentials.
     static func mayHoldSecret(_ source: String) -> Bool {
         guard let scheme = source.firstRange(of: "://") else { return false }
         return source[scheme.upperBound...].prefix { $0 != "/" }.contains("@")
     }
 
-    /// What is wrong with a source; nil when nothing is.
+    /// Returns the problem with a source, or nil if it is valid.
     static func problem(_ source: String) -> SpecTextProblem? {
         let choices = "'official', an absolute directory or an https URL"
         if source == AssetsSpec.official { return nil }

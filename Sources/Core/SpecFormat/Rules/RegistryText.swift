@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Names of registries and of their mirrors, as containerd takes them.
+/// Validates registry names and mirror URLs, in the formats that containerd accepts.
 enum RegistryText {
     static func problem(name: String) -> SpecTextProblem? {
         if name == RegistrySpec.others { return nil }
@@ -23,7 +23,7 @@ enum RegistryText {
         if AssetSourceText.mayHoldSecret(mirror) {
             return SpecTextProblem(
                 "the URL contains a user or a password, and secrets do not belong in a spec",
-                "the URL without them; pods bring imagePullSecrets")
+                "the URL without them; pods can use imagePullSecrets")
         }
         guard let scheme = ["https://", "http://"].first(where: mirror.hasPrefix) else {
             return SpecTextProblem("\(TerminalText.quoted(mirror)) is not a valid registry URL", example)

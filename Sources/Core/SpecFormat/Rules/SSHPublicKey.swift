@@ -1,24 +1,24 @@
 import ClusterModel
 import Foundation
 
-/// Public keys as `authorized_keys` has them: type, base64 and a comment.
+/// Validates public keys in `authorized_keys` format: type, base64 and a comment.
 enum SSHPublicKey {
     private static let ed25519 = "ssh-ed25519"
     private static let ecdsa = ["ecdsa-sha2-nistp256", "ecdsa-sha2-nistp384", "ecdsa-sha2-nistp521"]
 
-    /// True when the text is, or may be, a private key: it must not be shown.
+    /// Whether the text may be a private key, which must not be shown.
     static func mayHoldSecret(_ text: String) -> Bool { text.uppercased().contains("PRIVATE KEY") }
 
-    /// The part of a line that makes the key.
+    /// Returns the type and the key, without the comment.
     static func withoutComment(_ text: String) -> String {
         text.split(separator: " ", omittingEmptySubsequences: true).prefix(2).joined(separator: " ")
     }
 
-    /// What is wrong with a line; nil when nothing is.
+    /// Returns the problem with a line, or nil if it is valid.
     static func problem(_ text: String) -> SpecTextProblem? {
         let example = "for example 'ssh-ed25519 AAAA... me@example.com'"
         if mayHoldSecret(text) {
-            return SpecTextProblem("this is a private key: it does not belong into a spec", "the content of the .pub file beside it")
+            return SpecTextProblem("this is a private key: it does not belong in a spec", "the content of the .pub file beside it")
         }
         let fields = text.split(separator: " ", omittingEmptySubsequences: true)
         guard let type = fields.first.map(String.init) else { return SpecTextProblem("an SSH public key is empty", example) }
@@ -50,7 +50,7 @@ enum SSHPublicKey {
         return nil
     }
 
-    /// The blob repeats its type and holds exactly the fields of that type (RFC 8709, RFC 5656).
+    /// Whether the blob repeats its type and has exactly the fields of that type (RFC 8709, RFC 5656).
     private static func isKey(_ blob: [UInt8], type: String) -> Bool {
         var fields: [ArraySlice<UInt8>] = []
         var rest = blob[...]

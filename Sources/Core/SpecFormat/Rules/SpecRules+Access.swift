@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Rules for who may reach the cluster.
+/// Rules for access to the cluster.
 extension SpecRules {
     private mutating func checkUsers() {
         var seen: Set<String> = []
@@ -12,12 +12,12 @@ extension SpecRules {
                     "printable characters without a colon, 128 at most"
                 )
             } else if !seen.insert(person.name).inserted {
-                error(path, "\(TerminalText.quoted(person.name)) is named twice", "name each person once")
+                error(path, "\(TerminalText.quoted(person.name)) is named twice", "name each user once")
             }
         }
     }
 
-    /// Whether certificates, roles and logs take a name as it is. Kubernetes' own users have a colon in theirs, and so have those of an issuer.
+    /// Whether certificates, roles and logs accept the name unchanged. Colons are reserved for Kubernetes' own users and for OIDC users.
     private static func isPerson(_ name: String) -> Bool {
         !name.isEmpty && name.utf8.count <= 128 && name.first != " " && name.last != " "
             && name.unicodeScalars.allSatisfy { scalar in
@@ -25,7 +25,7 @@ extension SpecRules {
             }
     }
 
-    /// Of the issuer that people log in at, and of its groups.
+    /// Checks the OIDC issuer and its groups.
     private mutating func checkIssuer() {
         var seen: Set<String> = []
         for (index, group) in (spec.access.groups ?? []).enumerated() {
@@ -40,7 +40,7 @@ extension SpecRules {
             }
         }
         guard let oidc = spec.access.oidc else {
-            if !seen.isEmpty { error(.groups, "only an issuer knows who is in a group", "name it in access.oidc, or list users") }
+            if !seen.isEmpty { error(.groups, "groups require an OIDC issuer", "configure one in access.oidc, or list users") }
             return
         }
         if !Self.isIssuer(oidc.issuer) {
@@ -61,7 +61,7 @@ extension SpecRules {
         checkCertificate(oidc.certificateAuthority, at: FieldPath.oidc.field("certificateAuthority"))
     }
 
-    /// Whether an API server starts with it: it reads the URL then, and ends where it cannot.
+    /// Whether the API server accepts the URL. It parses the URL at startup, and exits if that fails.
     private static func isIssuer(_ text: String) -> Bool {
         let scheme = "https://"
         guard text.hasPrefix(scheme), isPlain(text), !text.contains(where: { "?#@".contains($0) }) else { return false }
@@ -70,14 +70,14 @@ extension SpecRules {
         let host = authority.hasPrefix("[") ? authority.prefix { $0 != "]" } + "]" : authority.prefix { $0 != ":" }
         let port = authority.dropFirst(host.count)
         let hasPort = port.isEmpty || port.first == ":" && port.dropFirst().utf8.allSatisfy { (48...57).contains($0) } && port.count <= 6
-        // A percent sign begins two hexadecimal digits.
+        // A percent sign must be followed by two hexadecimal digits.
         let isDecoded = text.split(separator: "%", omittingEmptySubsequences: false).dropFirst().allSatisfy { part in
             part.count >= 2 && part.prefix(2).allSatisfy { $0.isASCII && $0.isHexDigit }
         }
         return !host.isEmpty && authority.hasPrefix(host) && !host.contains { "%|^{}`<>".contains($0) } && hasPort && isDecoded
     }
 
-    /// Whether nothing that reads the text can take a part of it for something else.
+    /// Whether the text has no whitespace, quotes or control characters that a parser could misinterpret.
     private static func isPlain(_ text: String, besides more: String = "") -> Bool {
         !text.isEmpty && text.utf8.count <= 256
             && text.unicodeScalars.allSatisfy { scalar in

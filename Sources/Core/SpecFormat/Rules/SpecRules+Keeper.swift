@@ -19,7 +19,7 @@ extension SpecRules {
         if keeper.folder == nil {
             error(
                 .keeper.field("store"), "machines can only share a store in a bucket",
-                "s3://BUCKET/PREFIX; slipway state move brings a cluster there")
+                "s3://BUCKET/PREFIX; slipway state move moves a cluster there")
         }
         if cloud.machinesHaveRoles {
             checkKeeperWithRole(keeper)
@@ -30,7 +30,7 @@ extension SpecRules {
         }
     }
 
-    /// Such machines come and go, and have nothing but what the spec gives them.
+    /// Machines with roles are replaceable, so the spec must provide everything that the keeper needs.
     private mutating func checkKeeperWithRole(_ keeper: KeeperSpec) {
         if (keeper.kmsKey ?? "").wholeMatch(of: /arn:aws[a-z-]*:kms:[a-z0-9-]+:[0-9]{12}:key\/[A-Za-z0-9-]+/) == nil {
             error(
@@ -42,7 +42,7 @@ extension SpecRules {
         }
     }
 
-    /// Without what could hold a secret, and without what curl takes for a pattern.
+    /// Whether the text is a URL or a path, without parts that could hold a secret or that curl would expand as a pattern.
     private static func isPackage(_ text: String) -> Bool {
         text.wholeMatch(of: /(?:https?:\/\/[A-Za-z0-9.:-]+)?\/[A-Za-z0-9._~+%\/-]+/) != nil
     }

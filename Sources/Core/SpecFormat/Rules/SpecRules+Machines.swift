@@ -2,9 +2,9 @@ import ClusterModel
 
 /// Rules for the control plane and for pools.
 extension SpecRules {
-    /// etcd gets slower with each member; more than seven is what its documentation advises against.
+    /// etcd gets slower with each member, and its documentation advises against more than seven.
     static let maximumControlPlaneNodes = 7
-    /// What Kubernetes itself is tested with.
+    /// The largest cluster that Kubernetes is tested with.
     static let maximumMachines = 5000
     static let drainTimeouts = Seconds(1)...Seconds(86_400)
 
@@ -12,7 +12,7 @@ extension SpecRules {
         let controlPlane = spec.controlPlane
         let count = controlPlane.count
         let countPath = controlPlaneCountPath
-        // Zones and sizes of hosts have rules of their own.
+        // The zones and sizes of existing hosts have their own rules.
         let isMade = !cloud.listsHosts
         if isMade { checkZones(controlPlane.zones, at: .controlPlaneZones) }
         checkMachineNames(pool: MachineRole.controlPlanePool, zones: controlPlane.zones, at: .name)
@@ -27,7 +27,7 @@ extension SpecRules {
                 countPath, "an even number of control plane nodes (\(count)) survives no more failures than \(count - 1)", "1, 3 or 5",
                 related: [.controlPlaneZones])
         } else if isMade, count >= 3 {
-            // The fullest zone holds the quotient rounded up.
+            // The fullest zone holds count / zones machines, rounded up.
             let zones = max(1, min(controlPlane.zones.count, count))
             if count - (count + zones - 1) / zones <= count / 2 {
                 warning(
@@ -44,7 +44,7 @@ extension SpecRules {
         if isMade { checkInstanceType(controlPlane.instanceType, at: .controlPlaneInstanceType) }
     }
 
-    /// A default count follows from the zones or the hosts, so they are to blame for it.
+    /// The field to report a bad count at. A default count derives from the zones or the hosts.
     private var controlPlaneCountPath: FieldPath {
         if cloud.listsHosts, !isWritten(.controlPlaneCount) { return .controlPlaneHosts }
         return isWritten(.controlPlaneCount) || !isWritten(.controlPlaneZones) ? .controlPlaneCount : .controlPlaneZones
@@ -57,7 +57,7 @@ extension SpecRules {
             let namePath = path.field("name")
             if [MachineRole.controlPlanePool, MachineRole.bastionPool].contains(pool.name) {
                 let whose = pool.name == MachineRole.bastionPool ? "bastions" : "the control plane's machines"
-                error(namePath, "no pool may be called '\(pool.name)': that is what \(whose) are counted under", "for example 'nodes'")
+                error(namePath, "no pool may be called '\(pool.name)': the name is reserved for \(whose)", "for example 'nodes'")
             } else {
                 error(namePath, SpecName.problem(pool.name, what: "a pool's name"))
                 checkMachineNames(pool: pool.name, zones: pool.zones, at: namePath)
@@ -87,7 +87,7 @@ extension SpecRules {
         let zonesPath = path.field("zones")
         let countPath = path.field("count")
         let isMade = !cloud.listsHosts
-        // Zones that a pool inherited were checked where they were written.
+        // Inherited zones were already checked on the control plane.
         if isMade, isWritten(zonesPath) || pool.zones != spec.controlPlane.zones { checkZones(pool.zones, at: zonesPath) }
         if pool.count < 0 {
             error(countPath, "a pool cannot have \(pool.count) machines", "0 or more")
@@ -132,6 +132,6 @@ extension SpecRules {
         }
     }
 
-    /// A count within what sums of counts can hold, however wrong it is.
+    /// Clamps a count, so that sums of invalid counts can't overflow.
     static func bounded(_ count: Int) -> Int { min(max(count, 0), maximumMachines + 1) }
 }

@@ -1,7 +1,7 @@
 import Addons
 import ClusterModel
 
-/// Kubernetes objects of the user's own.
+/// Rules for the user's own Kubernetes objects.
 extension SpecRules {
     mutating func checkManifests() {
         guard let manifests = spec.manifests, !manifests.isEmpty else { return }
@@ -13,7 +13,7 @@ extension SpecRules {
             if let problem = SpecName.problem(manifest.name, what: "a name for manifests") {
                 error(path.field("name"), problem)
             } else if Addon.isReserved(manifest.name) {
-                error(path.field("name"), "\(TerminalText.quoted(manifest.name)) is a name of Slipway's own", "choose another one")
+                error(path.field("name"), "\(TerminalText.quoted(manifest.name)) is reserved by Slipway", "choose another one")
             } else if !seen.insert(manifest.name).inserted {
                 error(path.field("name"), "the manifests \(TerminalText.quoted(manifest.name)) are named twice", "name each once")
             }
@@ -22,7 +22,7 @@ extension SpecRules {
             if manifest.content.isEmpty {
                 error(
                     path, "there are no objects",
-                    "name files, write the objects after 'content: |', or take a known name: \(PublishedManifests.names.joined(separator: ", "))"
+                    "name files, write the objects after 'content: |', or use a known name: \(PublishedManifests.names.joined(separator: ", "))"
                 )
                 continue
             }
@@ -35,11 +35,11 @@ extension SpecRules {
         }
         if size > Self.manifestBytes {
             error(
-                .manifests, "the objects have \(size >> 10) KiB in all; a cluster's state takes \(Self.manifestBytes >> 10)",
-                "bring the large ones to the cluster by kubectl apply")
+                .manifests, "the objects have \(size >> 10) KiB in total; a cluster's state holds at most \(Self.manifestBytes >> 10)",
+                "install the large ones with kubectl apply")
         }
     }
 
-    /// Every change of a cluster writes its state, and they are part of it.
+    /// The size limit for all manifests. They are part of the state, which is rewritten on every change.
     private static let manifestBytes = 3 << 20
 }

@@ -1,17 +1,17 @@
 import ClusterModel
 
-/// What clusters, pools and zones may be called: their names become part of host names, links and labels.
+/// Validates the names of clusters, pools and zones. They become part of host names, link names and labels.
 enum SpecName {
     static let maximumLength = 40
     static let maximumZoneLength = 20
-    /// What a host name may have.
+    /// The limit for a host name.
     static let maximumMachineNameLength = 63
-    /// Room for the ordinals that machines will have had one day.
+    /// The digits reserved for a machine's ordinal, which grows over time.
     static let ordinalDigits = 5
 
-    /// What is wrong with a name, nil when nothing is. `what`: as "a cluster's name".
+    /// Returns the problem with a name, or nil if it is valid. `what` describes the name, for example "a cluster's name".
     static func problem(_ name: String, what: String, maximum: Int = maximumLength) -> SpecTextProblem? {
-        if name.isEmpty { return SpecTextProblem("\(what) is empty", "a name as 'demo'") }
+        if name.isEmpty { return SpecTextProblem("\(what) is empty", "a name such as 'demo'") }
         let length = name.unicodeScalars.count
         if length > maximum {
             return SpecTextProblem("\(TerminalText.quoted(name)) has \(length) characters", "\(what) has at most \(maximum)")
@@ -23,7 +23,7 @@ enum SpecName {
             isLabel(repaired) ? "did you mean '\(repaired)'?" : nil)
     }
 
-    /// A DNS label (RFC 1035): as RFC 1123's, but beginning with a letter.
+    /// Whether the name is an RFC 1035 DNS label, which unlike an RFC 1123 label must start with a letter.
     static func isLabel(_ name: String) -> Bool {
         let letters = UInt8(ascii: "a")...UInt8(ascii: "z")
         let digits = UInt8(ascii: "0")...UInt8(ascii: "9")
@@ -47,12 +47,12 @@ extension SpecRules {
         if let expectedName, expectedName != cluster.name {
             error(
                 .name,
-                "the file is of the cluster \(TerminalText.quoted(cluster.name)), the command of \(TerminalText.quoted(expectedName))",
+                "the file is for cluster \(TerminalText.quoted(cluster.name)), but the command names \(TerminalText.quoted(expectedName))",
                 "name the same cluster in both")
         }
     }
 
-    /// Zones of the control plane or of a pool.
+    /// Checks the zones of the control plane or a pool.
     mutating func checkZones(_ zones: [String], at path: FieldPath) {
         if zones.isEmpty {
             error(path, "no zone is named", "at least one, for example [\(cloud.zoneExample)]")
@@ -66,9 +66,9 @@ extension SpecRules {
         }
     }
 
-    /// A machine is called CLUSTER-POOL-ZONE-ORDINAL, with the last part of the zone's name.
+    /// Checks the length of machine names. They are CLUSTER-POOL-ZONE-ORDINAL, where ZONE is the last part of the zone's name.
     mutating func checkMachineNames(pool: String, zones: [String], at path: FieldPath) {
-        // A longer name is reported already.
+        // An overlong cluster or pool name has already been reported.
         guard cluster.name.count <= SpecName.maximumLength, pool.count <= SpecName.maximumLength else { return }
         let zone = zones.map { ($0.split(separator: "-").last ?? $0[...]).count }.max() ?? 0
         let length = cluster.name.count + pool.count + zone + SpecName.ordinalDigits + 3
@@ -82,7 +82,7 @@ extension SpecRules {
     mutating func checkInstanceType(_ type: String, at path: FieldPath) {
         let names = instanceTypes.map(\.name)
         if names.isEmpty {
-            // Only the cloud knows which there are; it is asked before anything is made.
+            // Only the cloud knows its types. They are checked against it before anything is created.
             error(path, format.instanceTypeProblem(type))
             return
         }

@@ -1,8 +1,8 @@
 import ClusterModel
 
-/// Rules for the ranges of addresses.
+/// Rules for address ranges.
 extension SpecRules {
-    /// What kube-apiserver accepts at most is a /12; less than a /24 leaves no room for services.
+    /// kube-apiserver accepts at most a /12, and less than a /24 leaves no room for services.
     static let servicePrefixes = 12...24
     static let minimumPodPrefix = 8
 
@@ -24,7 +24,7 @@ extension SpecRules {
         for (index, one) in ranges.enumerated() {
             checkPlace(of: one.range, at: one.path)
             for other in ranges[..<index] where one.range.overlaps(other.range) {
-                // The fault is with what the user wrote, not with a default.
+                // Report the field that the user wrote, not a default.
                 let path = isWritten(one.path) || !isWritten(other.path) ? one.path : other.path
                 error(
                     path, "the range for \(one.what), \(one.range), overlaps the one for \(other.what), \(other.range)",
@@ -47,7 +47,7 @@ extension SpecRules {
         error(path, "\(range) has addresses for \(room) machines, up to \(machinesAtMost) are needed while rolling", "a larger range")
     }
 
-    /// The machines of the cluster while everything is rolled at once.
+    /// The peak number of machines, when all pools are rolled at once.
     private var machinesAtMost: Int {
         let bastions = spec.hasBastion ? 2 : 0
         let controlPlane = Self.bounded(spec.controlPlane.count) + 1 + bastions

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Rules for pools whose size cluster-autoscaler decides.
+/// Rules for autoscaled pools.
 extension SpecRules {
     mutating func checkScaling(of pool: PoolSpec, at path: FieldPath) {
         let (minPath, maxPath) = (path.field("min"), path.field("max"))
@@ -13,7 +13,7 @@ extension SpecRules {
                 maxPath, "a max of \(maximum) is more than the \(TerminalText.counted(hosts.count, "host")) in the list",
                 "list more hosts, or \(hosts.count) or less", related: [path.field("hosts")])
         } else if let minimum = pool.minimum, minimum != pool.count {
-            error(path.field("count"), "a pool that scales has min in the place of count", "leave out count", related: [minPath])
+            error(path.field("count"), "a pool that scales uses min instead of count", "leave out count", related: [minPath])
         } else if maximum < max(1, pool.count) {
             error(
                 maxPath, "max is \(maximum), and the pool has at least \(pool.count)", "\(max(1, pool.count)) or more", related: [minPath])
@@ -22,10 +22,11 @@ extension SpecRules {
                 minPath, "a pool of hosts cannot grow from zero: only a node tells cluster-autoscaler how large they are", "min: 1",
                 related: [maxPath])
         } else if spec.pools.allSatisfy({ $0.count == 0 }) {
-            // Add-ons are placed by the spec, and would be made for a cluster without workers.
+            // Add-ons are placed according to the spec, and would be rendered for a cluster without workers.
             error(maxPath, "all pools may be empty at once, and add-ons need a worker", "min: 1 in one of them", related: [minPath])
         } else if pool.zones.count > 1 {
-            warning(maxPath, "cluster-autoscaler takes all nodes of a pool as alike, and cannot choose a zone", "one pool for each zone")
+            warning(
+                maxPath, "cluster-autoscaler treats all nodes of a pool as identical, and cannot choose a zone", "one pool for each zone")
         }
     }
 }

@@ -37,12 +37,12 @@ extension SpecRules {
     }
 }
 
-/// Names as Kubernetes defines them (`k8s.io/apimachinery/pkg/util/validation`).
+/// Validates names as Kubernetes does (`k8s.io/apimachinery/pkg/util/validation`).
 enum KubernetesName {
     static let maximumLength = 63
     static let maximumPrefixLength = 253
 
-    /// A qualified name: a name, perhaps with a DNS subdomain and a slash before it.
+    /// Checks a qualified name: a name with an optional DNS subdomain and slash as its prefix.
     static func keyProblem(_ key: String, what: String) -> SpecTextProblem? {
         let quoted = TerminalText.quoted(key)
         let parts = key.split(separator: "/", omittingEmptySubsequences: false)
@@ -54,7 +54,7 @@ enum KubernetesName {
         }
         if parts.count == 2, !isSubdomain(parts[0]) {
             return SpecTextProblem(
-                "\(quoted) is not \(what): before the '/' stands a domain in lower case", "for example 'example.com/tier'")
+                "\(quoted) is not \(what): the part before the '/' must be a lower-case domain", "for example 'example.com/tier'")
         }
         if name.utf8.count > maximumLength {
             return SpecTextProblem("\(quoted) has \(name.utf8.count) characters after its prefix", "at most \(maximumLength)")
@@ -83,16 +83,16 @@ enum KubernetesName {
         "node-role.kubernetes.io/control-plane", "node-role.kubernetes.io/master", "node.kubernetes.io/instance-type",
     ]
 
-    /// Workloads that come from kops select nodes by it. A kubelet may not set it, and need not: Slipway labels nodes through the API.
+    /// Workloads migrated from kops select nodes by this label. A kubelet may not set it, but Slipway labels nodes through the API.
     private static let groupOfKops = "kops.k8s.io/instancegroup"
 
-    /// Users may give nodes roles and the labels that Kubernetes leaves to nodes, but nothing else under its domains or ours.
+    /// Users may set role labels and the labels that Kubernetes allows for nodes, but nothing else under its domains or Slipway's.
     static func isReservedLabel(_ key: String) -> Bool {
         guard isUnderReservedDomain(key), key != groupOfKops else { return false }
         return setBySlipway.contains(key) || !prefixesOfNodes.contains { key.hasPrefix($0) }
     }
 
-    /// Kubernetes' node controllers add and lift taints under `node.kubernetes.io`; roles are free.
+    /// Kubernetes' node controllers add and remove taints under `node.kubernetes.io`. Role taints are allowed.
     static func isReservedTaint(_ key: String) -> Bool {
         guard isUnderReservedDomain(key) else { return false }
         return setBySlipway.contains(key) || !key.hasPrefix("node-role.kubernetes.io/")

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Rules for pools of machines that their cloud can take back.
+/// Rules for spot pools.
 extension SpecRules {
     mutating func checkSpot(of pool: PoolSpec, at path: FieldPath) {
         checkOtherTypes(of: pool, at: path)
@@ -16,7 +16,7 @@ extension SpecRules {
             let strategy = path.field("update").field("strategy")
             error(
                 isWritten(strategy) ? strategy : path.field("spot"),
-                "spot instances cannot be stopped, and what is not stopped is not changed in place", "strategy: replace",
+                "spot instances cannot be stopped, so they cannot be changed in place", "strategy: replace",
                 related: [path.field("spot"), strategy])
         }
     }

@@ -1,13 +1,13 @@
 public import ClusterModel
 
 extension ComponentsSpec {
-    /// The oldest version of a component that Slipway can render files for.
+    /// Returns the oldest version of a component that Slipway can render files for.
     public static func oldestVersion(of name: String) -> ComponentVersion? {
         ["etcd": "3.5.0", "containerd": "1.7.0", "runc": "1.1.0", "cniPlugins": "1.0.0"][name].flatMap { ComponentVersion($0) }
     }
 }
 
-/// The Kubernetes release and the pinned components.
+/// Rules for the Kubernetes release and the pinned components.
 extension SpecRules {
     mutating func checkVersions() {
         if let version = spec.kubernetesVersion { error(.kubernetesVersion, problem(with: version)) }

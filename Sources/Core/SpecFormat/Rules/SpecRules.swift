@@ -1,13 +1,13 @@
 import Addons
 import ClusterModel
 
-/// The rules that a spec must follow. Each topic has its own file; what depends on the cloud is in its `CloudTraits` and `CloudFormat`.
+/// The validation rules for a spec. Each topic has its own file. Cloud-specific parts are in `CloudTraits` and `CloudFormat`.
 struct SpecRules {
     let cluster: Cluster
     let cloud: CloudTraits
-    /// The sizes that machines can have; none where only the cloud knows.
+    /// The valid instance types. Empty if only the cloud knows them.
     let instanceTypes: [InstanceType]
-    /// Whether the user wrote a field; defaults are blamed on the fields that they follow from.
+    /// Whether the user set a field. A problem with a default is reported at the field that the default derives from.
     let isWritten: (FieldPath) -> Bool
     private(set) var findings: [Finding] = []
 
@@ -58,7 +58,7 @@ struct SpecRules {
 
     mutating func add(_ finding: Finding) { findings.append(finding) }
 
-    // MARK: Small topics
+    // MARK: Other rules
 
     private mutating func checkAddons() {
         let provider = spec.cloud.provider
@@ -104,7 +104,7 @@ struct SpecRules {
             let isBesideMachines = registry.portOnHost != nil && spec.cloud.provider.traits.sharesHost
             if registry.isEmpty, !registry.name.isEmpty, !isBesideMachines {
                 error(
-                    path, "nothing is said of the registry \(TerminalText.quoted(registry.name))",
+                    path, "the registry \(TerminalText.quoted(registry.name)) has no settings",
                     "mirrors, or a certificateAuthority; for a password: slipway login registry")
             }
         }
@@ -163,7 +163,9 @@ struct SpecRules {
         guard let store = backups.store else { return }
         do throws(S3Folder.Problem) {
             let folder = try S3Folder(store)
-            if store.count > 200 { self.error(.backups.field("store"), "a tag has no room for it", "at most 200 characters") }
+            if store.count > 200 {
+                self.error(.backups.field("store"), "the URL is too long to be stored in a tag", "at most 200 characters")
+            }
             guard !spec.cloud.provider.traits.machinesHaveRoles else { return }
             error(
                 .backups.field("store"), "machines of this cloud cannot log in to \(folder.url)",

@@ -1,17 +1,17 @@
 public import ClusterModel
 
-/// Checks a spec that is a value already, as one from the state or one changed by `set`. Files and flags are checked by
-/// `SpecDecoder` and `SpecFlags`, with places.
+/// Validates an in-memory spec, such as one from the state or one changed by `set`. `SpecDecoder` and `SpecFlags` validate files and flags,
+/// with source locations.
 public enum SpecValidation {
-    /// Everything that is wrong or doubtful, by path, in the order of the spec's fields.
-    /// - Parameter instanceTypes: the sizes that the cloud offers; nil for those that Slipway knows by itself.
+    /// Returns all errors and warnings, located by path, in the order of the spec's fields.
+    /// - Parameter instanceTypes: the types that the cloud offers, or nil for the built-in list.
     public static func diagnostics(for cluster: Cluster, instanceTypes: [InstanceType]? = nil) -> [Diagnostic] {
         var rules = SpecRules(cluster, instanceTypes: instanceTypes, isWritten: { _ in true })
         rules.checkAll(expectedName: nil)
         return rules.findings.map(FindingLocator.unknown.diagnostic)
     }
 
-    /// The same as an error of the program (`.invalidSpec`). Gives the warnings back when there is no error.
+    /// Throws `.invalidSpec` if the spec has errors, and otherwise returns its warnings.
     @discardableResult
     public static func check(_ cluster: Cluster, instanceTypes: [InstanceType]? = nil) throws -> [Diagnostic] {
         try report(diagnostics(for: cluster, instanceTypes: instanceTypes), of: cluster)

@@ -1,8 +1,8 @@
 import ClusterModel
 
-/// A value in Terraform's language, laid out as by `terraform fmt`.
+/// A value in Terraform's language, formatted like `terraform fmt`.
 indirect enum HCLValue {
-    /// As it stands: a number, a quoted text, a reference.
+    /// Literal source text: a number, a quoted string or a reference.
     case expression(String)
     case list([HCLValue])
     case object([(key: String, value: HCLValue)])
@@ -11,7 +11,7 @@ indirect enum HCLValue {
 
     static func quoted(_ text: String) -> String {
         let quoted = text.unicodeScalars.map { YAMLText.escape($0) ?? String($0) }.joined()
-        // Terraform would take these for the start of an expression.
+        // Terraform would read these as the start of an expression.
         return "\"\(quoted.replacing("${", with: "$${").replacing("%{", with: "%%{"))\""
     }
 
@@ -32,7 +32,7 @@ indirect enum HCLValue {
         self = .object(fields.compactMap { field in field.value.map { (field.key, HCLValue($0)) } })
     }
 
-    /// With another member at a path; without that member for nil.
+    /// Returns a copy with the member at `path` replaced, or removed if `value` is nil.
     func setting(_ path: ArraySlice<String>, to value: HCLValue?) -> HCLValue {
         guard case .object(var members) = self, let key = path.first else { return self }
         let index = members.firstIndex { $0.key == key }
@@ -43,7 +43,7 @@ indirect enum HCLValue {
         return .object(members)
     }
 
-    /// - Parameter depth: of the line that it begins in.
+    /// - Parameter depth: the indentation level of the line on which the value starts.
     func text(depth: Int) -> String {
         let end = "\n" + String(repeating: "  ", count: depth)
         let start = end + "  "
@@ -59,7 +59,7 @@ indirect enum HCLValue {
             let values = members.map { $0.value.text(depth: depth + 1) }
             let keys = members.map { Self.key($0.key) }
             var widths = keys.map(\.count)
-            // Those that follow each other, each on one line, are aligned.
+            // Align consecutive single-line members.
             for run in keys.indices.split(whereSeparator: { values[$0].contains("\n") }) {
                 let widest = run.map { widths[$0] }.max() ?? 0
                 for index in run { widths[index] = widest }

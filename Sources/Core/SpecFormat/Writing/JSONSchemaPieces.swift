@@ -1,13 +1,13 @@
 import ClusterModel
 
-/// The few words of JSON Schema (draft 7) that Slipway's own schemas are made of.
+/// Builders for the subset of JSON Schema (draft 7) that Slipway's schemas use.
 enum SchemaPiece {
     static let rangePattern = "^([0-9]{1,3}\\.){3}[0-9]{1,3}/[0-9]{1,2}$"
     static let addressPattern = "^([0-9]{1,3}\\.){3}[0-9]{1,3}$"
 
     static let draft = JSONValue.string("http://json-schema.org/draft-07/schema#")
 
-    /// All of `fields` but the optional ones have to be there, and nothing else may.
+    /// Returns an object that requires all `fields` except the optional ones, and allows no others.
     static func object(_ fields: [String: JSONValue], optional: Set<String> = [], _ description: String? = nil) -> JSONValue {
         var schema: [String: JSONValue] = [
             "type": .string("object"), "additionalProperties": .bool(false), "properties": .object(fields),
@@ -40,12 +40,12 @@ enum SchemaPiece {
         .object(["type": .string("boolean"), "description": .string(description)])
     }
 
-    /// Whatever stands there is text: YAML takes some words for numbers or booleans.
+    /// Returns a string that also accepts numbers and booleans, because YAML infers those types for some words.
     static func scalar(_ description: String) -> JSONValue {
         .object(["type": .array(["string", "number", "boolean"].map(JSONValue.string)), "description": .string(description)])
     }
 
-    /// Part of a host's name.
+    /// Returns a name that becomes part of a host name.
     static func name(_ description: String) -> JSONValue {
         let rules: [String: JSONValue] = [
             "pattern": .string("^[a-z]([a-z0-9-]*[a-z0-9])?$"), "maxLength": .int(SpecName.maximumLength),
@@ -69,7 +69,7 @@ enum SchemaPiece {
 
     static func list(of items: JSONValue) -> JSONValue { .object(["type": .string("array"), "items": items]) }
 
-    /// A mapping of a spec.
+    /// Returns the schema of a mapping in a spec.
     static func mapping(_ fields: [FieldOutline]) -> JSONValue {
         let required = fields.filter { $0.remedy != nil }.map(\.key)
         let properties = fields.map { ($0.key, $0.remedy == nil ? orNothing($0.schema) : $0.schema) }
@@ -81,7 +81,7 @@ enum SchemaPiece {
         return .object(schema)
     }
 
-    /// A key without a value is as good as absent.
+    /// Allows null, because a key without a value counts as absent.
     private static func orNothing(_ schema: JSONValue) -> JSONValue {
         guard case .object(var members) = schema else { return schema }
         if let type = members["type"] { members["type"] = .array((type.text.map { [.string($0)] } ?? type.elements) + [.string("null")]) }
@@ -96,7 +96,7 @@ enum SchemaPiece {
 
     static func constant(_ value: JSONValue) -> JSONValue { .object(["const": value]) }
 
-    /// One of several cases, each an object with one member that names it.
+    /// Returns an enum with associated values: each case is an object with a single member named after it.
     static func cases(_ cases: [String: JSONValue], _ description: String) -> JSONValue {
         .object([
             "description": .string(description),

@@ -1,10 +1,10 @@
 public import ClusterModel
 
-/// What differs between two specs, field by field.
+/// Compares two specs field by field.
 public enum SpecDiff {
-    /// In the order of the spec's fields. Items that have names are told apart by these, as `spec.pools[nodes].count`.
+    /// Returns the differences in the order of the spec's fields. Named items are matched by name, as in `spec.pools[nodes].count`.
     ///
-    /// A Kubernetes version or a range for machines that `new` leaves to Slipway is no difference: what was chosen for `old` stays.
+    /// A Kubernetes version or a machine range that `new` omits is not a difference, because the value resolved for `old` is kept.
     public static func differences(old: Cluster, new: Cluster) -> [Reason] {
         let before = Listing(old)
         let after = Listing(new)
@@ -22,7 +22,7 @@ public enum SpecDiff {
         return differences + reorderings(before, after)
     }
 
-    /// Lists whose hosts have changed places: the order says which of them are spares.
+    /// Returns the host lists that were reordered. The order determines which hosts are spares.
     private static func reorderings(_ before: Listing, _ after: Listing) -> [Reason] {
         var differences: [Reason] = []
         for (path, new) in after.hosts.sorted(by: { $0.key < $1.key }) {
@@ -34,7 +34,7 @@ public enum SpecDiff {
         return differences
     }
 
-    /// The value, or how long it is: nobody reads a text of many lines in a list of differences.
+    /// Returns the value, or its line count if it has several lines, which would clutter a diff.
     private static func shown(_ value: String, besides old: String? = nil) -> String {
         guard value.contains("\n") else { return value }
         guard let old else { return YAMLText.lineCount(value) }
@@ -45,19 +45,19 @@ public enum SpecDiff {
     private struct Field {
         var path: String
         var value: String
-        /// For an item of a list, which is a field itself: what it is in a few words.
+        /// A short summary, if the field is a list item.
         var words: String?
-        /// The item that it is part of.
+        /// The path of the list item that contains the field.
         var item: String?
     }
 
-    /// Every field of a spec in a line of its own.
+    /// A spec flattened into one entry per field.
     private struct Listing {
         private(set) var fields: [Field] = []
         private(set) var values: [String: String] = [:]
         /// The addresses of each list of hosts, by its path.
         private(set) var hosts: [String: [String]] = [:]
-        /// What its user left to Slipway.
+        /// The fields that the user omitted, and whose resolved values are kept.
         private var left: [String] = []
 
         init(_ cluster: Cluster) {
@@ -67,7 +67,7 @@ public enum SpecDiff {
 
         func leaves(_ path: String) -> Bool { left.contains { path == $0 || path.hasPrefix("\($0)[") } }
 
-        /// Whether a field is part of an item that only `other` has: the item itself says it all.
+        /// Whether the field belongs to an item that only `other` has. The diff then shows the item instead of its fields.
         func lacksWhole(_ field: Field, of other: Listing) -> Bool {
             field.item.map { values[$0] == nil && other.values[$0] != nil } ?? false
         }

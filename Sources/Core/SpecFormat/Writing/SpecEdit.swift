@@ -1,10 +1,10 @@
 public import ClusterModel
 import Yams
 
-/// Sets single fields of a spec, as `spec.pools[nodes].count=3` or `pools.nodes.count=3`.
+/// Sets individual fields of a spec, such as `spec.pools[nodes].count=3` or `pools.nodes.count=3`.
 public enum SpecEdit {
-    /// The spec's YAML with every assignment applied, in order. Whether it is valid is for the decoder to say.
-    /// - Throws: `.usage` for an assignment that is none, or whose path leads nowhere.
+    /// Returns the spec's YAML with the assignments applied in order. The result isn't validated.
+    /// - Throws: `.usage` for a malformed assignment, or a path that doesn't exist.
     public static func apply(_ assignments: [String], to cluster: Cluster) throws -> String {
         guard var root = try Yams.compose(yaml: SpecEncoder.yaml(cluster), .basic) else {
             throw SlipwayError(.bug, doing: "reading the stored spec", cause: "the spec is empty")
@@ -23,7 +23,7 @@ public enum SpecEdit {
     }
 
     private static func split(_ assignment: String) throws -> (path: String, value: Node) {
-        // A label's key may hold anything but a bracket, so the first '=' outside of brackets counts.
+        // A label's key may contain anything but a bracket, so split at the first '=' outside brackets.
         var depth = 0
         guard
             let place = assignment.indices.first(where: { index in
@@ -43,14 +43,14 @@ public enum SpecEdit {
         }
     }
 
-    /// `spec.pools[nodes].labels[example.com/tier]` as `spec`, `pools`, `nodes`, `labels`, `example.com/tier`.
+    /// Splits `spec.pools[nodes].labels[example.com/tier]` into `spec`, `pools`, `nodes`, `labels`, `example.com/tier`.
     private static func components(_ path: String) throws -> [String] {
         var components: [String] = []
         var rest = path[...]
         while !rest.isEmpty {
             if rest.first == "[" {
                 guard let end = rest.firstIndex(of: "]") else {
-                    throw refuse("'\(path)' has a bracket that does not end", "close it with ]")
+                    throw refuse("'\(path)' has an unclosed bracket", "close it with ]")
                 }
                 components.append(String(rest[rest.index(after: rest.startIndex)..<end]))
                 rest = rest[rest.index(after: end)...]
@@ -77,7 +77,7 @@ public enum SpecEdit {
         case .mapping(var mapping):
             let key = mapping.keys.first { $0.string == step } ?? Node(step)
             if rest.isEmpty, SpecReader.isNull(value) {
-                // What is not there has its default.
+                // Removing the field restores its default.
                 mapping[key] = nil
             } else {
                 mapping[key] = try setting(mapping[key] ?? Node.mapping(.init([])), rest, to: value, place: here)
@@ -85,7 +85,7 @@ public enum SpecEdit {
             return .mapping(mapping)
         case .sequence(var sequence):
             let isOfHosts = place.hasSuffix(".hosts") || place.hasSuffix(".via")
-            // A host that is written as its address alone has fields like any other.
+            // Expand a host that is written as just its address, so that its fields can be set.
             for index in sequence.indices where isOfHosts && sequence[index].scalar != nil {
                 var host = Node.Mapping([])
                 host[Node("address")] = sequence[index]
@@ -108,7 +108,7 @@ public enum SpecEdit {
         }
     }
 
-    /// By name, key or address, else by number from 0.
+    /// Finds an item by name, key or address, or else by zero-based index.
     private static func position(of step: String, in sequence: Node.Sequence) -> Int? {
         if let named = sequence.firstIndex(where: { $0.mapping.flatMap(name) == step }) { return named }
         return Int(step).flatMap { sequence.indices.contains($0) ? $0 : nil }

@@ -1,6 +1,6 @@
 public import ClusterModel
 
-/// Writes a spec as YAML, every default visible, in the order of the reference. Reading it gives the same spec.
+/// Writes a spec as YAML, including defaults, in the order of the reference. Decoding the output gives the same spec.
 public enum SpecEncoder {
     public static func yaml(_ cluster: Cluster) -> String {
         var writer = Writer()
@@ -63,7 +63,7 @@ public enum SpecEncoder {
                 let first = lines.count
                 write(fields, depth: depth + 2)
                 guard lines.indices.contains(first) else { continue }
-                // The dash takes the place of the last two blanks before the first field.
+                // The dash replaces the last two spaces before the first field.
                 lines[first] = String(repeating: "  ", count: depth + 1) + "- " + lines[first].dropFirst(2 * (depth + 2))
             }
         }
@@ -79,7 +79,7 @@ public enum SpecEncoder {
 }
 
 extension Cluster {
-    /// All that is written of it.
+    /// The entries of the whole document.
     var written: [SpecValue.Entry] {
         [
             .init(key: "apiVersion", value: .text(apiVersion)), .init(key: "kind", value: .text(kind)),
@@ -90,6 +90,6 @@ extension Cluster {
 }
 
 extension ClusterSpec {
-    /// All that is written of it.
+    /// The entries of `spec`.
     var written: [SpecValue.Entry] { Self.fields.compactMap { $0.write(self, cloud.provider) } }
 }

@@ -1,11 +1,11 @@
 public import ClusterModel
 
-/// The spec's JSON Schema, for editors: keys, types, choices and what each field means. What only rules can say (free names,
-/// ranges that overlap) stays with `slipway validate spec`.
+/// The spec's JSON Schema, for editors: keys, types, choices and descriptions. Rules that a schema can't express, such as unique names and
+/// overlapping ranges, are left to `slipway validate spec`.
 public enum SpecJSONSchema {
     public static var document: JSONValue { SchemaPiece.document(cluster(ClusterSpec.fields.map(\.outline)), title: "A Slipway cluster") }
 
-    /// A spec inside of a state: as Slipway writes it, of any provider.
+    /// The schema of a spec as stored in a state, for any provider.
     static var stored: JSONValue {
         let fields = ClusterSpec.fields.map(\.outline).map { field in
             guard field.key == "assets" else { return field }
@@ -24,21 +24,21 @@ public enum SpecJSONSchema {
                 of: SchemaPiece.object(fields, optional: Set(fields.keys)), "What the mirror holds, by Kubernetes release."))
     }
 
-    /// The line of a spec that a machine was claimed by.
+    /// The schema of the host entry that a machine was claimed with.
     static var storedHost: JSONValue {
         var schema = withoutRules(SchemaPiece.mapping(HostSpec.fields.map(\.outline))).members
-        schema["description"] = JSONValue.string("The host that it is, with its whole login. Absent where the cloud makes machines.")
+        schema["description"] = JSONValue.string("The existing host, with its complete login. Absent on clouds that create machines.")
         return .object(schema)
     }
 
     private static let clouds = JSONValue.array(CloudProvider.offered.map { .string($0.rawValue) })
 
-    /// Keys, types and choices only: what a value may be was decided when it was stored.
+    /// Keeps only keys, types and choices. The values were validated when they were stored.
     private static func withoutRules(_ schema: JSONValue) -> JSONValue {
         switch schema {
         case .object(let members):
             if members["const"] != nil { return .object(["type": .string("string")]) }
-            // One that is not offered works as well.
+            // Hidden providers are valid too.
             if members["enum"] == clouds { return .object(["enum": .array(CloudProvider.allCases.map { .string($0.rawValue) })]) }
             return .object(members.filter { !["pattern", "maxLength", "minimum"].contains($0.key) }.mapValues(withoutRules))
         case .array(let elements): return .array(elements.map(withoutRules))

@@ -1,6 +1,6 @@
 public import ClusterModel
 
-/// What differs between two states of one cluster, in words.
+/// Describes the differences between two states of one cluster.
 public enum StateDiff {
     public static func differences(old: ClusterState, new: ClusterState) -> [String] {
         var lines: [String] = []

@@ -1,9 +1,9 @@
 public import ClusterModel
 
-/// JSON Schemas of what a store holds: the state document, and one record of the journal. Tests hold them against the types:
-/// each key is in both, and nothing is read that they reject.
+/// JSON Schemas for the state document and for a journal record. Tests compare them with the types: every key must be in both, and nothing
+/// that they reject may decode.
 public enum StateJSONSchema {
-    /// `state.json` as a whole.
+    /// The schema of `state.json`.
     public static var document: JSONValue {
         SchemaPiece.document(
             SchemaPiece.object([
@@ -16,7 +16,7 @@ public enum StateJSONSchema {
             ]), title: "A Slipway state document")
     }
 
-    /// A line of `journal.jsonl`.
+    /// The schema of a line of `journal.jsonl`.
     public static var journalLine: JSONValue {
         SchemaPiece.document(
             SchemaPiece.object([
@@ -25,7 +25,7 @@ public enum StateJSONSchema {
             ]), title: "A line of a Slipway journal")
     }
 
-    /// What `slipway state pull` prints.
+    /// The schema of the output of `slipway state pull`.
     public static var pulled: JSONValue { SchemaPiece.document(state, title: "The state of a Slipway cluster") }
 
     private static let version = SchemaPiece.constant(.int(ClusterState.currentFormatVersion))
@@ -38,12 +38,13 @@ public enum StateJSONSchema {
         SchemaPiece.object(
             [
                 "formatVersion": version,
-                "lineage": SchemaPiece.text("Created with the first state. States of different lineages are of different clusters."),
+                "lineage": SchemaPiece.text("Created with the first state. States with different lineages belong to different clusters."),
                 "serial": SchemaPiece.number("Counts changes."), "uid": SchemaPiece.text("Names of links and cgroups derive from it."),
                 "desired": SpecJSONSchema.stored, "etcd": etcd, "network": network,
-                "machines": SchemaPiece.map(of: machine, "By name. A machine enters before it is created and leaves when it is gone."),
+                "machines": SchemaPiece.map(
+                    of: machine, "By name. An entry is added before its machine is created, and removed after deletion."),
                 "highWater": SchemaPiece.map(
-                    of: .object(["type": .string("integer")]), "The highest ordinal ever given out, by pool. Never shrinks."),
+                    of: .object(["type": .string("integer")]), "The highest ordinal ever assigned, by pool. Never decreases."),
                 "deleting": SchemaPiece.flag("A delete began."), "movingTo": SchemaPiece.text("The store that it is being moved to."),
                 "account": SchemaPiece.text("The account or the host that its machines were created in."),
                 "rolling": ordinals, "restoring": restore, "begunPlan": SchemaPiece.text("Digest of the plan file that was begun last."),
@@ -54,8 +55,8 @@ public enum StateJSONSchema {
     private static var issuers: JSONValue {
         SchemaPiece.object(
             [
-                "accepted": SchemaPiece.list(of: name, "By every API server. The first one signs."),
-                "providers": SchemaPiece.list(of: name, "Those that may have an identity provider in IAM."),
+                "accepted": SchemaPiece.list(of: name, "The issuers that every API server accepts. The first one signs."),
+                "providers": SchemaPiece.list(of: name, "Issuers that may have an identity provider in IAM."),
                 "stores": SchemaPiece.list(of: name, "Folders of buckets that may have their documents."),
             ], optional: [], "The issuers of the tokens of service accounts.")
     }
@@ -74,16 +75,16 @@ public enum StateJSONSchema {
         SchemaPiece.cases(
             [
                 "none": SchemaPiece.object([:]),
-                "initialising": SchemaPiece.object(["token": name, "members": SchemaPiece.list(of: name, "Who may form.")]),
+                "initialising": SchemaPiece.object(["token": name, "members": SchemaPiece.list(of: name, "The initial members.")]),
                 "initialised": SchemaPiece.object(["token": name]),
-            ], "How far etcd is from its first start.")
+            ], "The progress of etcd's initial bootstrap.")
     }
 
     private static var network: JSONValue {
         SchemaPiece.object(
             [
                 "id": name, "cidr": range, "gateway": address, "apiAddress": host, "accessAddress": host,
-                "ids": SchemaPiece.map(of: name, "What the cloud calls its parts, by their own names."),
+                "ids": SchemaPiece.map(of: name, "The cloud's id for each part, by part name."),
             ], optional: ["accessAddress", "ids"],
             "The cluster's network.")
     }
@@ -92,14 +93,14 @@ public enum StateJSONSchema {
         SchemaPiece.object(
             [
                 "name": name, "pool": name, "zone": name,
-                "role": SchemaPiece.choice(MachineRole.allCases.map(\.rawValue), "What it is for."),
+                "role": SchemaPiece.choice(MachineRole.allCases.map(\.rawValue), "The machine's role."),
                 "ordinal": SchemaPiece.number("Its number in its pool."), "instanceType": name, "make": make, "podCIDR": range,
                 "version": SchemaPiece.text("The Kubernetes release; absent: the spec's."),
                 "replaces": SchemaPiece.text("The machine that it was created to replace."),
-                "market": SchemaPiece.choice(MachineMarket.allCases.map(\.rawValue), "Absent: at the cloud's usual price."),
+                "market": SchemaPiece.choice(MachineMarket.allCases.map(\.rawValue), "The purchasing option. Absent: on-demand."),
                 "token": SchemaPiece.text("Resources created for this entry are tagged with it."),
-                "hostKeyFingerprint": SchemaPiece.text("Of the host key that it is known by."),
-                "hostKey": SchemaPiece.text("The public half of a host key of its own."),
+                "hostKeyFingerprint": SchemaPiece.text("The fingerprint of the trusted host key."),
+                "hostKey": SchemaPiece.text("The public part of the machine's own host key."),
                 "providerID": SchemaPiece.text("Absent until it was created."), "address": address, "accessAddress": address,
                 "isNew": SchemaPiece.flag("True until its node is opened to pods for the first time."),
                 "isUpgrading": SchemaPiece.flag("True from the start of an upgrade in place until the machine has been healthy again."),
@@ -114,7 +115,7 @@ public enum StateJSONSchema {
     private static var make: JSONValue {
         SchemaPiece.object(
             ["image": SchemaPiece.text("As the spec had it; absent: the default."), "volumeSize": SchemaPiece.number("In GiB.")],
-            optional: ["image"], "What it was created from, besides zone and type.")
+            optional: ["image"], "The machine's image and volume size.")
     }
 
     private static var record: JSONValue {
@@ -124,7 +125,7 @@ public enum StateJSONSchema {
             "time": SchemaPiece.text("UTC.", pattern: "^[0-9-]+T[0-9:.]+Z$"),
         ]
         return .object([
-            "description": .string("Says a change or a mark."),
+            "description": .string("A state change or a progress mark."),
             "oneOf": .array([
                 SchemaPiece.object(fields.merging(["change": change]) { first, _ in first }),
                 SchemaPiece.object(fields.merging(["mark": mark]) { first, _ in first }),
@@ -132,7 +133,7 @@ public enum StateJSONSchema {
         ])
     }
 
-    /// A case with one value that has no name.
+    /// Returns the schema of an enum case with one unlabeled value.
     private static func only(_ value: JSONValue, optional: Bool = false) -> JSONValue {
         SchemaPiece.object(["_0": value], optional: optional ? ["_0"] : [])
     }
@@ -161,6 +162,6 @@ public enum StateJSONSchema {
             [
                 "runStarted": SchemaPiece.object(["id": name, "operation": name]),
                 "stepStarted": SchemaPiece.object(["id": name]), "stepDone": SchemaPiece.object(["id": name]),
-            ], "How far a run is.")
+            ], "The progress of a run.")
     }
 }

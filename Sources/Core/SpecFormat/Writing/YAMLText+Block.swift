@@ -1,16 +1,16 @@
 import ClusterModel
 
 extension YAMLText {
-    /// A text that has several lines, line by line: what to write after `KEY: `, and the lines below it, which are indented by two blanks
-    /// more than the key. Nil for any other text.
+    /// Formats a multi-line text: the header to write after `KEY: `, and the lines to indent two spaces deeper than the key. Returns nil
+    /// for a single-line text.
     static func block(_ text: String) -> (header: String, lines: [String])? {
-        // As scalars: to Swift a carriage return and the line end after it are one character.
+        // Work on scalars, because Swift treats CR LF as one character.
         let scalars = text.unicodeScalars
         guard scalars.contains("\n") else { return nil }
         var lines = scalars.split(separator: "\n", omittingEmptySubsequences: false).map { String($0) }
         let blanks: [Unicode.Scalar] = [" ", "\t", "\n"]
         guard scalars.allSatisfy(isPrintable), scalars.contains(where: { !blanks.contains($0) }) else { return quoted(lines) }
-        // By itself a parser takes the blanks before the first line for the indentation.
+        // Without an indentation indicator, a parser takes the first line's leading spaces for indentation.
         var header = scalars.first.map { blanks.contains($0) } == true ? "|2" : "|"
         if lines.last != "" {
             header += "-"
@@ -21,14 +21,15 @@ extension YAMLText {
         return (header, lines)
     }
 
-    /// In double quotes, where everything can be escaped: the line ends of the text are, and those of the spec itself.
+    /// Formats the lines as a double-quoted scalar, which can escape anything, including the line breaks of the text and of the YAML
+    /// itself.
     private static func quoted(_ texts: [String]) -> (header: String, lines: [String]) {
-        // What comes after the last line end is no line when it is empty.
+        // An empty remainder after the final newline is not a line.
         let isEnded = texts.last == ""
         let whole = isEnded ? texts.dropLast() : texts[...]
         let lines = whole.enumerated().map { index, text in
             let isLast = index == whole.count - 1
-            // Blanks at the beginning would be indentation.
+            // Leading spaces would be read as indentation.
             return (text.unicodeScalars.first == " " ? "\\" : "") + escaped(text) + (isLast ? isEnded ? "\\n\"" : "\"" : "\\n\\")
         }
         return ("\"\\", lines)
@@ -36,6 +37,6 @@ extension YAMLText {
 
     static func lineCount(_ text: String) -> String { TerminalText.counted(text.split(separator: "\n").count, "line") }
 
-    /// In a block nothing is escaped.
+    /// Whether a block scalar, which has no escapes, can contain the character.
     private static func isPrintable(_ scalar: Unicode.Scalar) -> Bool { scalar == "\n" || scalar == "\t" || isPlainlyPrinted(scalar) }
 }

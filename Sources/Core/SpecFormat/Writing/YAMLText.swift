@@ -2,7 +2,7 @@ import Addons
 import ClusterModel
 import Yams
 
-/// Text as a YAML scalar, quoted only where it would be read as something else.
+/// Formats text as a YAML scalar, quoted only if it would otherwise be read as something else.
 enum YAMLText {
     static func scalar(_ text: String) -> String {
         if isPlain(text) { return text }
@@ -10,7 +10,7 @@ enum YAMLText {
         return isPrintable ? "'\(text.replacing("'", with: "''"))'" : doubleQuoted(text)
     }
 
-    /// True when every YAML parser, of 1.1 or 1.2, reads the text as this very string.
+    /// Whether every YAML 1.1 or 1.2 parser reads the unquoted text as exactly this string.
     private static func isPlain(_ text: String) -> Bool {
         guard let first = text.unicodeScalars.first, !"-?:,[]{}#&*!|>'\"%@`=".unicodeScalars.contains(first), first != " ",
             text.last != " ",
@@ -24,7 +24,7 @@ enum YAMLText {
 
     private static func doubleQuoted(_ text: String) -> String { "\"\(escaped(text))\"" }
 
-    /// What stands for a text between double quotes.
+    /// Escapes a text for use between double quotes.
     static func escaped(_ text: some StringProtocol) -> String {
         var quoted = ""
         for scalar in text.unicodeScalars {
@@ -42,12 +42,12 @@ enum YAMLText {
         return quoted
     }
 
-    /// Whether YAML takes a character as it is, and every terminal and editor shows it and leaves it alone.
+    /// Whether YAML accepts the character unescaped, and every terminal and editor displays and preserves it.
     static func isPlainlyPrinted(_ scalar: Unicode.Scalar) -> Bool {
         scalar.value < 0x7F ? scalar.value >= 0x20 : !TerminalText.isCommand(scalar)
     }
 
-    /// What stands in double quotes for a character that may not stand there itself, as most languages have it.
+    /// Returns the backslash escape that most languages share for this character, if it has one.
     static func escape(_ scalar: Unicode.Scalar) -> String? {
         switch scalar {
         case "\"": "\\\""
