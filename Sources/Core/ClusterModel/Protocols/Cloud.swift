@@ -9,11 +9,11 @@ public protocol Cloud: Sendable {
     /// The number of API calls made so far, by operation, such as `EC2.RunInstances`. Nil if the cloud has no API.
     var calls: [String: Int]? { get }
 
-    /// Nil if the nodes reach the API without a load balancer.
+    /// The cloud's load balancers, or nil if the nodes reach the API without one.
     var loadBalancerService: (any LoadBalancerService)? { get }
-    /// Nil if the cloud has no volumes that outlive machines.
+    /// The cloud's volumes, or nil if it has none that outlive machines.
     var volumeService: (any VolumeService)? { get }
-    /// Nil if pods can't assume roles of the cloud.
+    /// The cloud's support for token issuers, or nil if pods can't assume its roles.
     var issuerService: (any IssuerService)? { get }
 
     /// Returns a stable, readable name of the account or host that machines are created in, or nil if it can't be determined.

@@ -7,7 +7,7 @@ public struct Companions: Sendable, Hashable {
     public var containerd: ComponentVersion
     public var runc: ComponentVersion
     public var cniPlugins: ComponentVersion
-    /// Nil if the asset source has none. Slipway installs it for users, and never runs it.
+    /// The version of crictl, or nil if the asset source has none. Slipway installs it for users, and never runs it.
     public var crictl: ComponentVersion?
 
     /// Returns these versions, overridden by the ones that a mirror holds.

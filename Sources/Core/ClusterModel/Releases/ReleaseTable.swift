@@ -15,7 +15,7 @@ public enum ReleaseTable {
         public let pause: String
         public let coreDNS: String
         public let metricsServer: String
-        /// Nil if the add-on doesn't support this release.
+        /// The version of the AWS cloud controller, or nil if the add-on doesn't support this release.
         public let awsCloudController: String?
 
         /// The versions that earlier releases of Slipway wrote into mirrors without listing them, newest first.

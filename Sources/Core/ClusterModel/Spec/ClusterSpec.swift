@@ -21,7 +21,7 @@ public struct Cluster: Codable, Sendable, Equatable {
 }
 
 public struct ClusterSpec: Codable, Sendable, Equatable {
-    /// Nil until `create` has resolved it to the newest release of the asset source.
+    /// The Kubernetes release. Nil until `create` has resolved it to the newest release of the asset source.
     public var kubernetesVersion: KubernetesVersion?
     /// Whether `kubernetesVersion` may be newer than every release that Slipway knows.
     public var allowUntestedVersion: Bool?
