@@ -6,12 +6,13 @@ public import SlipwayCommands
 public import StateStore
 import Synchronization
 
-/// The simulated provider in a process of its own: its world is in a file, and the process can be told to die on the way.
+/// Runs the simulated provider in a separate process. Its state is kept in a file, and the process can be made to crash mid-operation.
 public enum Simulation {
-    /// The world is in `$SLIPWAY_SIMULATED_WORLD`, or a file in the state store's folder, or in the working directory.
+    /// Returns the overrides that connect commands to the simulator. Its state file is `$SLIPWAY_SIMULATED_WORLD`, or else a file in the
+    /// state store's folder or the working directory.
     ///
-    /// With `$SLIPWAY_SIMULATED_KILL=N` the process kills itself at the N-th failpoint, with `$SLIPWAY_SIMULATED_STOP=N` it
-    /// stands still there until SIGCONT; `$SLIPWAY_SIMULATED_TRACE` is a file that is given the names of all that are passed.
+    /// With `$SLIPWAY_SIMULATED_KILL=N` the process kills itself at the Nth failpoint. With `$SLIPWAY_SIMULATED_STOP=N` it pauses there
+    /// until SIGCONT. The name of every failpoint that it passes is written to the file `$SLIPWAY_SIMULATED_TRACE`.
     public static func stage(_ store: any StateStore, _ variable: (String) -> String?) throws -> Stage {
         let location = URL(string: store.location)
         let folder = location?.isFileURL == true ? location?.path ?? "." : "."
@@ -26,9 +27,9 @@ public enum Simulation {
                 }
                 return nil
             }
-            // Hosts are there to try upgrades on. The other one has only the release that tests boot.
+            // Simulated hosts offer every tested release, for upgrade tests. The other provider only offers the release that tests boot.
             let releases = SupportedVersions.tested.prefix(place.provider == .simulatedHosts ? .max : 1)
-            // A WorldFile remembers what its one world has read, and a keeper asks for a new world in each round.
+            // A `WorldFile` caches what its simulator has read and can't be shared, and a keeper requests a new simulator in each round.
             let file = WorldFile(path: path)
             let world = SimulatedWorld(provider: place.provider, versions: releases.map(\.version), failpoints: failpoints, file: file)
             return Infrastructure(cloud: world, hosts: world, assets: { _, _ in world.assets }, connect: { world.connect($0) })
@@ -46,7 +47,7 @@ public enum Simulation {
     private static func number(_ name: String, _ variable: (String) -> String?) throws -> Int? {
         try variable(name).map { text in
             guard let number = Int(text), number > 0 else {
-                throw SlipwayError(.usage, doing: "reading $\(name)", cause: "'\(text)' is not a number from 1 on")
+                throw SlipwayError(.usage, doing: "reading $\(name)", cause: "'\(text)' is not a positive integer")
             }
             return number
         }

@@ -1,11 +1,11 @@
-/// Calls of AWS by their names: `EC2.RunInstances`, `ec2:RunInstances`, or of a service with paths method and path.
+/// Classifies AWS calls by name: `EC2.RunInstances`, `ec2:RunInstances`, or the method and path for REST services.
 public enum AWSCalls {
-    /// Whether it only looks.
+    /// Returns whether the call is read-only.
     public static func isReading(_ call: String) -> Bool {
         let operation = call.split(whereSeparator: { ".:".contains($0) }).dropFirst().first ?? call[...]
         return ["Describe", "Get", "List", "Simulate", "GET"].contains { operation.hasPrefix($0) }
     }
 
-    /// Those that would change something.
+    /// Returns only the mutating calls.
     public static func changing(_ calls: [String: Int]) -> [String: Int] { calls.filter { !isReading($0.key) } }
 }

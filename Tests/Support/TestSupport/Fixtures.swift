@@ -5,19 +5,19 @@ public enum Fixtures {
     public static let podCIDR = cidr("10.244.0.0/16")
     public static let serviceCIDR = cidr("10.96.0.0/16")
 
-    /// A literal that is known to be well-formed.
+    /// Parses a CIDR literal, and traps if it is invalid.
     public static func cidr(_ text: String) -> IPv4CIDR {
-        guard let cidr = IPv4CIDR(text) else { preconditionFailure("a test's literal is no CIDR: \(text)") }
+        guard let cidr = IPv4CIDR(text) else { preconditionFailure("invalid CIDR literal: \(text)") }
         return cidr
     }
 
-    /// A literal that is known to be well-formed.
+    /// Parses an address literal, and traps if it is invalid.
     public static func address(_ text: String) -> IPv4Address {
-        guard let address = IPv4Address(text) else { preconditionFailure("a test's literal is no address: \(text)") }
+        guard let address = IPv4Address(text) else { preconditionFailure("invalid address literal: \(text)") }
         return address
     }
 
-    /// One control plane node in `local-a` and a pool `nodes` of `workers` machines over `zones`.
+    /// Returns a cluster with one control plane node in `local-a` and a pool `nodes` of `workers` machines across `zones`.
     public static func cluster(workers: Int = 1, zones: [String] = ["local-a"]) -> Cluster {
         Cluster(
             name: "demo",
@@ -35,8 +35,8 @@ public enum Fixtures {
     public static let network = NetworkRecord(
         id: "net-1", cidr: cidr("100.96.8.0/24"), gateway: address("100.96.8.1"), apiAddress: "100.96.8.2")
 
-    /// A machine that was made: number `ordinal` of its pool, with the address 100.96.8.(10 + ordinal) for a control plane node and
-    /// 100.96.8.(20 + ordinal) for a worker.
+    /// Returns the state entry of a created machine. Its address is 100.96.8.(10 + ordinal) for a control plane node and 100.96.8.(20 +
+    /// ordinal) for a worker.
     public static func machine(_ role: MachineRole, _ ordinal: Int = 1, hostKey: String = "SHA256:pinned") -> MachineEntry {
         let pool = role == .controlPlane ? MachineRole.controlPlanePool : "nodes"
         let place = (role == .controlPlane ? 10 : 20) + ordinal
@@ -48,7 +48,7 @@ public enum Fixtures {
             providerID: "local:///0011aabb/\(name)", address: address("100.96.8.\(place)"))
     }
 
-    /// A state with a network and these machines, etcd initialised.
+    /// Returns a state with a network and the given machines. By default, etcd is initialized.
     public static func state(_ machines: [MachineEntry], etcd: EtcdMark = .initialised(token: "demo-0011aabb")) -> ClusterState {
         var state = state
         state.network = network
@@ -61,7 +61,7 @@ public enum Fixtures {
 }
 
 extension Fixtures {
-    /// A machine as far as a cloud looks at it.
+    /// Returns a desired machine with the fields that a cloud uses, and defaults for the rest.
     public static func design(name: String, zone: String, role: MachineRole, instanceType: String) -> MachineDesign {
         MachineDesign(
             name: name, pool: "nodes", zone: zone, role: role, ordinal: 1, instanceType: instanceType, podCIDR: cidr("10.244.1.0/24"))

@@ -1,11 +1,11 @@
 import Foundation
 
-/// All that is in a folder, in memory, to be written out elsewhere as often as tests want to start from it.
+/// An in-memory copy of a folder, which tests can write out repeatedly as a starting point.
 public struct FolderCopy: Sendable {
     private struct Entry: Sendable {
         var path: String
         var mode: Int
-        /// Nil for a folder.
+        /// The file's content, or nil for a folder.
         var bytes: Data?
     }
 
@@ -22,10 +22,10 @@ public struct FolderCopy: Sendable {
         }
     }
 
-    /// Equal for equal folders: names, modes and contents.
+    /// A fingerprint of the names, modes and contents, for comparing folders.
     public var digest: [String] { entries.map { "\($0.path) \($0.mode) \($0.bytes?.hashValue ?? 0) \($0.bytes?.count ?? -1)" } }
 
-    /// Writes everything into a folder that exists.
+    /// Writes the copy into an existing folder.
     public func write(to folder: String) throws {
         let files = FileManager.default
         for entry in entries {

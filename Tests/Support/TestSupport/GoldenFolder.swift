@@ -1,18 +1,18 @@
 public import Foundation
 
-/// Files with the output that is wanted, beside the tests that hold it. `SLIPWAY_REFRESH_GOLDEN=1` writes them again, for a person to
-/// read in the diff.
+/// A folder of expected outputs next to the tests that use them. `SLIPWAY_REFRESH_GOLDEN=1` rewrites the files, so that you can review the
+/// diff.
 public struct GoldenFolder: Sendable {
     public let url: URL
 
-    /// - Parameter file: of the tests; the folder `Golden` is beside it.
+    /// - Parameter file: A test file in the same folder as `Golden`.
     public init(beside file: String = #filePath) {
         url = URL(fileURLWithPath: file).deletingLastPathComponent().appendingPathComponent("Golden")
     }
 
     public func bytes(_ name: String) throws -> [UInt8] { try [UInt8](Data(contentsOf: url.appendingPathComponent(name))) }
 
-    /// What the file holds, for a text that should be the same.
+    /// Returns the content of the golden file `name`. When refreshing, writes `text` to it first.
     public func wanted(for text: String, in name: String) throws -> String {
         let file = url.appendingPathComponent(name)
         if ProcessInfo.processInfo.environment["SLIPWAY_REFRESH_GOLDEN"] == "1" {

@@ -1,8 +1,8 @@
 import HostFiles
 
-/// One test at a time, over all processes of the host, among those that make machines or compare the host before and after.
+/// A host-wide lock that serializes tests that create machines or compare the host before and after, across processes.
 public enum HostLock {
-    /// Waits, without blocking a thread, until no other test holds the host; holds it while the body runs.
+    /// Runs `body` while holding the lock. Waits for the lock without blocking a thread.
     public static func with<Result>(isolation: isolated (any Actor)? = #isolation, _ body: () async throws -> Result) async throws -> Result
     {
         let folder = try Descriptor(reading: "/var/tmp")

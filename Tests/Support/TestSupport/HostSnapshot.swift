@@ -1,27 +1,27 @@
 import Foundation
 import HostFiles
 
-/// What local machines could leave on their host, or change there: taken before and after, it shows that they did not. What counts
-/// is said in `scripts/host-snapshot` alone. Meant for a host on which nobody else makes machines meanwhile.
+/// A snapshot of everything that local machines could change or leave behind on the host, as defined by `scripts/host-snapshot`. Comparing
+/// two snapshots only works if no other process creates machines in between.
 public struct HostSnapshot: Sendable {
     private static let path = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
         .appendingPathComponent("../../../scripts/host-snapshot").standardizedFileURL
 
     private let lines: String
 
-    /// The script, for another host's shell.
+    /// Returns the script's text, for running it on another host.
     public static func script() throws -> String { try String(contentsOf: path, encoding: .utf8) }
 
-    /// What the script printed, here or on another host.
+    /// Creates a snapshot from the script's output on this or another host.
     public init(lines: String) { self.lines = lines }
 
-    /// Looks at this host. Takes a moment; blocks no thread of Swift's pool.
+    /// Takes a snapshot of this host without blocking Swift's thread pool.
     public static func take() async throws -> HostSnapshot {
         try await BlockingWork.run { HostSnapshot(lines: try run([])) }
     }
 
-    /// The same of a host that has come to rest. The kernel takes its time to remove what was there a moment ago, and programs of other
-    /// tests come and go: in a snapshot to compare with they would be missed ever after.
+    /// Takes snapshots until two in a row match. The kernel removes resources with a delay, and other tests start short-lived processes. If
+    /// the baseline included those, every later comparison would report them as missing.
     public static func settled() async throws -> HostSnapshot {
         var last = try await take()
         for _ in 1...30 {
@@ -33,7 +33,7 @@ public struct HostSnapshot: Sendable {
         return last
     }
 
-    /// What is in this snapshot and was not in the earlier one (`new`), or the other way round (`gone`). Empty when nothing has changed.
+    /// Returns the entries that were added (`new`) or removed (`gone`) since the earlier snapshot.
     public func differences(from earlier: HostSnapshot) async throws -> [String] {
         try await BlockingWork.run {
             let folder = FileManager.default.temporaryDirectory.appendingPathComponent("host-snapshot-\(UUID().uuidString)")
@@ -55,7 +55,7 @@ public struct HostSnapshot: Sendable {
         try process.run()
         let output = pipe.fileHandleForReading.readDataToEndOfFile()
         process.waitUntilExit()
-        // 1: they differ.
+        // Exit status 1 means that the snapshots differ.
         guard process.terminationStatus <= 1 else { throw CocoaError(.executableLoad) }
         return String(decoding: output, as: UTF8.self)
     }

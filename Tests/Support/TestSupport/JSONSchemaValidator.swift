@@ -1,15 +1,15 @@
 public import ClusterModel
 import Foundation
 
-/// Holds values against a JSON Schema, as far as Slipway's own schemas use the language. A word that is not known is a failure,
-/// so that no schema says more than what is checked.
+/// Validates values against the subset of JSON Schema that Slipway's schemas use. An unknown keyword is an error, so that no part of a
+/// schema goes unchecked.
 public final class JSONSchemaValidator {
     private let schema: JSONValue
     private var patterns: [String: NSRegularExpression] = [:]
 
     public init(_ schema: JSONValue) { self.schema = schema }
 
-    /// Where and why a value does not fit; empty when it does.
+    /// Returns the path and reason of each violation, or an empty list if the value is valid.
     public func problems(_ value: JSONValue) -> [String] { problems(value, schema, at: "$") }
 
     private static let silent: Set<String> = ["$schema", "title", "description"]
@@ -22,8 +22,8 @@ public final class JSONSchemaValidator {
             case "type":
                 let types = rule.text.map { [$0] } ?? rule.elements.compactMap(\.text)
                 if !types.contains(where: { Self.isOf(value, $0) }) { found.append("\(path): is not \(types.joined(separator: " or "))") }
-            case "enum": if !rule.elements.contains(value) { found.append("\(path): is none of the choices") }
-            case "const": if rule != value { found.append("\(path): is not what it has to be") }
+            case "enum": if !rule.elements.contains(value) { found.append("\(path): is not one of the allowed values") }
+            case "const": if rule != value { found.append("\(path): does not equal the constant") }
             case "pattern": if let text = value.text, !matches(text, rule.text ?? "") { found.append("\(path): does not match") }
             case "maxLength": if let text = value.text, let most = rule.number, text.count > most { found.append("\(path): too long") }
             case "minimum": if let number = value.number, let least = rule.number, number < least { found.append("\(path): too small") }
@@ -39,8 +39,8 @@ public final class JSONSchemaValidator {
                 for (index, element) in value.elements.enumerated() { found += problems(element, rule, at: "\(path)[\(index)]") }
             case "anyOf", "oneOf":
                 let fitting = rule.elements.count { problems(value, $0, at: path).isEmpty }
-                if word == "anyOf" ? fitting == 0 : fitting != 1 { found.append("\(path): fits \(fitting) of the cases") }
-            default: found.append("\(path): the schema says \(word), which is not known here")
+                if word == "anyOf" ? fitting == 0 : fitting != 1 { found.append("\(path): matches \(fitting) of the alternatives") }
+            default: found.append("\(path): unsupported schema keyword \(word)")
             }
         }
         return found

@@ -1,7 +1,7 @@
 import Foundation
 import Glibc
 
-/// A connection to a server on 127.0.0.1, open for as long as this lives. Its calls block.
+/// A blocking connection to a server on 127.0.0.1. It stays open until this object is released.
 final class LoopbackConnection: Sendable {
     private let socket: Int32
 
@@ -10,7 +10,7 @@ final class LoopbackConnection: Sendable {
     }
 
     init(port: UInt16) throws {
-        // No other child is to hold it open.
+        // Child processes must not keep the connection open.
         socket = Glibc.socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
         var address = sockaddr_in()
         address.sin_family = sa_family_t(AF_INET)
@@ -24,7 +24,7 @@ final class LoopbackConnection: Sendable {
 
     deinit { close(socket) }
 
-    /// The next line, without its end.
+    /// Reads the next line, without its newline.
     func line() throws -> String {
         var bytes: [UInt8] = []
         var byte: UInt8 = 0
@@ -32,6 +32,6 @@ final class LoopbackConnection: Sendable {
             if byte == UInt8(ascii: "\n") { return String(decoding: bytes, as: UTF8.self) }
             bytes.append(byte)
         }
-        throw Failure(description: "the server ended the connection")
+        throw Failure(description: "the server closed the connection")
     }
 }

@@ -1,37 +1,37 @@
 import Foundation
 import Glibc
 
-/// A small HTTP server on 127.0.0.1 that answers as it is told, wrong answers included. One thread per connection.
+/// A small HTTP server on 127.0.0.1 that sends scripted responses, including invalid ones. Uses one thread per connection.
 public final class LoopbackServer: Sendable {
     public struct Request: Sendable {
         public var path: String
-        /// How often the path was asked for, this time included.
+        /// The number of requests for this path so far, including this one.
         public var count: Int
-        /// By their names in lower case; those that came twice with commas between.
+        /// The headers by lowercase name. Repeated headers are joined with commas.
         public var headers: [String: String]
         public var body: [UInt8] = []
 
-        /// FIRST of `Range: bytes=FIRST-`.
+        /// The offset in a `Range: bytes=OFFSET-` header.
         public var first: Int? {
             headers["range"].flatMap { $0.hasPrefix("bytes=") && $0.hasSuffix("-") ? Int($0.dropFirst(6).dropLast()) : nil }
         }
     }
 
-    /// What goes over the wire for one request, byte by byte; then the connection is closed.
+    /// The raw response to one request. The connection is closed afterwards.
     public struct Answer: Sendable {
         public enum End: Sendable {
-            /// In an orderly way, however much was promised.
+            /// Closes the connection cleanly, even if the body is incomplete.
             case close
-            /// As a process that dies: the other side gets ECONNRESET.
+            /// Resets the connection like a crashed process, so the client gets ECONNRESET.
             case reset
-            /// Never, until the other side goes.
+            /// Keeps the connection open until the client closes it.
             case stall
         }
 
         public var head: String
         public var body: [UInt8] = []
         public var end = End.close
-        /// Sends so many bytes at once, and waits in between.
+        /// Throttles the body: the chunk size and the pause after each chunk.
         public var pace: (bytes: Int, seconds: Double)?
 
         public init(head: String, body: [UInt8] = []) {
@@ -40,7 +40,7 @@ public final class LoopbackServer: Sendable {
         }
 
         public static func ok(_ body: [UInt8]) -> Answer { ok(body, length: body.count) }
-        /// Promises more, or less, than it sends.
+        /// Returns a response whose Content-Length can differ from the body's real size.
         public static func ok(_ body: [UInt8], length: Int) -> Answer { Answer(head: "200 OK\r\nContent-Length: \(length)", body: body) }
         public static func ok(_ text: String) -> Answer { ok(Array(text.utf8)) }
         public static let missing = status("404 Not Found")
@@ -49,7 +49,7 @@ public final class LoopbackServer: Sendable {
             Answer(head: "302 Found\r\nLocation: \(location)\r\nContent-Length: 0")
         }
 
-        /// As a server does that knows ranges: the whole file, or what was asked for if the file is still the one it was.
+        /// Serves a file with range support: the requested range if the ETag still matches, and the whole file otherwise.
         public static func file(_ body: [UInt8], tag: String, to request: Request) -> Answer {
             let unchanged = request.headers["if-range"].map { $0 == tag } ?? true
             guard let first = request.first, unchanged else {
@@ -63,7 +63,7 @@ public final class LoopbackServer: Sendable {
             return Answer(head: head, body: Array(body[first...]))
         }
 
-        /// The same, but the connection ends after so many bytes of its body.
+        /// Returns a copy that ends the connection after `count` bytes of the body.
         public func cut(after count: Int, _ end: End = .close) -> Answer {
             var copy = self
             copy.body = Array(body.prefix(count))
@@ -100,7 +100,7 @@ public final class LoopbackServer: Sendable {
             while true {
                 let connection = accept(socket, nil, nil)
                 guard connection >= 0 else { break }
-                // A child that has it, too, would keep it open, and no reset would come.
+                // If a child process inherited the connection, it would stay open and the client would never see a reset.
                 _ = fcntl(connection, F_SETFD, FD_CLOEXEC)
                 Thread.detachNewThread { Self.serve(connection, log, answer) }
             }
@@ -108,10 +108,10 @@ public final class LoopbackServer: Sendable {
         }
     }
 
-    /// Ends the accepting thread, which closes the socket.
+    /// Stops the accepting thread, which closes the socket.
     public func stop() { shutdown(socket, Int32(SHUT_RDWR)) }
 
-    /// How often the path was asked for.
+    /// Returns the number of requests for `path`.
     public func count(_ path: String) -> Int { log.requests.count { $0.path == path } }
 
     /// All requests so far.
@@ -131,7 +131,7 @@ public final class LoopbackServer: Sendable {
         while bytes.firstRange(of: end) == nil { guard receive() else { return } }
         guard let head = bytes.firstRange(of: end) else { return }
         guard var request = Request(head: String(decoding: bytes[..<head.lowerBound], as: UTF8.self)) else { return }
-        // A body may come long after its head, and in pieces.
+        // The body can arrive long after the headers, and in pieces.
         let length = request.headers["content-length"].flatMap { Int($0) } ?? 0
         while bytes.count < head.upperBound + length { guard receive() else { return } }
         request.body = Array(bytes[head.upperBound...].prefix(length))
@@ -148,14 +148,14 @@ public final class LoopbackServer: Sendable {
         switch answer.end {
         case .close: shutdown(connection, Int32(SHUT_WR))
         case .reset:
-            // What was sent is to arrive before the reset does.
+            // Let the data arrive before the reset.
             usleep(50_000)
             var linger = linger(l_onoff: 1, l_linger: 0)
             setsockopt(connection, SOL_SOCKET, SO_LINGER, &linger, socklen_t(MemoryLayout<Glibc.linger>.size))
             return
         case .stall: break
         }
-        // Let the other side read to the end before the connection goes.
+        // Let the client finish reading before closing the connection.
         while recv(connection, &piece, piece.count, 0) > 0 {}
     }
 
@@ -178,7 +178,7 @@ public final class LoopbackServer: Sendable {
 
         var requests: [Request] { lock.withLock { all } }
 
-        /// The same with its count.
+        /// Logs the request and returns it with `count` filled in.
         func add(_ request: Request) -> Request {
             lock.withLock {
                 var request = request
@@ -191,7 +191,7 @@ public final class LoopbackServer: Sendable {
 }
 
 extension LoopbackServer.Request {
-    /// Without its body, and not counted yet. Nil for what is no HTTP.
+    /// Parses the request line and headers, leaving `body` and `count` unset. Returns nil if the text isn't HTTP.
     fileprivate init?(head: String) {
         let lines = head.split(separator: "\r\n")
         let words = lines.first?.split(separator: " ") ?? []

@@ -1,8 +1,8 @@
 public import ClusterModel
 
-/// Damage to documents, repeatable by its generator.
+/// Corrupts documents for fuzz tests, reproducibly for a given seed.
 public enum Mutation {
-    /// One to three changes: bytes replaced, removed, repeated or put in from `parts`, or the end cut off.
+    /// Applies one to three mutations: replacing, removing or repeating bytes, inserting one of `parts`, or truncating.
     public static func bytes(_ document: [UInt8], parts: [[UInt8]], _ generator: inout SeededGenerator) -> [UInt8] {
         var bytes = document
         for _ in 0..<Int.random(in: 1...3, using: &generator) {
@@ -21,7 +21,7 @@ public enum Mutation {
         return bytes
     }
 
-    /// One change somewhere in the tree: a value of another kind, a key that is lost, new, renamed or comes from elsewhere.
+    /// Applies one mutation somewhere in the tree: replaces a value, removes, adds or renames a key, or removes or repeats an element.
     public static func json(_ value: JSONValue, _ generator: inout SeededGenerator) -> JSONValue {
         switch value {
         case .object(var members) where !members.isEmpty && Int.random(in: 0..<8, using: &generator) > 0:

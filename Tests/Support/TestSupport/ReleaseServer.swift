@@ -1,23 +1,23 @@
 import Crypto
 import Foundation
 
-/// The upstreams' releases on one loopback server, each in its own layout below a folder of its name: small files that only
-/// look like what they are called, in true archives, with true checksums.
+/// Mocks all upstream release servers on one loopback server, each with its own layout in its own folder. The binaries are small dummies,
+/// but the archives and checksums are real.
 public struct ReleaseServer: Sendable {
-    /// Path to content. ETags are made of the content.
+    /// File contents by path. ETags are derived from the content.
     public private(set) var files: [String: [UInt8]] = [:]
 
     public init() {}
 
     public static func digest(_ bytes: [UInt8]) -> String { SHA256.hash(data: bytes).map { String(format: "%02x", $0) }.joined() }
 
-    /// Of a size and content that depend on the name.
+    /// Returns dummy bytes whose size and content depend on the name.
     public static func content(_ name: String, size: Int = 300_000) -> [UInt8] {
         let seed = Array(SHA256.hash(data: Array(name.utf8)))
         return (0..<size + Int(seed[0])).map { UInt8(truncatingIfNeeded: $0 &* 31 &+ $0 >> 8) ^ seed[$0 % 32] }
     }
 
-    /// Kubernetes, as dl.k8s.io/release has it.
+    /// Adds a Kubernetes release in the layout of dl.k8s.io/release.
     public mutating func addKubernetes(_ version: String, architectures: [String] = ["amd64", "arm64"], size: Int = 300_000) {
         for architecture in architectures {
             for name in ["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet", "kube-proxy"] {
@@ -31,7 +31,7 @@ public struct ReleaseServer: Sendable {
         files["/kubernetes/stable.txt"] = Array("v1.99.0".utf8)
     }
 
-    /// The others, as their releases on GitHub are.
+    /// Adds the other components in the layout of their GitHub releases.
     public mutating func addCompanions(etcd: String, containerd: String, runc: String, plugins: String, crictl: String) throws {
         func add(
             _ folder: String, _ names: [String], holding binaries: [String] = [], sums: (String) -> String, star: String = " "
@@ -63,7 +63,7 @@ public struct ReleaseServer: Sendable {
             "/crictl/v\(crictl)", both.map { "crictl-v\(crictl)-linux-\($0).tar.gz" }, holding: ["crictl"], sums: { "\($0).sha256" })
     }
 
-    /// What a binary in an archive holds.
+    /// Returns the content of a binary inside an archive.
     public static func binary(_ path: String, in archive: String) -> [UInt8] { content("\(archive) \(path)", size: 50_000) }
 
     private static func archive(_ binaries: [String], for name: String) throws -> [UInt8] {
@@ -83,7 +83,7 @@ public struct ReleaseServer: Sendable {
         return try [UInt8](Data(contentsOf: URL(fileURLWithPath: target)))
     }
 
-    /// An image as a registry has it: an index, a manifest for each architecture, their parts by digest.
+    /// Adds an image in a registry's layout: an index, a manifest for each architecture, and blobs by digest.
     public mutating func addImage(_ repository: String, _ tag: String) {
         var entries: [String] = []
         for architecture in ["amd64", "arm64"] {
@@ -109,14 +109,14 @@ public struct ReleaseServer: Sendable {
         return Self.digest(blob)
     }
 
-    /// What the server answers when it is well. As GitHub, it refuses those who do not say who they are.
+    /// Returns a healthy server's response. Like GitHub, it rejects requests without a User-Agent header.
     public func answer(_ request: LoopbackServer.Request) -> LoopbackServer.Answer {
         guard request.headers["user-agent"]?.isEmpty == false else { return .status("403 Forbidden") }
         guard let body = files[request.path] else { return .missing }
         return .file(body, tag: "\"\(Self.digest(body).prefix(12))\"", to: request)
     }
 
-    /// The variables that put a server in the place of all upstreams.
+    /// Returns the environment variables that redirect all upstreams to `url`.
     public static func environment(_ url: String) -> [String: String] {
         [
             "SLIPWAY_RELEASE_URL": "\(url)/kubernetes", "SLIPWAY_ETCD_URL": "\(url)/etcd", "SLIPWAY_CONTAINERD_URL": "\(url)/containerd",

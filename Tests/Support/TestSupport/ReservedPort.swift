@@ -1,11 +1,11 @@
 import Foundation
 import Glibc
 
-/// A port on 127.0.0.1 that nobody else gets as long as this lives. Connections to it are refused, until a server listens there that
-/// sets `SO_REUSEADDR`; it may end and start again.
+/// Reserves a port on 127.0.0.1 for the lifetime of this object. Connections are refused until a server that sets `SO_REUSEADDR` listens
+/// there. That server can stop and start again.
 public final class ReservedPort: Sendable {
     public let number: UInt16
-    /// Bound, and never listening: beside such a socket Linux lets a server have the port, and gives it to nobody who asks for any.
+    /// A socket that is bound but never listens. Linux still lets a server bind the port explicitly, but never assigns it automatically.
     private let socket: Int32
 
     public init() throws {

@@ -1,23 +1,21 @@
 import Foundation
 import HostFiles
 
-/// A real S3 server of this test run, on 127.0.0.1, with one empty bucket. It ends with this process, however that ends, as
-/// its standard input does.
+/// An S3 server on 127.0.0.1 with one empty bucket. It exits when its standard input closes, so it never outlives this process.
 public final class S3Server: Sendable {
     private static let name = "slipway-test"
     public let bucket = name
     public let url: String
-    /// The server ends with it.
+    /// The server exits when this connection closes.
     private let connection: LoopbackConnection
 
-    /// The access key of somebody who may do what the policy in the manual permits, and nothing else (Tests/Mocks/moto_limits). Any other
-    /// may do everything.
+    /// An access key that is restricted to the policy in the manual (see Tests/Mocks/moto_limits). Any other key has full access.
     public static let operatorKey = "AKIASLIPWAYOPERATOR0"
 
-    /// The Python that has the server, as `scripts/python-env s3` makes it. Nil: there is none, and its tests are left out.
+    /// The Python interpreter that `scripts/python-env s3` sets up for the server. If nil, the tests that need the server are skipped.
     public static let python = ProcessInfo.processInfo.environment["SLIPWAY_TEST_S3_PYTHON"].flatMap { $0.isEmpty ? nil : $0 }
 
-    /// One for all tests of a process. Each keeps below a prefix of its own.
+    /// A server shared by all tests in the process. Each test must use its own prefix.
     public static var shared: S3Server { get throws { try sharedResult.get() } }
     private static let sharedResult = Result { try S3Server() }
 
@@ -25,25 +23,27 @@ public final class S3Server: Sendable {
         var description: String
     }
 
-    /// Loads what all the servers of a process have in common, which takes seconds.
+    /// The process that all servers are forked from. Loading it takes seconds, so it is only done once.
     private static let template = Result {
-        guard let python else { throw Failure(description: "$SLIPWAY_TEST_S3_PYTHON names no Python") }
+        guard let python else { throw Failure(description: "$SLIPWAY_TEST_S3_PYTHON is not set") }
         let script = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../../Mocks/s3-server")
             .standardizedFileURL.path
         return try ServerProcess(python, [script, "--copies", name], environment: ["PATH": "/usr/bin:/bin", "HOME": "/nonexistent"])
     }
 
-    /// Blocks until the server is there.
+    /// Starts a server and blocks until it is ready.
     public init() throws {
-        guard let port = UInt16(try Self.template.get().firstLine) else { throw Failure(description: "there are no S3 servers to be had") }
+        guard let port = UInt16(try Self.template.get().firstLine) else {
+            throw Failure(description: "the S3 server did not report a port")
+        }
         connection = try LoopbackConnection(port: port)
         url = "http://127.0.0.1:\(try connection.line())"
     }
 
-    /// The same for tasks, whose threads are few.
+    /// Starts a server without blocking Swift's thread pool.
     public static func started() async throws -> S3Server { try await BlockingWork.run { try S3Server() } }
 
-    /// What a program needs to find it, and nothing else of AWS.
+    /// The environment variables that point a program to this server and hide any real AWS configuration.
     public var environment: [String: String] { Self.environment(url: url) }
 
     static func environment(url: String) -> [String: String] {
@@ -54,9 +54,8 @@ public final class S3Server: Sendable {
         ]
     }
 
-    /// A new key of its KMS.
-    /// - Parameter alias: another name for it, as `alias/x`.
-    /// - Returns: its ARN.
+    /// Creates a KMS key on the server and returns its ARN.
+    /// - Parameter alias: An alias for the key, such as `alias/x`.
     public func createKMSKey(alias: String? = nil) throws -> String {
         let script = """
             import sys, boto3

@@ -1,13 +1,13 @@
 import Foundation
 
-/// A second implementation of S3 for the tests, with one empty bucket. It ends with this process.
+/// A second S3 implementation for the tests, with one empty bucket. It exits with this process.
 public enum SeaweedFSServer {
     public static let bucket = "slipway-test"
 
-    /// The `weed` program, as `scripts/tool seaweedfs` installs it. Nil if there is none.
+    /// The path of the `weed` program that `scripts/tool seaweedfs` installs, or nil if it isn't available.
     public static let program = ProcessInfo.processInfo.environment["SLIPWAY_TEST_SEAWEEDFS"].flatMap { $0.isEmpty ? nil : $0 }
 
-    /// The variables that lead a client to it. The first call starts it.
+    /// The environment variables that point a client to the server. The first access starts it.
     public static var environment: [String: String] {
         get async throws { S3Server.environment(url: try await server.value.firstLine) }
     }

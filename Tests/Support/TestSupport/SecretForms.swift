@@ -1,12 +1,12 @@
 import ClusterModel
 public import Foundation
 
-/// The forms in which a secret could leak: as it is, in hexadecimal, and in base64 wherever in a group of three bytes it begins.
+/// The encodings in which a secret could leak: raw, hexadecimal, and base64 at each of the three possible alignments.
 public enum SecretForms {
-    /// Enough of the middle to be nothing else, and not so much that a line break would hide it.
+    /// The length of the sample: long enough to be unique, but short enough that a line break is unlikely to hide it.
     private static let length = 24
 
-    /// What to look for; empty for what is too short to be told apart from anything.
+    /// Returns the byte patterns to search for, or none if the secret is too short to be recognizable.
     public static func of(_ secret: [UInt8]) -> [Data] {
         guard secret.count >= 12 else { return [] }
         let start = secret.count > length + 16 ? 16 : 0
@@ -19,7 +19,7 @@ public enum SecretForms {
         return forms
     }
 
-    /// Of a text such as a PEM file: each line that could be a key by itself, as it stands and decoded.
+    /// Returns the patterns for a text such as a PEM file: each line that could be key material, both as is and base64-decoded.
     public static func ofLines(_ text: String) -> [Data] {
         text.split(whereSeparator: \.isNewline).flatMap { line -> [Data] in
             let line = line.trimmingCharacters(in: .whitespaces)

@@ -1,4 +1,4 @@
-/// Repeatable randomness (SplitMix64): a property test prints its seed and can be run again with it.
+/// A seeded random number generator (SplitMix64). A property test prints its seed, so that a failure can be reproduced.
 public struct SeededGenerator: RandomNumberGenerator, Sendable {
     private var state: UInt64
 
@@ -12,7 +12,7 @@ public struct SeededGenerator: RandomNumberGenerator, Sendable {
         return mixed ^ (mixed >> 31)
     }
 
-    /// One of a list that is not empty.
+    /// Returns a random element. The list must not be empty.
     public mutating func pick<Element>(_ elements: [Element]) -> Element { elements[Int.random(in: elements.indices, using: &self)] }
 
     public mutating func chance(_ percent: Int) -> Bool { Int.random(in: 0..<100, using: &self) < percent }

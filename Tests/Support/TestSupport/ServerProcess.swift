@@ -3,32 +3,30 @@ import Glibc
 import HostFiles
 import Synchronization
 
-/// A server program of this test run that says on its first line how it is reached, and ends with its standard input: thus with
-/// this process, however that ends.
+/// A test server that prints its address on its first line. It exits when its standard input closes, so it never outlives this process.
 public final class ServerProcess: Sendable {
-    /// What it said first, without the line's end.
+    /// The first line of output, without the newline.
     public let firstLine: String
     public let pid: Int32
-    /// The writing end of its standard input. Nil once it was closed.
+    /// The write end of the server's standard input, or nil once it is closed.
     private let input: Mutex<Int32?>
 
     public struct Failure: Error, CustomStringConvertible {
         public let description: String
     }
 
-    /// The same as `init`, for tasks, whose threads are few.
+    /// Starts a server without blocking Swift's thread pool.
     public static func started(_ path: String, _ arguments: [String], environment: [String: String]) async throws -> ServerProcess {
         try await BlockingWork.run { try ServerProcess(path, arguments, environment: environment) }
     }
 
-    /// Starts a program and waits for its first line; blocks meanwhile.
-    /// - Parameter path: of the program; the others are its arguments.
+    /// Starts the program at `path` and blocks until it prints its first line.
     public init(_ path: String, _ arguments: [String], environment: [String: String]) throws {
         var toServer: [Int32] = [0, 0]
         var fromServer: [Int32] = [0, 0]
         guard pipe(&toServer) == 0, pipe(&fromServer) == 0 else { throw Failure(description: "no pipes") }
-        // No other child is to hold the server's input open. One that was just being made does, so servers look at their
-        // parent, too.
+        // Other children must not keep the server's input open. One that is being spawned right now still can, so servers also watch their
+        // parent process.
         for end in toServer + fromServer { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
         var actions = posix_spawn_file_actions_t()
         posix_spawn_file_actions_init(&actions)
@@ -56,14 +54,14 @@ public final class ServerProcess: Sendable {
         firstLine = String(decoding: line, as: UTF8.self)
         guard !line.isEmpty else {
             end()
-            throw Failure(description: "\(path) ended before it was ready")
+            throw Failure(description: "\(path) exited before it was ready")
         }
     }
 
-    /// Closes its standard input and waits, without blocking a thread of Swift's pool, until it has cleaned up and ended.
+    /// Closes the server's standard input and waits for it to clean up and exit, without blocking Swift's thread pool.
     public func finish() async { try? await BlockingWork.run { self.closeAndWait() } }
 
-    /// Kills it at once, so that it cleans up nothing.
+    /// Kills the server immediately, without letting it clean up.
     public func kill() {
         Glibc.kill(pid, SIGKILL)
         closeAndWait()
@@ -78,7 +76,7 @@ public final class ServerProcess: Sendable {
         }
     }
 
-    /// For a server that has nothing to clean up.
+    /// Kills the server unless it was already stopped. Use this for servers that have nothing to clean up.
     public func end() {
         guard input.withLock({ $0 != nil }) else { return }
         kill()

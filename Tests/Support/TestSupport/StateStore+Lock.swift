@@ -1,7 +1,7 @@
 public import StateStore
 
 extension StateStore {
-    /// Takes the lock, hands the session to `body` and releases it, also when `body` throws.
+    /// Takes the lock, passes the session to `body`, and releases the lock even if `body` throws.
     public func withLock<Result: Sendable>(
         _ cluster: String, as owner: LockInfo, timeout: Duration = .zero, waiting: @Sendable (LockInfo?) -> Void = { _ in },
         _ body: (any StateSession) async throws -> Result

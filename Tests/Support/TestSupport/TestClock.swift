@@ -2,7 +2,7 @@ public import ClusterModel
 public import Foundation
 import Synchronization
 
-/// A clock that moves only when somebody sleeps on it, so that no test waits.
+/// A clock that only advances when a task sleeps on it, so that tests never wait.
 public final class TestClock: Sendable {
     private let current: Mutex<Date>
     private let drawn = Mutex(0)
@@ -11,7 +11,7 @@ public final class TestClock: Sendable {
 
     public var now: Date { current.withLock { $0 } }
 
-    /// A context on this clock; its randomness counts up.
+    /// A run context that uses this clock. Its random values come from a counter.
     public var context: RunContext {
         RunContext(
             now: { self.now },

@@ -1,6 +1,6 @@
 import Synchronization
 
-/// What was asked of the fakes of one test, in order over all of them.
+/// The calls made to all fakes of one test, in order.
 public final class CallLog: Sendable {
     private let entries = Mutex<[String]>([])
 
@@ -10,13 +10,13 @@ public final class CallLog: Sendable {
     public func clear() { entries.withLock { $0 = [] } }
     public var all: [String] { entries.withLock { $0 } }
 
-    /// The entries that begin so.
+    /// Returns the entries that start with `prefix`.
     public func all(_ prefix: String) -> [String] { all.filter { $0.hasPrefix(prefix) } }
 }
 
-/// What a fake throws when its test did not opt in to a call.
+/// The error that a fake throws for a call that the test didn't stub.
 public struct UnexpectedCall: Error, CustomStringConvertible {
     public var description: String
 
-    public init(_ what: String) { description = "the test expects no call of \(what)" }
+    public init(_ what: String) { description = "unexpected call: \(what)" }
 }

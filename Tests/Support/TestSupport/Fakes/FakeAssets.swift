@@ -1,15 +1,14 @@
 public import ClusterModel
 
-/// An asset source whose files exist by name only. It fails for versions that its test did not say it has.
+/// An asset source whose files exist in name only. It throws for versions that the test didn't list.
 public struct FakeAssets: AssetSource {
     public let name = "/mirror"
     public let log: CallLog
     private let versions: [KubernetesVersion]
     private let isPublic: Bool
 
-    /// - Parameters:
-    ///   - versions: those that it has; the greatest is the newest.
-    ///   - isPublic: whether machines can get what it has without this host.
+    /// - Parameter versions: The available versions.
+    /// - Parameter isPublic: Whether machines can download the assets directly.
     public init(log: CallLog = CallLog(), versions: [KubernetesVersion] = [], isPublic: Bool = false) {
         self.log = log
         self.versions = versions
@@ -23,7 +22,7 @@ public struct FakeAssets: AssetSource {
 
     public func isPublished(_ image: ContainerImage) -> Bool { isPublic }
 
-    /// What `sha256` of a file is said to be: 64 hexadecimal digits that depend on its name.
+    /// Returns a fake SHA-256 checksum: 64 hexadecimal digits derived from the file's name.
     public static func digest(_ name: String) -> String {
         var sum: UInt64 = 0xCBF2_9CE4_8422_2325
         for byte in name.utf8 { sum = (sum ^ UInt64(byte)) &* 0x100_0000_01B3 }

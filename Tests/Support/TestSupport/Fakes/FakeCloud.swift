@@ -1,6 +1,6 @@
 public import ClusterModel
 
-/// A cloud that notes every call and fails those that its test has no answer for.
+/// A cloud that logs every call and throws for calls that the test didn't stub.
 public final class FakeCloud: CloudWithDefaults, LoadBalancerService, VolumeService, IssuerService {
     public struct Answers: Sendable {
         public var preflight: (@Sendable (Cluster) async throws -> Void)?
@@ -23,7 +23,7 @@ public final class FakeCloud: CloudWithDefaults, LoadBalancerService, VolumeServ
         public var tagMachine: (@Sendable (ClusterIdentity, String, [String: String]) async throws -> Void)?
         public var joinEndpoint: (@Sendable (ClusterIdentity, String) async throws -> Void)?
         public var leaveEndpoint: (@Sendable (ClusterIdentity, String) async throws -> Void)?
-        /// Nil: there are no load balancers, and who asks for them is not noted.
+        /// The load balancer targets. If nil, there are none and the call isn't logged.
         public var targets: (@Sendable (ClusterIdentity) async throws -> [String: TargetState])?
         public var setRoute: (@Sendable (ClusterIdentity, IPv4CIDR, String) async throws -> Void)?
         public var deleteRoute: (@Sendable (ClusterIdentity, IPv4CIDR) async throws -> Void)?
@@ -31,7 +31,7 @@ public final class FakeCloud: CloudWithDefaults, LoadBalancerService, VolumeServ
         public var provider = CloudProvider.local
         public var sharesAPIAddress = true
         public var hostKeysAreSeeds = false
-        /// By instance type. Others have this machine's.
+        /// Architectures by instance type. Unlisted types have the host's architecture.
         public var architectures: [String: Architecture] = [:]
     }
 

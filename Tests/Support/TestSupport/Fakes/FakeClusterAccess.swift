@@ -1,6 +1,6 @@
 public import ClusterModel
 
-/// A Kubernetes API that notes every call and fails those that its test has no answer for.
+/// A Kubernetes API that logs every call and throws for calls that the test didn't stub.
 public final class FakeClusterAccess: ClusterAccess {
     public struct Answers: Sendable {
         public var health: (@Sendable () async -> APIHealth)?
@@ -42,7 +42,7 @@ public final class FakeClusterAccess: ClusterAccess {
         return answer
     }
 
-    /// Without an answer: unreachable, saying so.
+    /// Returns the stubbed health. Without a stub, reports the API as unreachable and gives the reason.
     public func health() async -> APIHealth {
         do {
             return await (try noted("health", answers.health))()

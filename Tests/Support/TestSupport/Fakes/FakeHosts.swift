@@ -1,7 +1,7 @@
 public import ClusterModel
 import Synchronization
 
-/// Machines that answer the scripts which their test expects, known by a fragment, and fail all others.
+/// Fake machines that respond to expected scripts, matched by a substring, and throw for all others.
 public final class FakeHosts: HostAccess {
     public struct Call: Sendable {
         public var endpoint: HostEndpoint
@@ -23,7 +23,7 @@ public final class FakeHosts: HostAccess {
 
     private struct Rule {
         var fragment: String
-        /// Nil: as often as it is asked.
+        /// The number of remaining uses, or nil for unlimited.
         var left: Int?
         var uses = 0
         var answer: Answer
@@ -41,12 +41,12 @@ public final class FakeHosts: HostAccess {
 
     public init(log: CallLog = CallLog()) { self.log = log }
 
-    /// Answers scripts that hold the fragment. Of several rules the first one counts that is not used up.
+    /// Stubs scripts that contain `fragment`. If several rules match, the first one with uses left wins.
     public func on(_ fragment: String, times: Int? = nil, _ answer: @escaping Answer) {
         contents.withLock { $0.rules.append(Rule(fragment: fragment, left: times, answer: answer)) }
     }
 
-    /// The same with a fixed answer.
+    /// Stubs scripts that contain `fragment` with a fixed response.
     public func on(_ fragment: String, times: Int? = nil, status: Int32 = 0, says text: String = "", error: String = "") {
         on(fragment, times: times) { _ in HostResult(exitStatus: status, output: Array(text.utf8), errorOutput: Array(error.utf8)) }
     }
@@ -55,7 +55,7 @@ public final class FakeHosts: HostAccess {
 
     public var calls: [Call] { contents.withLock { $0.calls } }
     public var uploads: [Upload] { contents.withLock { $0.uploads } }
-    /// Fragments that were expected and never came.
+    /// The fragments that were stubbed but never matched.
     public var unused: [String] { contents.withLock { $0.rules.filter { $0.uses == 0 }.map(\.fragment) } }
 
     public func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {

@@ -1,8 +1,8 @@
 public import ClusterModel
 import Synchronization
 
-/// What one step under test stands on: a state in memory, a clock that waits for nothing, and a log in which the changes
-/// that a driver records stand between the calls that it makes.
+/// The harness for testing one step: an in-memory state, a clock that never waits, and a log that interleaves the driver's state changes
+/// with its calls.
 public final class StepBench: Sendable {
     public let log: CallLog
     public let clock: TestClock
@@ -16,7 +16,7 @@ public final class StepBench: Sendable {
     }
 
     public var state: ClusterState { current.withLock { $0 } }
-    /// What the driver said about its progress.
+    /// The progress lines that the driver reported.
     public var progress: [String] { said.withLock { $0 } }
 
     public var context: StepContext {

@@ -1,29 +1,29 @@
 import ClusterModel
 
-/// 1.2.
+/// Section 1.2: the API server.
 extension Benchmark {
     private static let program = "kube-apiserver"
 
     static let apiserver: [BenchmarkCheck] = [
         BenchmarkCheck(
-            "1.2.1", "no anonymous requests", "off; health is asked for with a certificate",
+            "1.2.1", "no anonymous requests", "off; health checks use a client certificate",
             test: BenchmarkCheck.flag(program, "anonymous-auth", is: "false")),
-        BenchmarkCheck("1.2.2", "no file of tokens", "none", test: BenchmarkCheck.absent(program, "token-auth-file")),
+        BenchmarkCheck("1.2.2", "no static token file", "none", test: BenchmarkCheck.absent(program, "token-auth-file")),
         BenchmarkCheck(
-            "1.2.3", "DenyServiceExternalIPs", "on; Kubernetes 1.20 doesn't have this plugin", .holdsFrom(minor: 21),
+            "1.2.3", "DenyServiceExternalIPs", "Kubernetes 1.20 doesn't have this plugin", .holdsFrom(minor: 21),
             test: BenchmarkCheck.flag(program, "enable-admission-plugins", has: "DenyServiceExternalIPs")),
         BenchmarkCheck(
-            "1.2.4", "a client certificate towards kubelets", "so it is",
+            "1.2.4", "client certificate for connections to kubelets", "yes",
             test: BenchmarkCheck.given(program, "kubelet-client-certificate", "kubelet-client-key")),
         BenchmarkCheck(
-            "1.2.5", "kubelets' certificates are verified", "so it is", test: BenchmarkCheck.given(program, "kubelet-certificate-authority")
+            "1.2.5", "kubelets' certificates are verified", "yes", test: BenchmarkCheck.given(program, "kubelet-certificate-authority")
         ),
         BenchmarkCheck(
             "1.2.6", "not AlwaysAllow", "Node and RBAC", test: BenchmarkCheck.flag(program, "authorization-mode", lacks: "AlwaysAllow")),
         BenchmarkCheck("1.2.7", "Node", "on", test: BenchmarkCheck.flag(program, "authorization-mode", has: "Node")),
         BenchmarkCheck("1.2.8", "RBAC", "on", test: BenchmarkCheck.flag(program, "authorization-mode", has: "RBAC")),
         BenchmarkCheck(
-            "1.2.9", "EventRateLimit", "on: a namespace may have 1000 events at once, then 50 a second",
+            "1.2.9", "EventRateLimit", "on: 50 events per second per namespace, with a burst of 1000",
             test: BenchmarkCheck.all(
                 BenchmarkCheck.flag(program, "enable-admission-plugins", has: "EventRateLimit"),
                 BenchmarkCheck.flag(program, "admission-control-config-file", is: kubernetes("admission.yaml")),
@@ -34,7 +34,7 @@ extension Benchmark {
             "1.2.10", "not AlwaysAdmit", "off", test: BenchmarkCheck.flag(program, "enable-admission-plugins", lacks: "AlwaysAdmit")),
         BenchmarkCheck(
             "1.2.11", "AlwaysPullImages",
-            "off, because pods with a loaded image could not start without a registry", .deviates,
+            "pods that use a loaded image would need a registry to start", .deviates,
             test: BenchmarkCheck.flag(program, "enable-admission-plugins", lacks: "AlwaysPullImages")),
         BenchmarkCheck(
             "1.2.12", "ServiceAccount", "on by default",
@@ -47,44 +47,48 @@ extension Benchmark {
         BenchmarkCheck("1.2.15", "API server: no profiling", "off", test: BenchmarkCheck.flag(program, "profiling", is: "false")),
         BenchmarkCheck(
             "1.2.16", "an audit log", "`/var/log/kubernetes/audit.log`", test: BenchmarkCheck.given(program, "audit-log-path")),
-        BenchmarkCheck("1.2.17", "kept for 30 days", "30", test: BenchmarkCheck.flag(program, "audit-log-maxage", atLeast: 30)),
-        BenchmarkCheck("1.2.18", "10 old logs", "10", test: BenchmarkCheck.flag(program, "audit-log-maxbackup", atLeast: 10)),
-        BenchmarkCheck("1.2.19", "of 100 MB", "100 MB", test: BenchmarkCheck.flag(program, "audit-log-maxsize", atLeast: 100)),
         BenchmarkCheck(
-            "1.2.20", "a fitting request timeout", "one minute, Kubernetes' own default",
+            "1.2.17", "audit logs are kept for 30 days", "30", test: BenchmarkCheck.flag(program, "audit-log-maxage", atLeast: 30)),
+        BenchmarkCheck(
+            "1.2.18", "10 old audit logs are kept", "10", test: BenchmarkCheck.flag(program, "audit-log-maxbackup", atLeast: 10)),
+        BenchmarkCheck(
+            "1.2.19", "audit logs rotate at 100 MB", "100 MB", test: BenchmarkCheck.flag(program, "audit-log-maxsize", atLeast: 100)),
+        BenchmarkCheck(
+            "1.2.20", "a suitable request timeout", "one minute, Kubernetes' own default",
             test: BenchmarkCheck.flag(program, "request-timeout", is: "1m0s")),
         BenchmarkCheck(
-            "1.2.21", "tokens of deleted service accounts are refused", "so it is",
+            "1.2.21", "tokens of deleted service accounts are refused", "yes",
             test: BenchmarkCheck.flag(program, "service-account-lookup", is: "true")),
         BenchmarkCheck(
             "1.2.22", "key that verifies tokens", "the cluster's own", test: BenchmarkCheck.given(program, "service-account-key-file")),
         BenchmarkCheck(
-            "1.2.23", "a client certificate towards etcd", "so it is", test: BenchmarkCheck.given(program, "etcd-certfile", "etcd-keyfile")),
+            "1.2.23", "client certificate for connections to etcd", "yes",
+            test: BenchmarkCheck.given(program, "etcd-certfile", "etcd-keyfile")),
         BenchmarkCheck(
-            "1.2.24", "a server certificate", "so it is", test: BenchmarkCheck.given(program, "tls-cert-file", "tls-private-key-file")),
+            "1.2.24", "a server certificate", "yes", test: BenchmarkCheck.given(program, "tls-cert-file", "tls-private-key-file")),
         BenchmarkCheck(
-            "1.2.25", "an authority for clients", "Kubernetes' authority", test: BenchmarkCheck.given(program, "client-ca-file")),
-        BenchmarkCheck("1.2.26", "etcd's certificate is verified", "so it is", test: BenchmarkCheck.given(program, "etcd-cafile")),
+            "1.2.25", "a client CA", "the Kubernetes CA", test: BenchmarkCheck.given(program, "client-ca-file")),
+        BenchmarkCheck("1.2.26", "etcd's certificate is verified", "yes", test: BenchmarkCheck.given(program, "etcd-cafile")),
         BenchmarkCheck(
             "1.2.27", "encryption at rest", "Secrets, from the first write",
             test: BenchmarkCheck.flag(program, "encryption-provider-config", is: kubernetes("encryption.yaml"))),
         BenchmarkCheck(
-            "1.2.28", "aescbc, kms or secretbox", "secretbox, and nothing to fall back to",
+            "1.2.28", "aescbc, kms or secretbox", "secretbox, with no fallback",
             test: BenchmarkCheck.field("resources", of: kubernetes("encryption.yaml")) { resources in
                 let providers = resources?.elements.flatMap { $0["providers"]?.elements ?? [] } ?? []
                 return !providers.isEmpty && providers.allSatisfy { ["aescbc", "kms", "secretbox"].contains($0.members.keys.first) }
             }),
         BenchmarkCheck(
-            "1.2.29", "strong suites only", "three ECDHE suites, TLS 1.2 or later",
+            "1.2.29", "strong cipher suites only", "three ECDHE suites, TLS 1.2 or later",
             test: BenchmarkCheck.flags(program, "tls-cipher-suites") {
                 $0?.split(separator: ",").allSatisfy { strongSuites.contains(String($0)) } == true
             }),
         BenchmarkCheck(
-            "1.2.30", "tokens are not extended", "so it is",
+            "1.2.30", "tokens are not extended", "yes",
             test: BenchmarkCheck.flag(program, "service-account-extend-token-expiration", is: "false")),
     ]
 
-    /// Those that the benchmark names and that fit keys on elliptic curves.
+    /// The cipher suites that the benchmark allows and that work with elliptic-curve keys.
     private static let strongSuites = [
         "TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256", "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
         "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384", "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305",

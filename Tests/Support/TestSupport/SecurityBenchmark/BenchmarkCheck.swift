@@ -1,25 +1,25 @@
 import ClusterModel
 
-/// One check of the security benchmark (CIS 1.12 for Kubernetes 1.32 to 1.34), and how Slipway answers it.
+/// One check of the CIS benchmark (1.12, for Kubernetes 1.32 to 1.34) and how Slipway meets it.
 public struct BenchmarkCheck: Sendable {
     public enum Answer: Sendable, Equatable {
         case holds
-        /// From this minor release of Kubernetes on, which is the first that knows it.
+        /// Passes from this Kubernetes minor release on, the first that supports the setting.
         case holdsFrom(minor: Int)
-        /// Another way was chosen, for the reason that `how` gives; the test checks that way.
+        /// Slipway deviates for the reason given in `how`. The test verifies Slipway's alternative.
         case deviates
-        /// Not the cluster's but its users' to answer.
+        /// The result depends on what users deploy.
         case users
     }
 
     public enum Scope: Sendable, Equatable { case controlPlane, nodes }
 
-    /// What is wrong on a node, one line each.
+    /// A function that returns one line for each violation on a node.
     public typealias Test = @Sendable (BenchmarkNode) -> [String]
 
-    /// The benchmark's own number.
+    /// The check's number in the benchmark.
     public var id: String
-    /// What it asks for, in short.
+    /// A short paraphrase of the requirement.
     public var asks: String
     public var answer: Answer
     public var how: String
@@ -37,31 +37,31 @@ public struct BenchmarkCheck: Sendable {
         self.test = test
     }
 
-    /// A test looks at nodes for it.
+    /// Whether the check is verified on nodes.
     public var isTested: Bool { test != nil }
 
-    /// Whether this check has something to look at on the node.
+    /// Returns whether the check has a test that applies to the node.
     public func concerns(_ node: BenchmarkNode) -> Bool {
         if case .holdsFrom(let minor) = answer, node.minor < minor { return false }
         return test != nil && (scope == .nodes || node.isControlPlane)
     }
 
-    /// What is wrong on the node; empty is good.
+    /// Returns the violations on the node, or an empty list if it passes.
     public func problems(on node: BenchmarkNode) -> [String] {
         guard concerns(node), let test else { return [] }
         return test(node).map { "\(id) \(asks): \($0)" }
     }
 }
 
-/// What tests are made of.
+/// Building blocks for tests.
 extension BenchmarkCheck {
-    /// Each path is there, with these permissions or fewer.
+    /// Requires each path to exist with these permissions or stricter ones.
     static func mode(_ mode: Int, _ paths: @escaping @Sendable (BenchmarkNode) -> [String]) -> Test {
         { node in
             let found = paths(node)
-            return (found.isEmpty ? ["nothing to look at"] : [])
+            return (found.isEmpty ? ["no matching files"] : [])
                 + found.compactMap { path in
-                    guard let file = node.files[path] else { return "\(path) is not there" }
+                    guard let file = node.files[path] else { return "\(path) is missing" }
                     return file.mode & ~mode == 0 ? nil : "\(path) has mode \(String(file.mode, radix: 8))"
                 }
         }
@@ -70,10 +70,10 @@ extension BenchmarkCheck {
     static func owner(_ owner: String = "root:root", _ paths: @escaping @Sendable (BenchmarkNode) -> [String]) -> Test {
         { node in
             let found = paths(node)
-            return (found.isEmpty ? ["nothing to look at"] : [])
+            return (found.isEmpty ? ["no matching files"] : [])
                 + found.compactMap { path in
-                    guard let file = node.files[path] else { return "\(path) is not there" }
-                    return file.owner == owner ? nil : "\(path) is \(file.owner)'s"
+                    guard let file = node.files[path] else { return "\(path) is missing" }
+                    return file.owner == owner ? nil : "\(path) is owned by \(file.owner)"
                 }
         }
     }
@@ -81,10 +81,10 @@ extension BenchmarkCheck {
     static func mode(_ mode: Int, _ paths: String...) -> Test { self.mode(mode) { _ in paths } }
     static func owner(_ paths: String...) -> Test { owner { _ in paths } }
 
-    /// The program runs, and every one of its flags is as `isGood` wants it.
+    /// Requires the program to be running, and each named flag to satisfy `isGood`.
     static func flags(_ program: String, _ names: String..., isGood: @escaping @Sendable (String?) -> Bool) -> Test {
         { node in
-            guard node.commands[program] != nil else { return ["\(program) does not run"] }
+            guard node.commands[program] != nil else { return ["\(program) is not running"] }
             return names.compactMap { name in
                 let value = node.flag(program, name)
                 return isGood(value) ? nil : "\(program) has --\(name)\(value.map { "=\($0)" } ?? " not set")"
@@ -111,7 +111,7 @@ extension BenchmarkCheck {
 
     static func field(_ path: String, of file: String, _ isGood: @escaping @Sendable (JSONValue?) -> Bool) -> Test {
         { node in
-            guard node.configurations[file] != nil else { return ["\(file) is not there"] }
+            guard node.configurations[file] != nil else { return ["\(file) is missing"] }
             let value = node.field(path, of: file)
             return isGood(value) ? [] : ["\(file) has \(path): \(value.map { "\($0)" } ?? "nothing")"]
         }

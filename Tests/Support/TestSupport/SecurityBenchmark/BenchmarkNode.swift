@@ -2,12 +2,12 @@ import Addons
 public import ClusterModel
 import Foundation
 
-/// What the security benchmark looks at on one node, rendered or running.
+/// The data that the CIS benchmark inspects on one node, either rendered or live.
 public struct BenchmarkNode: Sendable {
     public struct File: Sendable, Equatable {
         /// Permission bits.
         public var mode: Int
-        /// `user:group`.
+        /// The owner, as `user:group`.
         public var owner: String
 
         public init(mode: Int, owner: String) {
@@ -17,13 +17,13 @@ public struct BenchmarkNode: Sendable {
     }
 
     public var isControlPlane: Bool
-    /// The minor release of its Kubernetes.
+    /// The node's Kubernetes minor version.
     public var minor: Int
-    /// By program: its arguments.
+    /// Command-line arguments, by program.
     public var commands: [String: [String]] = [:]
-    /// By path, folders among them.
+    /// Files and folders, by path.
     public var files: [String: File] = [:]
-    /// By path.
+    /// Parsed configuration files, by path.
     public var configurations: [String: JSONValue] = [:]
 
     public init(isControlPlane: Bool, minor: Int) {
@@ -35,7 +35,7 @@ public struct BenchmarkNode: Sendable {
         configurations[path] = try JSONValue.documents(yaml: yaml).first
     }
 
-    /// The value of a program's flag, nil when it is not given or the program is not there.
+    /// Returns the value of a program's flag, or nil if the flag or the program is missing.
     func flag(_ program: String, _ name: String) -> String? {
         let prefix = "--\(name)="
         return commands[program]?.last { $0.hasPrefix(prefix) }.map { String($0.dropFirst(prefix.count)) }
@@ -45,7 +45,7 @@ public struct BenchmarkNode: Sendable {
         files.keys.filter { ($0 == folder || $0.hasPrefix(folder + "/")) && $0.hasSuffix(suffix) }.sorted()
     }
 
-    /// A field by its path, as `authentication.anonymous.enabled`.
+    /// Returns the field at a dotted path, such as `authentication.anonymous.enabled`.
     func field(_ path: String, of configuration: String) -> JSONValue? {
         path.split(separator: ".").reduce(configurations[configuration]) { $0?[String($1)] }
     }
@@ -54,7 +54,7 @@ public struct BenchmarkNode: Sendable {
 // MARK: A running node
 
 extension BenchmarkNode {
-    /// Prints everything that `init(isMaster:minor:report:)` reads, one item a line, without secrets.
+    /// A script that prints the input of `init(isControlPlane:minor:report:)`, one item per line, with secrets redacted.
     public static let script = """
         for name in etcd kube-apiserver kube-controller-manager kube-scheduler kubelet kube-proxy; do
             pid=$(pidof "$name") || continue
