@@ -10,7 +10,7 @@ import Testing
         var document: StateDocument
         var journal: [UInt8] = []
         var states: [ClusterState]
-        /// Where each line ends, its newline included.
+        /// The end offset of each line, including its newline.
         var ends: [Int] = [0]
 
         init(_ changes: [StateChange]) throws {
@@ -36,7 +36,7 @@ import Testing
         }
     }
 
-    @Test func everyPrefixOfAJournalIsAnEarlierState() throws {
+    @Test func everyJournalPrefixIsAnEarlierState() throws {
         let history = try History(try Sample.changes())
         for length in 0...history.journal.count {
             let whole = history.ends.lastIndex { $0 <= length } ?? 0
@@ -44,7 +44,7 @@ import Testing
         }
     }
 
-    @Test func everyFlippedByteOfTheLastRecordsIsRefused() throws {
+    @Test func corruptedJournalBytesAreRejected() throws {
         let history = try History([.etcd(.initialising(token: "t", members: ["a"])), .machineGone(name: "x"), .deleting, .network(nil)])
         let first = history.ends[1]
         var refused = 0
@@ -60,7 +60,7 @@ import Testing
         #expect(refused > 3000)
     }
 
-    @Test func everyFlippedByteOfTheDocumentIsRefused() throws {
+    @Test func corruptedDocumentBytesAreRejected() throws {
         let bytes = try StateDocument(try Sample.state()).bytes()
         for place in bytes.indices {
             for bit in 0..<8 {
@@ -72,7 +72,7 @@ import Testing
         for length in 0..<bytes.count { #expect(throws: StateDamage.self) { try StateDocument(Array(bytes.prefix(length))) } }
     }
 
-    @Test func linesMayNotBeLostMovedOrForeign() throws {
+    @Test func missingReorderedOrForeignLinesAreRejected() throws {
         let history = try History(try Sample.changes())
         let lines = (1..<history.ends.count).map { Array(history.journal[history.ends[$0 - 1]..<history.ends[$0]]) }
         for index in lines.indices.dropLast() {
@@ -92,7 +92,7 @@ import Testing
         #expect(throws: StateDamage.self) { try history.load([JournalRecord.newline] + history.journal) }
     }
 
-    @Test func damageNamesTheRecordAndTheBackup() async throws {
+    @Test func damageErrorNamesRecordAndBackup() async throws {
         try await Fixture.with { fixture in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())
@@ -118,7 +118,7 @@ import Testing
             try await expectError(.refused) { _ = try await copy.lock() }
             #expect(try copy.read(copy.folder.journal) == journal, "refused and untouched")
 
-            // What the hint says works.
+            // Following the hint recovers the state.
             try FileManager.default.removeItem(atPath: copy.folder.journal)
             #expect(try await copy.store.readState("demo")?.serial == 3)
             try copy.write("{}".utf8, to: copy.folder.state)
@@ -133,7 +133,7 @@ import Testing
         }
     }
 
-    @Test func aTornTailIsNotContinued() async throws {
+    @Test func tornTailIsDiscarded() async throws {
         try await Fixture.with { fixture in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())
@@ -152,7 +152,7 @@ import Testing
         }
     }
 
-    @Test func aNewerFormatIsRefusedAndUntouched() async throws {
+    @Test func newerFormatIsRefusedAndUntouched() async throws {
         try await Fixture.with { fixture in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())
@@ -166,18 +166,18 @@ import Testing
         }
     }
 
-    @Test func aRecordOfANewerVersionIsNotCalledDamage() throws {
+    @Test func recordFromNewerVersionIsNotReportedAsDamage() throws {
         let record = Array(#"{"change":{"teleported":{}},"lineage":"l","sequence":1,"serial":1,"time":"2026-01-01T00:00:00.000Z"}"#.utf8)
         let line = Array(#"{"sum":"\#(StateCoding.checksum(record, bytes: 8))","record":"#.utf8) + record + Array("}\n".utf8)
         do {
             _ = try Journal(line)
             Issue.record("accepted")
         } catch StateDamage.newer(let cause) {
-            #expect(cause.contains("does not know"))
+            #expect(cause.contains("cannot decode it"))
         }
     }
 
-    @Test func aLostDocumentIsNotALostCluster() async throws {
+    @Test func clusterWithLostDocumentStillExists() async throws {
         try await Fixture.with { fixture in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())

@@ -6,7 +6,7 @@ import Testing
 
 @testable import StateStore
 
-/// What a file operation does, changed by a test while it runs.
+/// A replaceable callback that runs before each file operation.
 final class Hook: Sendable {
     private let action = Mutex<@Sendable (FileSystem.Act, String) throws -> Void>({ _, _ in })
 
@@ -19,7 +19,7 @@ final class Hook: Sendable {
     static let full = SlipwayError(.failed, doing: "writing", cause: "No space left on device")
 
     @Test(arguments: [FileSystem.Act.write, .sync])
-    func aRecordThatCannotBeWrittenIsTheLast(act: FileSystem.Act) async throws {
+    func failedRecordWriteEndsSession(act: FileSystem.Act) async throws {
         let hook = Hook()
         try await Fixture.with(files: hook.files) { fixture in
             let session = try await fixture.lock()
@@ -28,7 +28,7 @@ final class Hook: Sendable {
             let journal = fixture.folder.journal
             hook.set { found, path in
                 guard found == act, path == journal else { return }
-                // As much as fits on the disk is written.
+                // Simulate a partial write to a full disk.
                 let handle = try #require(FileHandle(forWritingAtPath: path))
                 try handle.seekToEnd()
                 try handle.write(contentsOf: Data(#"{"sum":"0123"#.utf8))
@@ -38,7 +38,7 @@ final class Hook: Sendable {
             #expect(error.cause.contains("No space"))
             #expect(error.address == Address(.state, "demo"))
             hook.clear()
-            // There is space again, but what is on the disk is not known: this session is over.
+            // There is space again, but the journal's content is unknown, so the session stays unusable.
             try await expectError(.failed) { try await session.record(.machineIntended(try Sample.machine(3))) }
             try await expectError(.failed) { try await session.checkpoint() }
             #expect(await session.state?.serial == 1)
@@ -51,7 +51,7 @@ final class Hook: Sendable {
         }
     }
 
-    @Test func allWhoWaitAreToldOfTheFailure() async throws {
+    @Test func failedWriteFailsAllPendingRecords() async throws {
         let hook = Hook()
         try await Fixture.with(files: hook.files) { fixture in
             let session = try await fixture.lock()
@@ -75,7 +75,8 @@ final class Hook: Sendable {
         }
     }
 
-    /// Stops at every single change that an operation makes on disk, by looking at a copy of the disk as it is then.
+    /// Simulates a crash before each disk write of `operation`, by running `check` on a copy of the store taken at that point. Returns the
+    /// number of points.
     private func atEveryPoint(
         of operation: (FileStateSession) async throws -> Void, after preparation: (FileStateSession) async throws -> Void,
         check: (Fixture) async throws -> Void
@@ -106,7 +107,7 @@ final class Hook: Sendable {
         }
     }
 
-    @Test func aCheckpointCanStopAnywhere() async throws {
+    @Test func checkpointIsCrashSafe() async throws {
         let changes = try Sample.changes()
         var expected = try Sample.state()
         for change in changes { expected.apply(change) }
@@ -129,7 +130,7 @@ final class Hook: Sendable {
         #expect(points >= 10)
     }
 
-    @Test func aCreateCanStopAnywhere() async throws {
+    @Test func createIsCrashSafe() async throws {
         let points = try await atEveryPoint(
             of: { try await $0.create(try Sample.state()) }, after: { _ in },
             check: { copy in
@@ -145,7 +146,7 @@ final class Hook: Sendable {
         #expect(points >= 5)
     }
 
-    @Test func savingSecretsCanStopAnywhere() async throws {
+    @Test func savingSecretsIsCrashSafe() async throws {
         let points = try await atEveryPoint(
             of: { try await $0.saveSecrets(["a": Secret("new")]) },
             after: { session in
@@ -159,7 +160,7 @@ final class Hook: Sendable {
         #expect(points >= 4)
     }
 
-    @Test func aRemovalCanStopAnywhere() async throws {
+    @Test func removalIsCrashSafe() async throws {
         let points = try await atEveryPoint(
             of: { try await $0.remove() },
             after: { session in
@@ -172,7 +173,7 @@ final class Hook: Sendable {
             },
             check: { copy in
                 if let state = try await copy.store.readState("demo") {
-                    #expect(state.deleting, "whole, or not there at all")
+                    #expect(state.deleting, "the state is either complete or absent")
                     #expect(try await copy.store.readSecrets("demo") == ["a": Secret("b")])
                 }
                 let session = try await copy.lock()
@@ -186,7 +187,7 @@ final class Hook: Sendable {
         #expect(points >= 8)
     }
 
-    @Test func leftOversOfAStoppedWriteAreIgnored() async throws {
+    @Test func leftoverTemporaryFileIsIgnored() async throws {
         try await Fixture.with { fixture in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())
@@ -198,7 +199,7 @@ final class Hook: Sendable {
         }
     }
 
-    @Test func aJournalThatTheDocumentContainsIsSkipped() async throws {
+    @Test func alreadyAppliedJournalRecordsAreSkipped() async throws {
         try await Fixture.with { fixture in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())
@@ -209,7 +210,7 @@ final class Hook: Sendable {
             await session.release()
             try fixture.write(journal, to: fixture.folder.journal)
             #expect(try await fixture.store.readState("demo") == state)
-            // Also when only a part of it is contained.
+            // The document may also include only some of the records.
             let document = try StateDocument(fixture.read(fixture.folder.backup(serial: 0)))
             let records = try Journal(journal).records
             for count in 0...records.count {

@@ -3,7 +3,7 @@ import ClusterModel
 
 @testable import StateStore
 
-/// KMS in memory.
+/// An in-memory KMS.
 final class FakeDataKeys: DataKeys {
     static let one = "arn:aws:kms:eu-west-1:111122223333:key/11111111-1111-4111-8111-111111111111"
     static let two = "arn:aws:kms:eu-west-1:111122223333:key/22222222-2222-4222-8222-222222222222"
@@ -18,7 +18,7 @@ final class FakeDataKeys: DataKeys {
 
     init() { made = Shared([]) }
 
-    /// With a data key that was made before, for a cluster.
+    /// Creates a KMS that already holds a data key for the cluster.
     init(holding key: DataKey, of cluster: String) { made = Shared([Made(key: key, context: ["slipway:cluster": cluster])]) }
 
     var plaintexts: [[UInt8]] { made.value.map { $0.key.plaintext.reveal() } }

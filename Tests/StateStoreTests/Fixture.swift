@@ -6,7 +6,7 @@ import Testing
 
 @testable import StateStore
 
-/// A store and a key file in a folder that is removed at the end.
+/// A store and a key file in a temporary folder.
 struct Fixture: Sendable {
     let base: String
     var store: FileStateStore
@@ -28,7 +28,7 @@ struct Fixture: Sendable {
         return try #require(session as? FileStateSession)
     }
 
-    /// New secrets are sealed with it, at a cost that a test can bear.
+    /// Encrypts new secrets with this passphrase, using a derivation that is cheap enough for tests.
     mutating func usePassphrase(_ text: String) {
         store = FileStateStore(
             root: root,
@@ -37,7 +37,7 @@ struct Fixture: Sendable {
                 preferred: .passphrase))
     }
 
-    /// The same files at another place.
+    /// Copies the store to another folder and returns a fixture for the copy.
     func copy(to name: String) throws -> Fixture {
         let path = "\(base)/\(name)"
         try? FileManager.default.removeItem(atPath: path)
@@ -46,7 +46,7 @@ struct Fixture: Sendable {
     }
 
     func write(_ bytes: some Sequence<UInt8>, to path: String) throws { try Data(bytes).write(to: URL(fileURLWithPath: path)) }
-    /// The path of a file that only its owner may read.
+    /// Writes a file that only its owner can read, and returns its path.
     func privateFile(_ text: String) throws -> String {
         let path = "\(base)/private"
         try FileManager.default.createDirectory(atPath: base, withIntermediateDirectories: true)
@@ -58,7 +58,7 @@ struct Fixture: Sendable {
     func read(_ path: String) throws -> [UInt8] { [UInt8](try Data(contentsOf: URL(fileURLWithPath: path))) }
     func exists(_ path: String) -> Bool { FileManager.default.fileExists(atPath: path) }
 
-    /// Every file and folder under a path, with what `stat` says of its mode.
+    /// Lists every file and folder under a path, with its mode.
     func tree(_ path: String) throws -> [(path: String, isFolder: Bool, mode: Int)] {
         try FileManager.default.subpathsOfDirectory(atPath: path).map { name in
             let attributes = try FileManager.default.attributesOfItem(atPath: "\(path)/\(name)")
@@ -98,7 +98,7 @@ enum Sample {
                 instanceType: "local.small", podCIDR: range), token: "token-\(ordinal)")
     }
 
-    /// One of each kind of change.
+    /// Returns one change of each basic kind.
     static func changes() throws -> [StateChange] {
         let address = try #require(IPv4Address("100.96.8.4"))
         let network = try NetworkRecord(id: "net-1", cidr: cidr("100.96.8.0/24"), gateway: address, apiAddress: "\(address)")
@@ -111,7 +111,7 @@ enum Sample {
         ]
     }
 
-    /// Changes and marks of every kind, in the order of a run.
+    /// Returns changes and marks in the order that a run records them.
     static func entries() throws -> [(change: StateChange?, mark: JournalMark?)] {
         try [
             (nil, .runStarted(id: "r1", operation: "create cluster demo")), (nil, .stepStarted(id: "network/demo#ensure-network")),
@@ -123,7 +123,7 @@ enum Sample {
         ]
     }
 
-    /// The same as records of one journal, from the first number on.
+    /// Returns `entries()` as journal records, numbered from 1.
     static func records() throws -> [JournalRecord] {
         var serial = 0
         return try entries().enumerated().map { index, entry in
@@ -139,7 +139,7 @@ enum Sample {
     }
 }
 
-/// Runs `body`, which must throw a `SlipwayError` of this code, and returns it.
+/// Expects `body` to throw a `SlipwayError` with this code, and returns the error.
 @discardableResult
 func expectError(
     _ code: SlipwayError.Code, sourceLocation: SourceLocation = #_sourceLocation, _ body: () async throws -> Void
@@ -154,7 +154,7 @@ func expectError(
     throw CancellationError()
 }
 
-/// A value that tasks share.
+/// A mutex-protected value that tasks can share.
 final class Shared<Value: Sendable>: Sendable {
     private let mutex: Mutex<Value>
 

@@ -6,7 +6,7 @@ import Testing
 
 @testable import StateStore
 
-/// What people keep where a store is, or in a cluster's folder, is theirs.
+/// Checks that the store leaves users' own files alone, both in its root and in a cluster's folder.
 @Suite struct ForeignFilesTests {
     private func write(_ names: [String], in fixture: Fixture) throws {
         for name in names {
@@ -22,16 +22,16 @@ import Testing
         for name in names { #expect(try fixture.read("\(folder)/\(name)") == Array("mine: \(name)".utf8)) }
     }
 
-    /// Also names that we use: what is in these files is not ours.
+    /// A folder is foreign even if some of its file names match the store's.
     @Test(arguments: [["notes.txt"], ["lock", "notes.txt"], ["src/main.c", "run.tmp"], ["runs/1/data.csv"], ["backups/photo.jpg"]])
-    func aFolderOfSomebodyElseIsRefusedAndLeftAsItIs(_ names: [String]) async throws {
+    func foreignFolderIsRefusedAndUntouched(_ names: [String]) async throws {
         try await Fixture.with { fixture in
             try write(names, in: fixture)
             let error = try await expectError(.refused) { _ = try await fixture.lock() }
             #expect(error.description.contains(fixture.folder.path) && error.hint?.contains("--state") == true, "\(error)")
             try expect(names, in: fixture.folder.path, fixture)
             #expect(try await fixture.store.clusters() == [])
-            // Others beside it are welcome.
+            // Other clusters can still be created next to it.
             let other = try await fixture.lock("other")
             try await other.create(try Sample.state("other"))
             await other.release()
@@ -39,7 +39,7 @@ import Testing
         }
     }
 
-    @Test func onlyOurOwnFilesGoWithTheCluster() async throws {
+    @Test func removalKeepsForeignFiles() async throws {
         let names = [
             "README.md", "notes/plan.txt", "state.json.old", "draft.tmp", "backups/photo.jpg", "backups/state-old.json", "runs/data/a.csv",
         ]
@@ -65,8 +65,8 @@ import Testing
         }
     }
 
-    /// As files from other systems have them. No path made of text leads to such a file.
-    @Test func aNameThatIsNoTextStaysToo() async throws {
+    /// Files from other systems can have such names, which no `String` path can refer to.
+    @Test func removalKeepsFileWithNonUTF8Name() async throws {
         try await Fixture.with { fixture in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())
@@ -84,8 +84,8 @@ import Testing
         }
     }
 
-    /// The folder may be on another disk, and is its owner's.
-    @Test func aFolderBehindALinkStaysWithWhatIsNotOurs() async throws {
+    /// The linked folder belongs to the user and may be on another disk.
+    @Test func removalKeepsSymlinkedFolderAndForeignFiles() async throws {
         try await Fixture.with { fixture in
             let place = "\(fixture.base)/elsewhere"
             for folder in [place, fixture.root] {
@@ -105,14 +105,14 @@ import Testing
         }
     }
 
-    /// The one moment in which they are not where they were.
-    @Test func aRemovalThatStopsDestroysNothingEither() async throws {
+    /// Removal moves foreign files away and back. This fails the move back.
+    @Test func interruptedRemovalKeepsForeignFiles() async throws {
         let moves = Shared(0)
         var files = FileSystem()
         files.before = { act, path in
             guard act == .rename, path.hasSuffix("/README.md") else { return }
             moves.change { $0 += 1 }
-            throw SlipwayError(.failed, doing: "moving", cause: "the power is gone")
+            throw SlipwayError(.failed, doing: "moving", cause: "power failure")
         }
         try await Fixture.with(files: files) { fixture in
             let session = try await fixture.lock()
@@ -121,7 +121,7 @@ import Testing
             try await session.saveSecrets(["a": Secret("b")])
             let error = try await expectError(.failed) { try await session.remove() }
             #expect(error.hint?.contains("/.deleted/demo-0a1b2c3d") == true)
-            #expect(!fixture.exists("\(fixture.root)/.deleted/demo-0a1b2c3d/secrets.enc"), "they go all the same")
+            #expect(!fixture.exists("\(fixture.root)/.deleted/demo-0a1b2c3d/secrets.enc"), "the secrets are still deleted")
             await session.release()
             await (try await fixture.lock()).release()
             #expect(moves.value == 1)

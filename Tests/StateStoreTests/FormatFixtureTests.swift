@@ -7,12 +7,13 @@ import Testing
 
 @testable import StateStore
 
-/// The format: files of every version as they were first written, functions that read earlier versions, and the schemas.
+/// Tests the storage format: original files of every version, upgrades from earlier versions, and the schemas.
 @Suite struct FormatFixtureTests {
     private static let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("Fixtures")
     private static let isRefreshing = ProcessInfo.processInfo.environment["SLIPWAY_REFRESH_GOLDEN"] == "1"
 
-    /// Writes the fixture when there is none. One that is there is never written again: it has to stay readable for ever.
+    /// Reads a fixture, creating it first if it is missing and golden files are being refreshed. Existing fixtures are never rewritten,
+    /// because they must stay readable forever.
     private static func fixture(_ name: String, _ bytes: () throws -> [UInt8]) throws -> [UInt8] {
         let file = folder.appendingPathComponent(name)
         if isRefreshing, !FileManager.default.fileExists(atPath: file.path) {
@@ -22,7 +23,7 @@ import Testing
         return [UInt8](try Data(contentsOf: file))
     }
 
-    /// Everything that a state can say.
+    /// Returns a state with the original optional fields of version 1 set.
     private static func fullState() throws -> ClusterState {
         var state = try Sample.state()
         state.desired.spec.access = try AccessSpec(
@@ -41,7 +42,7 @@ import Testing
         return state
     }
 
-    /// What only clouds say that lead to machines in other ways than their fellows, and what came to version 1 later.
+    /// Returns a state with later additions to version 1, such as the separate access addresses that some clouds use.
     private static func cloudState() throws -> ClusterState {
         var state = try Sample.state()
         for change in try cloudRecords().compactMap(\.change) { state.apply(change) }
@@ -67,25 +68,25 @@ import Testing
         }
     }
 
-    /// What came to version 1 last.
+    /// Returns an account record, a later addition to version 1.
     private static func accountRecord() -> JournalRecord {
         JournalRecord(
             sequence: 1, lineage: Sample.lineage, serial: 1, time: Date(timeIntervalSince1970: 1_700_000_000),
             change: .account("AWS account 123456789012"), mark: nil)
     }
 
-    @Test func whereAClusterWasMadeStaysReadable() throws {
+    @Test func accountStaysReadable() throws {
         var state = try Sample.state()
         state.apply(.account("AWS account 123456789012"))
         let document = try Self.fixture("v1/state-account.json") { try StateDocument(state).bytes() }
         #expect(try StateDocument(document).state == state)
-        #expect(try StateDocument(state).bytes() == document, "and is written as ever")
+        #expect(try StateDocument(state).bytes() == document, "the encoding is unchanged")
         let journal = try Self.fixture("v1/journal-account.jsonl") { try Self.accountRecord().line() }
         #expect(try Journal(journal).records == [Self.accountRecord()])
-        #expect(try Self.accountRecord().line() == journal, "and is written as ever")
+        #expect(try Self.accountRecord().line() == journal, "the encoding is unchanged")
     }
 
-    /// Everything that only a cluster on hosts says.
+    /// Returns a state with every field specific to the hosts provider.
     private static func stateOnHosts() throws -> ClusterState {
         let key = "SHA256:ungWv48Bz+pBQUDeXa4iI7ADYaOWF3qctBD/YfIAFa0"
         let jump = JumpHostSpec(address: "jump.example.com", user: "jump", port: 2200, identity: "~/.ssh/jump", hostKey: key)
@@ -105,11 +106,11 @@ import Testing
         return state
     }
 
-    @Test func aClusterOnHostsStaysReadable() throws {
+    @Test func hostsClusterStaysReadable() throws {
         let state = try Self.stateOnHosts()
         let document = try Self.fixture("v1/state-hosts.json") { try StateDocument(state).bytes() }
         #expect(try StateDocument(document).state == state)
-        #expect(try StateDocument(state).bytes() == document, "and is written as ever")
+        #expect(try StateDocument(state).bytes() == document, "the encoding is unchanged")
     }
 
     private static func rollingRecord(_ ordinals: [String: Int]? = ["control-plane": 1, "nodes": 3]) -> JournalRecord {
@@ -118,8 +119,8 @@ import Testing
             mark: nil)
     }
 
-    /// Machines of two releases, one in the place of another, and a roll of all that is under way.
-    @Test func aClusterInTheMiddleOfAnUpgradeStaysReadable() throws {
+    /// Covers mixed Kubernetes versions, replacement machines and a full roll in progress.
+    @Test func upgradeInProgressStaysReadable() throws {
         var state = try Sample.state()
         for (number, name) in state.machines.keys.sorted().enumerated() {
             state.machines[name]?.version = KubernetesVersion(major: 1, minor: 35, patch: 6)
@@ -129,7 +130,7 @@ import Testing
         let document = try Self.fixture("v1/state-upgrade.json") { try StateDocument(state).bytes() }
         #expect(try StateDocument(document).state == state)
         let journal = try Self.fixture("v1/journal-rolling.jsonl") { try Self.rollingRecord().line() + Self.rollingRecord(nil).line() }
-        #expect(try Self.rollingRecord().line() + Self.rollingRecord(nil).line() == journal, "and is written as ever")
+        #expect(try Self.rollingRecord().line() + Self.rollingRecord(nil).line() == journal, "the encoding is unchanged")
     }
 
     private static func restoringRecord(
@@ -142,7 +143,7 @@ import Testing
             mark: nil)
     }
 
-    @Test func aRestoreThatIsUnderWayStaysReadable() throws {
+    @Test func restoreInProgressStaysReadable() throws {
         var state = try Sample.state()
         state.apply(.restoring(RestoreNote(id: "20261222T110000Z-0a1b", backup: "20261222T100000Z-5")))
         let document = try Self.fixture("v1/state-restoring.json") { try StateDocument(state).bytes() }
@@ -150,20 +151,20 @@ import Testing
         let journal = try Self.fixture("v1/journal-restoring.jsonl") {
             try Self.restoringRecord().line() + Self.restoringRecord(nil).line()
         }
-        #expect(try Self.restoringRecord().line() + Self.restoringRecord(nil).line() == journal, "and is written as ever")
+        #expect(try Self.restoringRecord().line() + Self.restoringRecord(nil).line() == journal, "the encoding is unchanged")
     }
 
     private static let begunRecord = JournalRecord(
         sequence: 1, lineage: Sample.lineage, serial: 1, time: Date(timeIntervalSince1970: 1_700_000_000),
         change: .planBegun("5d41402abc4b2a76"), mark: nil)
 
-    @Test func aPlanThatWasBegunStaysReadable() throws {
+    @Test func startedPlanStaysReadable() throws {
         var state = try Sample.state()
         state.apply(.planBegun("5d41402abc4b2a76"))
         let document = try Self.fixture("v1/state-begun-plan.json") { try StateDocument(state).bytes() }
         #expect(try StateDocument(document).state == state)
         let journal = try Self.fixture("v1/journal-begun-plan.jsonl") { try Self.begunRecord.line() }
-        #expect(try Self.begunRecord.line() == journal, "and is written as ever")
+        #expect(try Self.begunRecord.line() == journal, "the encoding is unchanged")
     }
 
     private static let issuersRecord = JournalRecord(
@@ -172,7 +173,7 @@ import Testing
 
     @Test func issuersStayReadable() throws {
         let journal = try Self.fixture("v1/journal-issuers.jsonl") { try Self.issuersRecord.line() }
-        #expect(try Self.issuersRecord.line() == journal, "and is written as ever")
+        #expect(try Self.issuersRecord.line() == journal, "the encoding is unchanged")
     }
 
     private static func newMachineRecords() throws -> [JournalRecord] {
@@ -197,22 +198,22 @@ import Testing
         }
     }
 
-    @Test func whichMachinesAreNewStaysReadable() throws {
+    @Test func newMachineFlagStaysReadable() throws {
         let records = try Self.newMachineRecords()
         let journal = try Self.fixture("v1/journal-new-machine.jsonl") { try records.flatMap { try $0.line() } }
         #expect(try Journal(journal).records == records)
-        #expect(try records.flatMap { try $0.line() } == journal, "and is written as ever")
+        #expect(try records.flatMap { try $0.line() } == journal, "the encoding is unchanged")
         var state = try Sample.state()
         for change in records.compactMap(\.change) { state.apply(change) }
         #expect(state.machines["demo-nodes-a-1"] == (try Sample.machine(1)))
         #expect(try StateDocument(StateDocument(state).bytes()).state == state)
     }
 
-    @Test func anUpgradeInPlaceStaysReadable() throws {
+    @Test func inPlaceUpgradeStaysReadable() throws {
         let records = try Self.upgradeRecords()
         let journal = try Self.fixture("v1/journal-upgrade-in-place.jsonl") { try records.flatMap { try $0.line() } }
         #expect(try Journal(journal).records == records)
-        #expect(try records.flatMap { try $0.line() } == journal, "and is written as ever")
+        #expect(try records.flatMap { try $0.line() } == journal, "the encoding is unchanged")
         var state = try Sample.state()
         for change in records.compactMap(\.change) {
             state.apply(change)
@@ -237,16 +238,16 @@ import Testing
         return state
     }
 
-    @Test func whatOnlyCloudsSayStaysReadable() throws {
+    @Test func cloudFieldsStayReadable() throws {
         let state = try Self.cloudState()
         #expect(state.machines["demo-nodes-a-1"]?.accessAddress == IPv4Address("198.51.100.7"))
         let document = try Self.fixture("v1/state-cloud.json") { try StateDocument(state).bytes() }
         #expect(try StateDocument(document).state == state)
-        #expect(try StateDocument(state).bytes() == document, "and is written as ever")
+        #expect(try StateDocument(state).bytes() == document, "the encoding is unchanged")
         let records = try Self.cloudRecords()
         let journal = try Self.fixture("v1/journal-cloud.jsonl") { try records.flatMap { try $0.line() } }
         #expect(try Journal(journal).records == records)
-        #expect(try records.flatMap { try $0.line() } == journal, "and is written as ever")
+        #expect(try records.flatMap { try $0.line() } == journal, "the encoding is unchanged")
     }
 
     // MARK: Version 1
@@ -255,12 +256,12 @@ import Testing
         let state = try Self.fullState()
         let document = try Self.fixture("v1/state.json") { try StateDocument(state).bytes() }
         #expect(try StateDocument(document).state == state)
-        #expect(try StateDocument(state).bytes() == document, "and is written as ever")
+        #expect(try StateDocument(state).bytes() == document, "the encoding is unchanged")
 
         let records = try Sample.records()
         let journal = try Self.fixture("v1/journal.jsonl") { try records.flatMap { try $0.line() } }
         #expect(try Journal(journal).records == records)
-        #expect(try records.flatMap { try $0.line() } == journal, "and is written as ever")
+        #expect(try records.flatMap { try $0.line() } == journal, "the encoding is unchanged")
 
         let secrets = ["a": Secret("b"), "c": SecretsTests.text]
         let key = StoreKey([UInt8](repeating: 1, count: 32))
@@ -275,9 +276,9 @@ import Testing
         #expect(try opener.open(try SecretsDocument(phrased, cluster: "demo"), cluster: "demo") == secrets)
     }
 
-    // MARK: Version 2, of secrets under a KMS key
+    // MARK: Version 2 (KMS-encrypted secrets)
 
-    @Test func secretsOfVersionTwoStayReadable() async throws {
+    @Test func versionTwoSecretsStayReadable() async throws {
         let dataKey = DataKey(
             plaintext: Secret([UInt8](repeating: 2, count: 32)), encrypted: Array("as KMS encrypted it".utf8), arn: FakeDataKeys.one)
         let secrets = ["a": Secret("b"), "c": SecretsTests.text]
@@ -288,23 +289,23 @@ import Testing
         }
         let document = try SecretsDocument(sealed, cluster: "demo")
         #expect(document.formatVersion == 2 && document.envelope?.kmsKey == FakeDataKeys.one)
-        #expect(try document.bytes() == sealed, "and is written as ever")
-        // KMS as it was then: it knows that data key, and knows it for that cluster.
+        #expect(try document.bytes() == sealed, "the encoding is unchanged")
+        // Recreate the KMS state from when the fixture was written: this data key, bound to this cluster.
         let source = FakeDataKeys(holding: dataKey, of: "demo")
         let opener = SecretsKey(keyFile: KeyFile(path: "/nowhere/key"), kms: try KMSKey(FakeDataKeys.one, source: source))
         #expect(try await BlockingWork.run { try opener.open(document, cluster: "demo") } == secrets)
         #expect(source.calls.value == ["open demo"])
     }
 
-    @Test func noVersionOfSecretsIsWithoutAFixture() throws {
+    @Test func everySecretsVersionHasFixture() throws {
         for version in 1...SecretsDocument.formatVersion {
             let files = try FileManager.default.contentsOfDirectory(atPath: Self.folder.appendingPathComponent("v\(version)").path)
             #expect(files.contains { $0.hasPrefix("secrets") }, "version \(version)")
         }
     }
 
-    /// The journal of the fixture has every kind of change and mark: the compiler knows how many there are.
-    @Test func theFixtureHasEveryKindOfRecord() throws {
+    /// The exhaustive switches stop compiling when a new kind of change or mark is added.
+    @Test func fixturesCoverEveryRecordKind() throws {
         func kind(_ change: StateChange) -> Int {
             switch change {
             case .desired: 0
@@ -345,8 +346,8 @@ import Testing
 
     // MARK: Other versions
 
-    @Test func earlierVersionsAreReadByAChainOfFunctions() throws {
-        // As if version 3 were written today, 2 had named the uid otherwise, and 1 had no uid at all.
+    @Test func olderDocumentsAreUpgradedStepByStep() throws {
+        // Pretend that the current version is 3, that version 2 called the uid `id`, and that version 1 had none.
         let upgrades = FormatUpgrades(
             current: 3,
             functions: [
@@ -378,7 +379,7 @@ import Testing
         }
     }
 
-    @Test func recordsOfEarlierVersionsAreReadToo() throws {
+    @Test func olderRecordsAreUpgraded() throws {
         let upgrades = FormatUpgrades(
             current: 2,
             functions: [
@@ -415,8 +416,8 @@ import Testing
         return Array(#"{"formatVersion":\#(version),"sum":"\#(StateCoding.checksum(bytes))","body":"#.utf8) + bytes + Array("}\n".utf8)
     }
 
-    /// What this version does not know it must not drop: the next write would make that final.
-    @Test func whatIsNotKnownIsNotDropped() throws {
+    /// Unknown fields must not be dropped, because the next write would lose them permanently.
+    @Test func unknownFieldsAreRefused() throws {
         var body = try StateCoding.decode(JSONValue.self, StateCoding.encode(StateDocument(Sample.state()).body))
         #expect(throws: Never.self) { try StateDocument(Self.document(1, body)) }
         body = Self.inState(body) { $0["addedByANewerOne"] = .int(1) }
@@ -424,26 +425,26 @@ import Testing
             _ = try StateDocument(Self.document(1, body))
             Issue.record("accepted")
         } catch StateDamage.newer(let cause) {
-            #expect(cause.contains("says more"))
+            #expect(cause.contains("has fields that this version does not know"))
         }
     }
 
-    /// The version is not in the checksum.
-    @Test func aVersionThatTheBodyContradictsIsDamage() throws {
+    /// The checksum doesn't cover the header's version.
+    @Test func headerAndBodyVersionMismatchIsDamage() throws {
         let body = try StateCoding.decode(JSONValue.self, StateCoding.encode(StateDocument(Sample.state()).body))
         for version in [0, 2, 3, 9] {
             do {
                 _ = try StateDocument(Self.document(version, body))
                 Issue.record("accepted")
             } catch StateDamage.document(let cause) {
-                #expect(cause.contains("begins as format version \(version)"))
+                #expect(cause.contains("header has format version \(version)"))
             }
         }
     }
 
     // MARK: Schemas
 
-    @Test func theSchemasAcceptWhatIsWritten() throws {
+    @Test func schemasAcceptWrittenFiles() throws {
         let document = JSONSchemaValidator(StateJSONSchema.document)
         var underWay = try Sample.state()
         underWay.apply(.rolling(["nodes": 3]))
@@ -467,8 +468,8 @@ import Testing
                 try StateCoding.decode(JSONValue.self, StateCoding.encode(Self.fullState()))) == [])
     }
 
-    /// Each key of the schema is one that is written, so none is there by mistake; the other way round the schemas allow no more.
-    @Test func everyKeyOfTheSchemasIsWritten() throws {
+    /// Catches schema keys that are never written. The schemas themselves catch the reverse, since they allow no extra keys.
+    @Test func everySchemaKeyIsWritten() throws {
         func keys(_ value: JSONValue) -> Set<String> {
             switch value {
             case .object(let members): members.reduce(into: []) { $0.formUnion(keys($1.value).union([$1.key])) }
@@ -488,7 +489,7 @@ import Testing
         let records = try Sample.records() + Self.cloudRecords() + Self.machineRecords()
         var onAWS = try Self.stateOnAWS()
         for name in onAWS.machines.keys { onAWS.machines[name]?.make = onAWS.desired.spec.cloud.settings.make }
-        // What the first formats did not have yet.
+        // Set the fields that were added after the first fixtures.
         var company = try #require(onAWS.desired.spec.cloud.aws)
         company.tags = ["team": "web"]
         company.pullFromECR = true
@@ -503,7 +504,7 @@ import Testing
         onAWS.desired.spec.pools[0].maximum = 10
         var newer = state
         newer.desired.spec.addons = [AddonSpec(name: AddonSpec.dns)]
-        // The files are read before anything is stored.
+        // In real use, manifest files are read before the spec is stored.
         newer.desired.spec.manifests = [ManifestSpec(name: "shop", files: ["shop.yaml"], content: "a: b\n")]
         newer.desired.spec.access.people = [PersonSpec(name: "ana")]
         newer.desired.spec.access.groups = [PersonSpec(name: "web team")]

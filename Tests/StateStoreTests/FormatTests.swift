@@ -4,8 +4,7 @@ import Testing
 
 @testable import StateStore
 
-/// Files of format version 1 as they were first written. They must stay readable for ever: never change them, add
-/// others beside them.
+/// Original files of format version 1. They must stay readable forever, so never change them; add new ones instead.
 @Suite struct FormatTests {
     static let document = #"""
         {"formatVersion":1,"sum":"fb9c0aba229d5b96a2915e7cce70e5f1ca59e15aa215a4b77a33071621b32ea5","body":{"sequence":0,"state":{"deleting":false,"desired":{"apiVersion":"slipway.dev/v1alpha1","kind":"Cluster","metadata":{"name":"demo"},"spec":{"access":{"api":[],"ssh":[],"sshPublicKeys":[]},"assets":{"source":"official"},"cloud":{"local":{},"provider":"local"},"controlPlane":{"count":1,"instanceType":"local.small","zones":["local-a"]},"deletionProtection":false,"kubernetesVersion":"1.20.2","network":{"podCIDR":"10.244.0.0/16","serviceCIDR":"10.96.0.0/16"},"pools":[{"count":1,"instanceType":"local.small","labels":{},"name":"nodes","taints":[],"update":{"drainTimeout":"15m","maxSurge":1,"maxUnavailable":0},"zones":["local-a"]}]}},"etcd":{"none":{}},"formatVersion":1,"highWater":{},"lineage":"7d9f2c1e-0000-4000-8000-000000000001","machines":{},"serial":0,"uid":"0a1b2c3d"},"unfinishedSteps":[]}}
@@ -50,7 +49,7 @@ import Testing
         #expect(try secrets.open(with: key, at: "key", cluster: "demo") == ["a": Secret("b")])
     }
 
-    @Test func versionOneIsWrittenAsEver() throws {
+    @Test func versionOneEncodingIsUnchanged() throws {
         #expect(try String(decoding: StateDocument(try Sample.state()).bytes(), as: UTF8.self) == Self.document + "\n")
         var serial = 0
         let lines = try Self.records().map { change, mark in
@@ -73,7 +72,7 @@ import Testing
         ] + Sample.changes().map { ($0, nil) }
     }
 
-    @Test func aThousandMachinesRoundTrip() throws {
+    @Test func thousandMachinesRoundTrip() throws {
         var state = try Sample.state()
         for ordinal in 1...1000 { state.apply(.machineIntended(try Sample.machine(ordinal))) }
         #expect(try StateDocument(StateDocument(state).bytes()).state == state)

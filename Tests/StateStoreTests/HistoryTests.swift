@@ -6,7 +6,7 @@ import Testing
 @testable import StateStore
 
 @Suite struct HistoryTests {
-    @Test func theLastStatesAreKept() async throws {
+    @Test func recentStatesAreKept() async throws {
         try await Fixture.with { fixture in
             #expect(try await fixture.store.history("demo").isEmpty)
             let session = try await fixture.lock()
@@ -18,10 +18,10 @@ import Testing
             }
             try await session.record(.deleting)
             let history = try await fixture.store.history("demo")
-            #expect(history.map(\.state.serial) == Array(2...11) + [13], "ten backups, and now with the journal")
+            #expect(history.map(\.state.serial) == Array(2...11) + [13], "ten backups, then the current state including the journal")
             #expect(history.dropLast().allSatisfy { $0.written != nil } && history.last?.written == nil)
             #expect(history.last?.state == (await session.state))
-            // One that a disk spoiled is not shown; what is not of this cluster neither.
+            // Corrupted backups and those of another lineage are omitted.
             try fixture.write("nonsense".utf8, to: fixture.folder.backup(serial: 5))
             var foreign = try Sample.state()
             foreign.lineage = "another"
@@ -32,8 +32,8 @@ import Testing
         }
     }
 
-    /// Somebody has put a backup in the place of the state, as errors advise it: serials are given a second time.
-    @Test func afterGoingBackNewStatesAreKept() async throws {
+    /// The user restored a backup over the state, as error hints advise, so serials are reused.
+    @Test func newStatesAreKeptAfterRollback() async throws {
         try await Fixture.with { fixture in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())
@@ -56,7 +56,7 @@ import Testing
             #expect(history.last?.machines["demo-nodes-a-9"] == nil && history.last?.highWater["nodes"] == 24)
             for (old, new) in zip(history, history.dropFirst()) { #expect(Set(old.machines.keys).isStrictSubset(of: new.machines.keys)) }
             #expect(fixture.folder.newestGoodBackup(fixture.store.files)?.serial == 11)
-            // What was given up can be looked at, and goes with the cluster.
+            // Abandoned states remain available for inspection, and are deleted with the cluster.
             let names = try FileManager.default.contentsOfDirectory(atPath: fixture.folder.backups)
             #expect(names.count { $0.hasPrefix("abandoned-") } == 6, "\(names.sorted())")
             let last = try await fixture.lock()
@@ -66,8 +66,8 @@ import Testing
         }
     }
 
-    /// A copy of one's own of a state that others followed under the same serial.
-    @Test func aBackupOfTheSameSerialIsReplaced() async throws {
+    /// The user restores their own copy of a state whose serial has since been reused.
+    @Test func backupWithSameSerialIsReplaced() async throws {
         try await Fixture.with { fixture in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())
@@ -89,7 +89,7 @@ import Testing
         }
     }
 
-    @Test func onS3NewStatesAreKeptToo() async throws {
+    @Test func newStatesAreKeptAfterRollbackOnS3() async throws {
         try await S3Fixture.with { fixture in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())

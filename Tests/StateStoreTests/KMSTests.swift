@@ -7,7 +7,7 @@ import Testing
 
 @testable import StateStore
 
-/// Secrets under a key of KMS: without a network, and against a server that speaks as KMS does.
+/// Tests KMS-encrypted secrets, both offline and against a KMS-compatible server.
 @Suite struct KMSTests {
     private static let secrets = ["a": Secret("b")]
 
@@ -32,12 +32,12 @@ import Testing
         }
     }
 
-    @Test func aDataKeySealsAndKMSIsAskedOnce() async throws {
+    @Test func dataKeyEncryptsSecretsWithOneKMSCall() async throws {
         try await Fixture.with { fixture in
             let source = FakeDataKeys()
             try await create(fixture, key(fixture, try KMSKey(FakeDataKeys.one, source: source)))
-            #expect(source.calls.value == ["make demo"], "who sealed it can open it")
-            #expect(!fixture.exists(fixture.keyPath), "no key file is made")
+            #expect(source.calls.value == ["make demo"], "the new data key is cached")
+            #expect(!fixture.exists(fixture.keyPath), "no key file is created")
             let text = String(decoding: try fixture.read(fixture.folder.secrets), as: UTF8.self)
             #expect(text.contains(#""formatVersion":2"#) && text.contains(FakeDataKeys.one))
             for plaintext in source.plaintexts {
@@ -46,13 +46,13 @@ import Testing
             let again = store(fixture, key(fixture, try KMSKey(FakeDataKeys.one, source: source)))
             for _ in 0..<3 { #expect(try await again.readSecrets("demo") == Self.secrets) }
             #expect(source.calls.value == ["make demo", "open demo"])
-            // Saved again, it is the same data key.
+            // Saving again reuses the data key.
             _ = try await again.withLock("demo", as: Sample.owner("x")) { try await $0.saveSecrets(["a": Secret("c")]) }
             #expect(source.calls.value == ["make demo", "open demo"])
         }
     }
 
-    @Test func withoutTheKeyAllElseWorks() async throws {
+    @Test func onlySecretsNeedKMSKey() async throws {
         try await Fixture.with { fixture in
             let source = FakeDataKeys()
             try await create(fixture, key(fixture, try KMSKey(FakeDataKeys.one, source: source)))
@@ -63,11 +63,11 @@ import Testing
                 try await session.record(.deleting)
                 try await expectError(.notFound) { try await session.saveSecrets(["a": Secret("c")]) }
             }
-            // Another one is not even tried: who can write to the store could have put its name there.
+            // The key named in the file isn't tried, because anyone who can write to the store could have put it there.
             let other = store(fixture, key(fixture, try KMSKey(FakeDataKeys.two, source: source)))
             let refused = try await expectError(.refused) { _ = try await other.readSecrets("demo") }
             #expect(refused.cause.contains("is not the KMS key") && source.calls.value == ["make demo"])
-            // Another cluster of the store gets a key file all the same.
+            // Another cluster in the store can still use a key file.
             try await fixture.store.withLock("other", as: Sample.owner("x")) { session in
                 let use = try await session.prepareKey()
                 #expect(use.created)
@@ -75,7 +75,7 @@ import Testing
         }
     }
 
-    @Test func aHeaderThatWasTamperedWithIsRefused() async throws {
+    @Test func tamperedHeaderIsRefused() async throws {
         try await Fixture.with { fixture in
             let source = FakeDataKeys()
             @Sendable func kms() throws -> KMSKey { try KMSKey(FakeDataKeys.one, source: source) }
@@ -103,7 +103,7 @@ import Testing
         }
     }
 
-    @Test func keysAreRotatedFromEachKindToEachOther() async throws {
+    @Test func keysRotateBetweenAllKinds() async throws {
         try await Fixture.with { fixture in
             let source = FakeDataKeys()
             let one = try KMSKey(FakeDataKeys.one, source: source)
@@ -115,7 +115,7 @@ import Testing
             let usage = try await expectError(.usage) { try await rotate(fixture, key(fixture, one, successor: .sameKeyFile)) }
             #expect(usage.cause.contains("a KMS key encrypts them"))
             try await rotate(fixture, key(fixture, one, successor: .kms(two)))
-            // The same command again goes on.
+            // Repeating the command succeeds.
             try await rotate(fixture, key(fixture, one, successor: .kms(two)))
             try await expectError(.refused) { _ = try await store(fixture, key(fixture, one)).readSecrets("demo") }
             try await rotate(fixture, key(fixture, two, successor: .passphrase(words)))
@@ -127,17 +127,17 @@ import Testing
             try await rotate(fixture, key(fixture, one, successor: .keyFile(fixture.store.key.keyFile)))
             #expect(try await fixture.store.readSecrets("demo") == Self.secrets)
             let text = String(decoding: try fixture.read(fixture.folder.secrets), as: UTF8.self)
-            #expect(text.contains(#""formatVersion":1"#), "earlier versions read it again")
+            #expect(text.contains(#""formatVersion":1"#), "older Slipway versions can read it again")
         }
     }
 
     @Test(arguments: ["", "slipway", "alias/", "key", "arn:aws:s3:::bucket", "alias/a b", "arn:aws:kms:eu-west-1:1:key/x", "-x"])
-    func whatIsNoKeysNameIsRefused(_ name: String) async throws {
+    func invalidKeyNameIsRefused(_ name: String) async throws {
         try await expectError(.usage) { _ = try KMSKey(name, environment: [:]) }
     }
 
-    /// What KMS says, in words that help.
-    @Test func aMissingPermissionIsNamedWithTheKey() async throws {
+    /// KMS errors are turned into actionable hints.
+    @Test func missingPermissionHintNamesKey() async throws {
         let text =
             "User: arn:aws:iam::111122223333:user/me is not authorized to perform: kms:GenerateDataKey on resource: "
             + "\(FakeDataKeys.one) because no identity-based policy allows the kms:GenerateDataKey action"
@@ -160,10 +160,10 @@ import Testing
         }
     }
 
-    // MARK: A server
+    // MARK: KMS server
 
     @Test(.enabled(if: S3Server.python != nil, "$SLIPWAY_TEST_S3_PYTHON names a Python with the server"))
-    func aServerOpensWhatItSealed() async throws {
+    func secretsRoundTripThroughKMSServer() async throws {
         let server = try S3Server()
         let environment = server.environment.merging(["AWS_ENDPOINT_URL": server.url]) { $1 }
         let arn = try server.createKMSKey(alias: "alias/slipway")
@@ -179,7 +179,7 @@ import Testing
             let document = try SecretsDocument(try fixture.read(fixture.folder.secrets), cluster: "demo")
             #expect(document.envelope?.kmsKey == arn)
             try await expectError(.refused) { _ = try await store(fixture, key(fixture, try kms(other))).readSecrets("demo") }
-            // The context is another cluster's.
+            // The encryption context belongs to another cluster.
             try await expectError(.refused) {
                 _ = try await BlockingWork.run { try key(fixture, try kms(arn)).open(document, cluster: "other") }
             }
@@ -214,7 +214,7 @@ extension KMSDataKeys {
     }
 }
 
-/// Says no.
+/// A transport that fails every request with the given error.
 private struct Refusal: AWSTransport {
     let code: String
     let text: String

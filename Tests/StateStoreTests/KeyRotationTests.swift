@@ -5,7 +5,7 @@ import Testing
 
 @testable import StateStore
 
-/// Passphrases in the place of key files, and keys that are rotated.
+/// Tests passphrases and key rotation.
 @Suite struct KeyRotationTests {
     private static let words = "correct horse battery"
 
@@ -19,7 +19,7 @@ import Testing
 
     // MARK: Passphrases
 
-    @Test func aPassphraseSealsAndOpens() async throws {
+    @Test func passphraseEncryptsAndDecrypts() async throws {
         try await Fixture.with { fixture in
             var fixture = fixture
             let files = fixture.store
@@ -29,12 +29,12 @@ import Testing
             let use = try await session.saveSecrets(["a": Secret("b")])
             #expect(!use.created && use.path == "a test")
             await session.release()
-            #expect(!fixture.exists(fixture.keyPath), "no key file is made")
+            #expect(!fixture.exists(fixture.keyPath), "no key file is created")
             #expect(try await fixture.store.readSecrets("demo") == ["a": Secret("b")])
             let text = String(decoding: try fixture.read(fixture.folder.secrets), as: UTF8.self)
             #expect(text.contains("scrypt") && !text.contains(Self.words))
 
-            // Whoever has another one, or none, is told so. Everything without secrets works.
+            // A wrong or missing passphrase is reported. Operations that need no secrets still work.
             let wrong = store(fixture) { $0.passphrase = Self.passphrase("correct horse batterie") }
             let refused = try await expectError(.refused) { _ = try await wrong.readSecrets("demo") }
             #expect(refused.cause.contains("a test does not open them"))
@@ -45,14 +45,14 @@ import Testing
             try await next.record(.deleting)
             try await expectError(.notFound) { try await next.saveSecrets(["a": Secret("c")]) }
             await next.release()
-            // A passphrase needs no key file: another cluster of the store gets one of its own.
+            // A passphrase uses no key file, so another cluster in the store can create one.
             let other = try await files.lock("other", as: Sample.owner("x"), timeout: .zero, waiting: { _ in })
             #expect(try await other.prepareKey().created)
             await other.release()
         }
     }
 
-    @Test func itIsAskedForOnceAndOnlyWhenItIsNeeded() async throws {
+    @Test func passphraseIsRequestedOnceAndLazily() async throws {
         try await Fixture.with { fixture in
             let asked = Shared<[Bool]>([])
             let passphrase = Passphrase(from: "a test", rounds: 16) { isNew in
@@ -75,7 +75,7 @@ import Testing
         }
     }
 
-    @Test func aShortOneIsRefusedForWhatIsNew() async throws {
+    @Test func shortNewPassphraseIsRefused() async throws {
         try await Fixture.with { fixture in
             var fixture = fixture
             fixture.usePassphrase("elevenchars")
@@ -87,11 +87,11 @@ import Testing
         }
     }
 
-    @Test func theDerivationIsScryptAndCostsMemory() throws {
-        // RFC 7914, the third vector, to show that the numbers mean what they say there.
+    @Test func derivationUsesValidatedScryptParameters() throws {
+        // These inputs are from RFC 7914's third test vector, whose salt is too short for Slipway.
         var derivation = Derivation(rounds: 16384)
         derivation.salt = Data("SodiumChloride".utf8).base64EncodedString()
-        #expect(derivation.key(from: Secret("pleaseletmein")) == nil, "a salt of fewer than 16 bytes is none of ours")
+        #expect(derivation.key(from: Secret("pleaseletmein")) == nil, "salts shorter than 16 bytes are rejected")
         #expect(Derivation.standardRounds * 128 * 8 == 128 << 20)
         derivation = Derivation()
         #expect(derivation.rounds == Derivation.standardRounds && derivation.parallelism == 1)
@@ -107,7 +107,7 @@ import Testing
         #expect(small.key(from: Secret("a"))?.id != small.key(from: Secret("b"))?.id)
     }
 
-    @Test func aPassphrasesFileIsPrivate() async throws {
+    @Test func passphraseFileMustBePrivate() async throws {
         try await Fixture.with { fixture in
             try FileManager.default.createDirectory(atPath: fixture.base, withIntermediateDirectories: true)
             let path = "\(fixture.base)/passphrase"
@@ -123,8 +123,10 @@ import Testing
         }
     }
 
-    /// What opens older secrets goes on doing so; nothing new is sealed with what nobody could type.
-    @Test(arguments: ["one\ntwo", "\u{FEFF}one", "one\r\ntwo\n"]) func whatNobodyCouldTypeSealsNothingNew(_ text: String) async throws {
+    /// Such a passphrase still decrypts existing secrets, but can't be used for new ones.
+    @Test(arguments: ["one\ntwo", "\u{FEFF}one", "one\r\ntwo\n"]) func untypablePassphraseIsRefusedForNewSecrets(_ text: String)
+        async throws
+    {
         try await Fixture.with { fixture in
             let path = try fixture.privateFile(text)
             #expect(try PrivateFile.passphrase(at: path).reveal().starts(with: Array(text.utf8.prefix(4))))
@@ -132,7 +134,7 @@ import Testing
         }
     }
 
-    @Test func aPasswordIsOneLineOrADocument() async throws {
+    @Test func passwordIsSingleLineOrJSON() async throws {
         try await Fixture.with { fixture in
             for text in ["hunter2", "hunter2\r\n", "\u{FEFF}hunter2\n"] {
                 #expect(try PrivateFile.password(at: try fixture.privateFile(text)) == Secret("hunter2"), "\(text)")
@@ -150,20 +152,20 @@ import Testing
         }
     }
 
-    /// As `--key-file <(pass show slipway)` gives it.
-    @Test func aKeyMayComeFromAPipe() async throws {
+    /// Simulates `--key-file <(pass show slipway)`.
+    @Test func keyCanBeReadFromPipe() async throws {
         let key = Data((0..<UInt8(StoreKey.byteCount)).map { $0 }).base64EncodedString()
         let pipe = Pipe()
         try pipe.fileHandleForWriting.write(contentsOf: Data("\u{FEFF}# mine\r\n\(key)\r\n".utf8))
         try pipe.fileHandleForWriting.close()
         let file = KeyFile(path: "/dev/fd/\(pipe.fileHandleForReading.fileDescriptor)")
-        for _ in 1...2 { #expect(try file.loadAll().count == 1, "a pipe gives it once only") }
+        for _ in 1...2 { #expect(try file.loadAll().count == 1, "a pipe can only be read once, so the key is cached") }
         try await expectError(.refused) { _ = try file.rotate() }
         try pipe.fileHandleForReading.close()
     }
 
-    /// As mkfifo makes one. Whoever opens it again waits for another writer.
-    @Test func aKeyMayComeFromANamedPipe() throws {
+    /// Opening a FIFO a second time would wait for another writer.
+    @Test func keyCanBeReadFromNamedPipe() throws {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-pipe-\(UUID().uuidString)").path
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(atPath: folder) }
@@ -183,10 +185,10 @@ import Testing
 
     // MARK: Rotation
 
-    @Test func aKeyFileIsRotatedInPlace() async throws {
+    @Test func keyFileIsRotatedInPlace() async throws {
         try await Fixture.with { fixture in
             try await expectError(.notFound) { _ = try fixture.store.key.keyFile.rotate() }
-            #expect(!fixture.exists(fixture.keyPath), "no new key in the place of a lost one")
+            #expect(!fixture.exists(fixture.keyPath), "a lost key is not replaced")
             let session = try await fixture.lock()
             try await session.create(try Sample.state())
             let old = try await session.saveSecrets(["a": Secret("b")])
@@ -194,7 +196,7 @@ import Testing
             #expect(keys.old == old.id && keys.new != old.id)
             let mode = try FileManager.default.attributesOfItem(atPath: fixture.keyPath)[.posixPermissions] as? Int
             #expect(mode == 0o600)
-            #expect(try await session.secrets() == ["a": Secret("b")], "the old one still opens")
+            #expect(try await session.secrets() == ["a": Secret("b")], "the old key still decrypts")
             #expect(try await session.saveSecrets(["a": Secret("b")]).id == keys.new)
             for file in [fixture.folder.secrets, fixture.folder.secretsCopy] {
                 #expect(String(decoding: try fixture.read(file), as: UTF8.self).contains(keys.new), "\(file)")
@@ -203,13 +205,13 @@ import Testing
         }
     }
 
-    @Test func rotationsAtTheSameTimeLoseNoKey() async throws {
+    @Test func concurrentRotationsLoseNoKey() async throws {
         try await Fixture.with { fixture in
             let file = fixture.store.key.keyFile
             _ = try file.loadOrCreate(neededID: nil)
             let named = KeyFile(path: "\(file.path)-link")
             try FileManager.default.createSymbolicLink(atPath: named.path, withDestinationPath: file.path)
-            // As one that was killed leaves it.
+            // A killed rotation leaves this file behind.
             let leftover = "\(file.path).0badcafe\(FileSystem.temporarySuffix)"
             let own = "\(file.path).mine\(FileSystem.temporarySuffix)"
             for path in [leftover, own] { try Data("all keys".utf8).write(to: URL(fileURLWithPath: path)) }
@@ -223,21 +225,21 @@ import Testing
             #expect(keys.count == 9 && made.count == 8 && made.isSubset(of: Set(keys)))
             #expect(try FileManager.default.destinationOfSymbolicLink(atPath: named.path) == file.path)
             #expect(!FileManager.default.fileExists(atPath: leftover))
-            #expect(FileManager.default.fileExists(atPath: own), "that is a person's")
+            #expect(FileManager.default.fileExists(atPath: own), "the user's own file is kept")
         }
     }
 
-    /// What a rotation does to the secrets of a cluster, stopped before every change that it makes on disk.
+    /// Simulates a crash before each disk write of a rotation, and checks that the secrets survive.
     @Test(arguments: [
         "in place", "to another file", "to a passphrase", "from a passphrase", "to a KMS key", "from a KMS key", "to another KMS key",
         "to a new data key",
     ])
-    func aRotationCanStopAnywhere(_ kind: String) async throws {
+    func rotationIsCrashSafe(_ kind: String) async throws {
         let hook = Hook()
         try await Fixture.with(files: hook.files) { original in
             var fixture = original
             if kind == "from a passphrase" { fixture.usePassphrase(Self.words) }
-            // Each process knows only what it has asked for itself.
+            // Each `KMSKey` acts as a separate process, with its own cache of data keys.
             let source = FakeDataKeys()
             @Sendable func kms(_ name: String) throws -> KMSKey { try KMSKey(name, source: source) }
             let isOfKMS = ["from a KMS key", "to another KMS key", "to a new data key"].contains(kind)
@@ -271,7 +273,7 @@ import Testing
                     points.append("point-\(points.count)")
                     return points.last ?? ""
                 }
-                // The keys as they are then, too.
+                // Snapshot the key files along with the store.
                 try FileManager.default.createDirectory(atPath: "\(base)/\(point)", withIntermediateDirectories: true)
                 for part in ["state", "config", "new"] where FileManager.default.fileExists(atPath: "\(base)/\(part)") {
                     try FileManager.default.copyItem(atPath: "\(base)/\(part)", toPath: "\(base)/\(point)/\(part)")
@@ -301,7 +303,7 @@ import Testing
                     (try? await FileStateStore(root: "\(folder)/state", key: key).readSecrets("demo")) ?? nil
                 }
                 #expect(opened.contains(["a": Secret("b")]), "\(kind), \(point): neither key opens the secrets")
-                // The same command again ends it.
+                // Repeating the command completes the rotation.
                 var again = before
                 again.successor = key.successor
                 if case .keyFile = key.successor { again.successor = .keyFile(KeyFile(path: at(newFile.path))) }
@@ -317,7 +319,7 @@ import Testing
         }
     }
 
-    @Test func whoCannotOpenThemCannotRotateThem() async throws {
+    @Test func rotationRequiresCurrentKey() async throws {
         try await Fixture.with { fixture in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())

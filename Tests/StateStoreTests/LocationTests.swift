@@ -5,7 +5,7 @@ import Testing
 @testable import StateStore
 
 @Suite struct LocationTests {
-    @Test func pathsAndURLs() throws {
+    @Test func parsesPathsAndFileURLs() throws {
         let here = FileManager.default.currentDirectoryPath
         #expect(try StateLocation(StateLocation.standard) == .folder("\(here)/state"))
         #expect(try StateLocation("/srv/x/") == .folder("/srv/x"))
@@ -17,7 +17,7 @@ import Testing
         #expect(try StateLocation(store.location) == .folder("/srv/a b"))
     }
 
-    @Test func buckets() throws {
+    @Test func parsesS3URLs() throws {
         #expect(try StateLocation("s3://my-bucket") == .s3(bucket: "my-bucket", prefix: ""))
         #expect(try StateLocation("s3://my-bucket/") == .s3(bucket: "my-bucket", prefix: ""))
         #expect(try StateLocation("s3://my.bucket/a/b-c/") == .s3(bucket: "my.bucket", prefix: "a/b-c"))
@@ -30,13 +30,13 @@ import Testing
     }
 
     @Test(arguments: ["1", "3601", "0", "-5", "ninety", "5 s", "nan", "inf"])
-    func aLeaseThatCannotBeIsRefused(text: String) throws {
+    func invalidLeaseIsRefused(text: String) throws {
         let location = try StateLocation("s3://my-bucket")
         let error = #expect(throws: SlipwayError.self) {
             try location.open(key: SecretsKey(keyFile: KeyFile(path: "/nowhere")), environment: ["SLIPWAY_S3_LEASE": text])
         }
         #expect(error?.code == .usage && error?.cause == "$SLIPWAY_S3_LEASE is '\(text)'")
-        #expect(error?.hint?.contains("from 2 to 3600") == true)
+        #expect(error?.hint?.contains("between 2 and 3600") == true)
     }
 
     @Test(arguments: [
@@ -44,17 +44,17 @@ import Testing
         "s3://a..b/x",
         "", "file://", "file://host/srv", "http://x/y",
     ])
-    func othersAreRefused(text: String) async throws {
+    func invalidLocationsAreRefused(text: String) async throws {
         try await expectError(.usage) { _ = try StateLocation(text) }
     }
 
-    /// A folder of that name would be empty, and look like a store without clusters.
+    /// Treated as a folder, it would look like a store without clusters.
     @Test(arguments: [
         ("s3:/bucket/x", "s3://bucket/x"), ("s3:bucket/x", "s3://bucket/x"), ("S3//bucket", "s3://bucket"),
         ("file:/srv/x", "file:///srv/x"), ("arn:aws:s3:::bucket", "s3://bucket"), (" s3:/bucket", "s3://bucket"),
         ("https:/host/x", "https://host/x"),
     ])
-    func aURLWithASlipIsNoFolder(text: String, meant: String) async throws {
+    func mistypedURLIsNotTreatedAsFolder(text: String, meant: String) async throws {
         let error = try await expectError(.usage) { _ = try StateLocation(text) }
         #expect(error.cause.contains("did you mean \(meant), or the folder ./\(text)?"), "\(error)")
         #expect(try StateLocation("./\(text)").url.hasSuffix("/" + text.replacing("//", with: "/")))

@@ -7,7 +7,7 @@ import Testing
 
 @testable import StateStore
 
-/// Another process that holds a lock by itself, as another Slipway would.
+/// A separate process that holds the lock, as another Slipway process would.
 private final class Holder: Sendable {
     private let running: AsyncStream<Void>
     private let input: Pipe
@@ -19,7 +19,7 @@ private final class Holder: Sendable {
         let input = Pipe()
         let output = Pipe()
         process.executableURL = URL(fileURLWithPath: "/usr/bin/flock")
-        // -o: what is run under the lock does not hold it, too. It ends when this process closes the pipe.
+        // With -o, the child command doesn't inherit the lock. It exits when this process closes the pipe.
         process.arguments = ["-o", folder.lock, "/bin/sh", "-c", "echo locked; cat"]
         process.standardInput = input
         process.standardOutput = output
@@ -34,12 +34,12 @@ private final class Holder: Sendable {
         try #require(String(decoding: said, as: UTF8.self) == "locked\n")
     }
 
-    /// SIGKILL, and waits until the kernel has reaped it.
+    /// Sends SIGKILL and waits until the process is reaped.
     func killAndWait() async throws {
         kill(pid, SIGKILL)
-        // Foundation sees the end of a process when the last of its children has ended, too.
+        // Foundation only reports that a process has exited once its children have exited too.
         try input.fileHandleForWriting.close()
-        // `waitUntilExit` takes a whole processor while it waits.
+        // `waitUntilExit` would spin a CPU core.
         for await _ in running {}
     }
 
@@ -61,7 +61,7 @@ private actor Counter {
 }
 
 @Suite struct LockTests {
-    @Test func theLoserIsToldWhoHoldsIt() async throws {
+    @Test func lockConflictReportsHolder() async throws {
         try await Fixture.with { fixture in
             let first = try await fixture.store.lock("demo", as: Sample.owner("create cluster demo"), timeout: .zero, waiting: { _ in })
             let error = try await expectError(.tryAgain) { _ = try await fixture.lock() }
@@ -72,22 +72,22 @@ private actor Counter {
             #expect(error.cause.contains(StateCoding.text(of: first.owner.since)))
             #expect(error.hint?.contains("--lock-timeout") == true)
             #expect(error.retry == .transient)
-            // Another cluster is another lock.
+            // Each cluster has its own lock.
             await (try await fixture.lock("other")).release()
             await first.release()
             await (try await fixture.lock()).release()
         }
     }
 
-    /// As on NFS after its server's restart: two runs have the lock, and each has written its name.
-    @Test func whoLostTheLockWritesNothing() async throws {
+    /// After an NFS server restart, two runs can both hold the lock and write the owner file.
+    @Test func sessionThatLostLockWritesNothing() async throws {
         try await Fixture.with { fixture in
             let first = try await fixture.lock()
             try await first.create(Sample.state())
             let before = try fixture.read(fixture.folder.state)
             try fixture.write(StateCoding.encode(Sample.owner("delete cluster demo")), to: fixture.folder.owner)
             let error = try await expectError(.failed) { try await first.record(.etcd(.initialised(token: "t"))) }
-            #expect(error.cause.contains("delete cluster demo") && error.cause.contains("has lost this run's"))
+            #expect(error.cause.contains("delete cluster demo") && error.cause.contains("lost this run's lock"))
             await #expect(throws: SlipwayError.self) { try await first.saveSecrets(["a": Secret("b")]) }
             await first.abandon()
             #expect(try fixture.read(fixture.folder.state) == before)
@@ -95,29 +95,29 @@ private actor Counter {
         }
     }
 
-    /// What a delete frees is all that such a disk can hope for.
-    @Test func aFullDiskKeepsNobodyFromTheLock() async throws {
+    /// Deleting a cluster may be the only way to free space, and that needs the lock.
+    @Test func lockCanBeTakenOnFullDisk() async throws {
         let hook = Hook()
         try await Fixture.with(files: hook.files) { fixture in
             let first = try await fixture.lock()
             try await first.create(Sample.state())
-            // As after a kill: its name stays.
+            // As after a kill, the owner file is left behind.
             await first.abandon()
             let owner = fixture.folder.owner
             hook.set { act, path in if act == .write, path.hasPrefix(owner) { throw FailureTests.full } }
             let second = try await fixture.lock()
-            #expect(!fixture.exists(owner), "the first one would count as the holder")
+            #expect(!fixture.exists(owner), "the first session would be reported as the holder")
             try await second.record(.deleting)
             let error = try await expectError(.tryAgain) { _ = try await fixture.lock() }
-            #expect(error.cause.contains("does not say who it is"))
+            #expect(error.cause.contains("an unidentified process"))
             try await second.remove()
             await second.release()
             #expect(!fixture.exists(fixture.folder.path))
         }
     }
 
-    /// As root, with a disk of its own. Other tests would find it on the host.
-    @Test(.enabled(if: geteuid() == 0)) func aClusterOnAFullDiskCanBeDeleted() async throws {
+    /// Needs root to mount a small disk. Holds the host lock, because other tests would notice the mount.
+    @Test(.enabled(if: geteuid() == 0)) func clusterOnFullDiskCanBeDeleted() async throws {
         try await HostLock.with {
             try await Fixture.with { fixture in
                 try FileManager.default.createDirectory(atPath: fixture.root, withIntermediateDirectories: true)
@@ -128,13 +128,13 @@ private actor Counter {
                 await first.release()
                 let second = try await fixture.lock()
                 for change in try Sample.changes() { try await second.record(change) }
-                // What it wrote down is still to be folded.
+                // Leave the journal unfolded.
                 await second.abandon()
 
                 let file = try Descriptor("\(fixture.root)/full", O_WRONLY | O_CREAT)
                 #expect(throws: SystemError.self) { while true { try file.write([UInt8](repeating: 1, count: 4096)) } }
                 #expect(FileSystem().freeBytes(fixture.root) == 0)
-                // A look at the plan comes first, and leaves the room to the delete.
+                // A preview runs first, and must leave the reserved space for the delete.
                 await (try await fixture.lock()).release()
                 #expect(FileSystem().size(fixture.folder.lock) ?? 0 > 128 << 10)
                 let last = try await fixture.lock()
@@ -146,7 +146,7 @@ private actor Counter {
         }
     }
 
-    @Test func aKilledProcessFreesIt() async throws {
+    @Test func killedProcessReleasesLock() async throws {
         try await Fixture.with { fixture in
             let holder = try await Holder(fixture.folder)
             var owner = Sample.owner("update cluster demo")
@@ -157,13 +157,13 @@ private actor Counter {
             try await holder.killAndWait()
             let session = try await fixture.lock()
             let text = try #require(FileLock.readOwner(fixture.folder, FileSystem()))
-            #expect(text.id == session.owner.id, "the dead one's text is overwritten")
+            #expect(text.id == session.owner.id, "the dead process's owner file is overwritten")
             await session.release()
             #expect(!fixture.exists(fixture.folder.owner))
         }
     }
 
-    @Test func aDeadProcessIsNeverNamedAsTheHolder() async throws {
+    @Test func deadProcessIsNeverReportedAsHolder() async throws {
         try await Fixture.with { fixture in
             let dead = try await Holder(ClusterFolder(path: "\(fixture.base)/elsewhere"))
             try await dead.killAndWait()
@@ -172,18 +172,18 @@ private actor Counter {
             owner.pid = dead.pid
             try fixture.write(try StateCoding.encode(owner), to: fixture.folder.owner)
             let error = try await expectError(.tryAgain) { _ = try await fixture.lock() }
-            #expect(error.cause.contains("does not say who it is"))
+            #expect(error.cause.contains("an unidentified process"))
             try await holder.killAndWait()
         }
     }
 
-    @Test func waitingEndsWithTheRelease() async throws {
+    @Test func waiterAcquiresLockAfterRelease() async throws {
         try await Fixture.with { fixture in
             try await StoreContract.waitingEndsWithTheRelease(fixture.store, try await fixture.lock())
         }
     }
 
-    @Test func waitingEndsWithItsTime() async throws {
+    @Test func waitingTimesOut() async throws {
         try await Fixture.with { fixture in
             let first = try await fixture.lock()
             let start = ContinuousClock.now
@@ -199,7 +199,7 @@ private actor Counter {
         }
     }
 
-    @Test func oneAtATimeAlsoWhileTheFolderComesAndGoes() async throws {
+    @Test func lockIsExclusiveWhileFolderIsRecreated() async throws {
         try await Fixture.with { fixture in
             let counter = Counter()
             let store = fixture.store
@@ -222,8 +222,8 @@ private actor Counter {
         }
     }
 
-    /// The lock's file is removed, with the empty folder that it is in, between its opening and its locking.
-    @Test func aLockOnARemovedFileIsNoLock() async throws {
+    /// The lock file and its folder are removed after the file is opened but before it is locked.
+    @Test func lockOnRemovedFileDoesNotCount() async throws {
         let hook = Hook()
         try await Fixture.with(files: hook.files) { fixture in
             let folder = fixture.folder
@@ -247,7 +247,7 @@ private actor Counter {
         }
     }
 
-    @Test func childrenInheritNothing() async throws {
+    @Test func descriptorsAreCloseOnExec() async throws {
         try await Fixture.with { fixture in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())
@@ -269,7 +269,7 @@ private actor Counter {
         }
     }
 
-    @Test func aFailingBodyReleases() async throws {
+    @Test func lockIsReleasedWhenBodyThrows() async throws {
         try await Fixture.with { fixture in
             try await expectError(.failed) {
                 try await fixture.store.withLock("demo", as: Sample.owner("x")) { _ in throw FailureTests.full }
@@ -278,7 +278,7 @@ private actor Counter {
         }
     }
 
-    @Test func breakingNeedsTheIdAndADeadHolder() async throws {
+    @Test func breakingLockRequiresIDAndDeadHolder() async throws {
         try await Fixture.with { fixture in
             try await expectError(.notFound) { try await fixture.store.breakLock("demo", id: "x") }
             let session = try await fixture.lock()
@@ -299,7 +299,7 @@ private actor Counter {
     }
 
     @Test(arguments: ["", ".", "..", "a/b", ".hidden", "a b", "é", "a\0b"])
-    func namesThatAreNoFileNamesAreRefused(name: String) async throws {
+    func invalidClusterNamesAreRefused(name: String) async throws {
         try await Fixture.with { fixture in
             try await expectError(.usage) { _ = try await fixture.store.readState(name) }
             try await expectError(.usage) { _ = try await fixture.lock(name) }

@@ -5,14 +5,14 @@ import Synchronization
 
 @testable import StateStore
 
-/// A bucket in memory, with the promises of S3, on a clock of its own, and with faults where a test wants them.
+/// An in-memory bucket with S3's guarantees, an injectable clock and fault injection.
 final class MemoryObjects: ObjectStore {
     enum Act: String, Sendable { case get, head, put, delete, list }
 
     enum Fault: Error, Sendable {
-        /// Nothing happened, and no answer came.
+        /// The request fails without taking effect.
         case lostRequest
-        /// It happened, and no answer came.
+        /// The request takes effect, but its response is lost.
         case lostAnswer
     }
 
@@ -30,12 +30,12 @@ final class MemoryObjects: ObjectStore {
     private let contents = Mutex(Contents())
     private let hook = Mutex<@Sendable (Act, String) async throws -> Void>({ _, _ in })
     private let now: @Sendable () -> Date
-    /// Services that do not say what time it is are served, too.
+    /// Whether responses include timestamps. Some services omit them.
     private let tellsTime: Bool
-    /// Others ignore the conditions of a write.
+    /// Whether conditional writes are enforced. Some services ignore the conditions.
     private let obeysConditions: Bool
 
-    /// The form in which the service expects an ETag that it has sent.
+    /// Converts an ETag that the service sent into the form that it expects back.
     private let expected: @Sendable (String) -> String
 
     init(
@@ -48,7 +48,7 @@ final class MemoryObjects: ObjectStore {
         self.now = now
     }
 
-    /// Called before every act. It may wait, or throw a `Fault`.
+    /// Sets a callback that runs before every request. It may wait or throw a `Fault`.
     func before(_ action: @escaping @Sendable (Act, String) async throws -> Void) { hook.withLock { $0 = action } }
 
     var keys: [String] { contents.withLock { $0.objects.keys.sorted() } }
@@ -75,10 +75,10 @@ final class MemoryObjects: ObjectStore {
         return value
     }
 
-    private static let unreachable = SlipwayError(.unreachable, doing: "asking the bucket", cause: "no answer", retry: .transient)
+    private static let unreachable = SlipwayError(.unreachable, doing: "calling the bucket", cause: "no response", retry: .transient)
 
     private func object(_ stored: Stored) -> S3Object {
-        // In whole seconds, as headers have it.
+        // HTTP date headers have whole seconds.
         func told(_ date: Date) -> Date? { tellsTime ? Date(timeIntervalSince1970: date.timeIntervalSince1970.rounded(.down)) : nil }
         return S3Object(bytes: stored.bytes, etag: stored.etag, modified: told(stored.modified), answered: told(now()))
     }

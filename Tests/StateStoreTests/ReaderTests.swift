@@ -6,9 +6,9 @@ import Testing
 @testable import StateStore
 
 @Suite struct ReaderTests {
-    /// The checkpoint comes just after the reader has read the document, and before it reads the journal.
+    /// The checkpoint happens after the reader has read the document, but before it reads the journal.
     @Test(arguments: [0, 1, 3])
-    func aCheckpointBetweenDocumentAndJournalIsNoticed(later: Int) async throws {
+    func readerDetectsConcurrentCheckpoint(later: Int) async throws {
         let hook = Hook()
         try await Fixture.with { fixture in
             let session = try await fixture.lock()
@@ -23,7 +23,7 @@ import Testing
                         $0 += 1; return $0
                     }) == 1
                 else { return }
-                // The reader's thread is its own, so it may wait.
+                // The reader runs on its own thread, so blocking is safe.
                 let done = DispatchSemaphore(value: 0)
                 Task {
                     try await session.checkpoint()
@@ -40,7 +40,7 @@ import Testing
         }
     }
 
-    @Test func aReaderWithoutLockSeesWholeStatesThatNeverGoBack() async throws {
+    @Test func unlockedReadsAreConsistentAndMonotonic() async throws {
         try await Fixture.with { fixture in
             try await StoreContract.readersSeeWholeStatesThatNeverGoBack(fixture.store, try await fixture.lock(), rounds: 150)
         }

@@ -5,11 +5,11 @@ import Testing
 
 @testable import StateStore
 
-/// A state that was lost and found again elsewhere.
+/// Tests rebuilding a lost state from one recovered elsewhere.
 @Suite struct RebuildTests {
     private let secrets = ["ssh.key": Secret("private")]
 
-    /// A cluster with secrets, backups and a journal, whose document is gone.
+    /// Creates a cluster with secrets, backups and a journal, then deletes its state document.
     private func lost(_ fixture: Fixture) async throws {
         let session = try await fixture.lock()
         try await session.create(try Sample.state())
@@ -23,7 +23,7 @@ import Testing
         try FileManager.default.removeItem(atPath: fixture.folder.state)
     }
 
-    @Test func aLostDocumentNamesTheWayBack() async throws {
+    @Test func lostDocumentErrorSuggestsRecover() async throws {
         try await Fixture.with { fixture in
             try await lost(fixture)
             let error = try await expectError(.notFound) { _ = try await fixture.store.readState("demo") }
@@ -31,12 +31,12 @@ import Testing
         }
     }
 
-    @Test func whatWasFoundIsTheStateAgainAndSerialsContinue() async throws {
+    @Test func rebuildRestoresStateAndContinuesSerials() async throws {
         try await Fixture.with { fixture in
             try await lost(fixture)
             let session = try await fixture.lock()
             #expect(await session.state == nil)
-            #expect(try await session.secrets()?["ssh.key"]?.revealText() == "private", "without a state, too")
+            #expect(try await session.secrets()?["ssh.key"]?.revealText() == "private", "secrets are readable without a state")
             var found = try Sample.state()
             found.lineage = "another"
             let use = try await session.rebuild(found, secrets: secrets)
@@ -52,7 +52,7 @@ import Testing
         }
     }
 
-    @Test func anEmptyStoreIsBegun() async throws {
+    @Test func rebuildInitializesEmptyStore() async throws {
         try await Fixture.with { fixture in
             let session = try await fixture.lock()
             #expect(try await session.rebuild(try Sample.state(), secrets: secrets).created)
@@ -62,7 +62,7 @@ import Testing
         }
     }
 
-    @Test func aStateThatIsThereIsNeverReplaced() async throws {
+    @Test func rebuildRefusesToReplaceCurrentState() async throws {
         try await Fixture.with { fixture in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())
@@ -71,8 +71,8 @@ import Testing
         }
     }
 
-    /// An older copy of the store: what was found out about the cluster follows it.
-    @Test func aLaterStateOfTheClusterTakesItsPlace() async throws {
+    /// The store is an older copy, so the recovered state supersedes it.
+    @Test func newerRecoveredStateReplacesOlderOne() async throws {
         func check(_ session: any StateSession, _ store: any StateStore) async throws {
             try await session.create(try Sample.state())
             try await session.record(.machineIntended(try Sample.machine(1)))
@@ -94,8 +94,8 @@ import Testing
         try await S3Fixture.with { try await check(try await $0.lock(), $0.store) }
     }
 
-    /// Whatever act it fails at, the state is lost as before, or whole with its secrets; and the same again succeeds.
-    @Test func aRebuildThatIsCutIsDoneAgain() async throws {
+    /// Whichever file operation fails, the state is either still lost or complete with its secrets, and a retry succeeds.
+    @Test func interruptedRebuildCanBeRetried() async throws {
         for act in 1...120 {
             let hook = Hook()
             let isOver = try await Fixture.with(files: hook.files) { fixture in
@@ -116,12 +116,12 @@ import Testing
                 let session = try await fixture.lock()
                 if await session.state == nil { _ = try await session.rebuild(try Sample.state(), secrets: secrets) }
                 await session.release()
-                #expect(try await fixture.store.readState("demo")?.uid == Sample.state().uid, "cut at act \(act)")
-                #expect(try await fixture.store.readSecrets("demo")?["ssh.key"]?.revealText() == "private", "cut at act \(act)")
+                #expect(try await fixture.store.readState("demo")?.uid == Sample.state().uid, "failed at operation \(act)")
+                #expect(try await fixture.store.readSecrets("demo")?["ssh.key"]?.revealText() == "private", "failed at operation \(act)")
                 return left.value > 0
             }
             if isOver { return }
         }
-        Issue.record("it has more acts than that")
+        Issue.record("the rebuild takes more file operations than were tried")
     }
 }

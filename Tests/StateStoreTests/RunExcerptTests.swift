@@ -5,7 +5,7 @@ import Testing
 @testable import StateStore
 
 @Suite struct RunExcerptTests {
-    /// Expects the ends of a long log, whose last line is longer than the first read.
+    /// Expects the first and last events of a long log, whose last line is longer than the initial read.
     private func expectEnds(in store: any StateStore, _ session: any StateSession) async throws {
         let events = (1...100).map { Sample.event("\($0) " + String(repeating: "x", count: 10_000)) }
         let log = try await session.runLog("r1")
@@ -20,15 +20,15 @@ import Testing
         await session.release()
     }
 
-    @Test func folderReturnsBothEnds() async throws {
+    @Test func folderReturnsFirstAndLastEvent() async throws {
         try await Fixture.with { try await expectEnds(in: $0.store, try await $0.lock()) }
     }
 
-    @Test(arguments: S3Fixture.Kind.available) func bucketReturnsBothEnds(_ kind: S3Fixture.Kind) async throws {
+    @Test(arguments: S3Fixture.Kind.available) func bucketReturnsFirstAndLastEvent(_ kind: S3Fixture.Kind) async throws {
         try await S3Fixture.with(kind) { try await expectEnds(in: $0.store, try await $0.lock()) }
     }
 
-    @Test func readsLittleOfALongLogAndSkipsATornLine() async throws {
+    @Test func excerptReadsOnlyEndsAndSkipsTornLine() async throws {
         let events = (1...2000).map { Sample.event("event \($0)") }
         let bytes = try events.flatMap { try StateCoding.line(of: $0) } + Array(#"{"elapsed":1.5,"ki"#.utf8)
         var read = 0
@@ -40,7 +40,7 @@ import Testing
         #expect(read <= 8192)
     }
 
-    @Test func folderKnowsWhoHoldsTheLock() async throws {
+    @Test func folderReportsLockHolder() async throws {
         try await Fixture.with { fixture in
             #expect(try await fixture.store.lockHolder("demo") == nil)
             #expect(!fixture.exists(fixture.root))
@@ -53,7 +53,7 @@ import Testing
         }
     }
 
-    @Test func bucketKnowsWhoHoldsTheLock() async throws {
+    @Test func bucketReportsLockHolder() async throws {
         try await S3Fixture.with { fixture in
             #expect(try await fixture.store.lockHolder("demo") == nil)
             try await fixture.lock().release()

@@ -5,7 +5,7 @@ import Testing
 @testable import StateStore
 
 @Suite struct RunLogTests {
-    @Test func eventsComeBackInOrder() async throws {
+    @Test func eventsAreReadInOrder() async throws {
         try await Fixture.with { fixture in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())
@@ -24,7 +24,7 @@ import Testing
         }
     }
 
-    @Test func theOldestLogsGo() async throws {
+    @Test func oldestLogsArePruned() async throws {
         try await Fixture.with { fixture in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())
@@ -32,7 +32,7 @@ import Testing
             let names = (1000..<1000 + FileStateSession.keptLogs + 5).map { "2026\($0)" }
             for name in names { try Data().write(to: URL(fileURLWithPath: fixture.folder.run(name))) }
             _ = await (try await session.runLog("20269998-serve")).close()
-            #expect(try await fixture.store.runs("demo") == names + ["20269998-serve"], "a keeper's log drives out nobody's")
+            #expect(try await fixture.store.runs("demo") == names + ["20269998-serve"], "a keeper's log doesn't evict other logs")
             try FileManager.default.removeItem(atPath: fixture.folder.run("20269998-serve"))
             _ = await (try await session.runLog("20269999")).close()
             #expect(try await fixture.store.runs("demo") == names.suffix(FileStateSession.keptLogs - 1) + ["20269999"])
@@ -40,7 +40,7 @@ import Testing
         }
     }
 
-    @Test func aStoreKnowsItsOwner() async throws {
+    @Test func storeChecksItsOwner() async throws {
         try await Fixture.with { fixture in
             let session = try await fixture.lock()
             await session.release()
@@ -49,12 +49,12 @@ import Testing
         }
     }
 
-    @Test func anUnfinishedLineIsLeftOut() throws {
+    @Test func incompleteLineIsSkipped() throws {
         let line = try StateCoding.line(of: Sample.event("one"))
         #expect(StateCoding.events(in: line + line.dropLast(5)) == [Sample.event("one")])
     }
 
-    @Test func theLogOfTheDeleteSurvives() async throws {
+    @Test func runLogSurvivesClusterRemoval() async throws {
         try await Fixture.with { fixture in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())
@@ -83,7 +83,7 @@ import Testing
             #expect(try FileManager.default.subpathsOfDirectory(atPath: grave).sorted() == ["runs", "runs/r1.jsonl", "runs/r2.jsonl"])
             #expect(StateCoding.events(in: try fixture.read("\(grave)/runs/r1.jsonl")) == [Sample.event("before"), Sample.event("after")])
 
-            // The name is free again, also for one with the same uid.
+            // The name can be reused, even with the same uid.
             let next = try await fixture.lock()
             try await next.create(try Sample.state())
             let again = try await next.runLog("r3")

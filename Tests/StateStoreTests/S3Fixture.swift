@@ -7,12 +7,11 @@ import Testing
 
 @testable import StateStore
 
-/// A store on S3 and a key file in a folder that is removed at the end.
+/// An S3 store, with a key file in a temporary folder.
 struct S3Fixture: Sendable {
     enum Kind: String, Sendable, CaseIterable, CustomTestStringConvertible {
-        /// In memory.
         case memory
-        /// A server process of this test run.
+        /// A server process started by this test run.
         case server
         case seaweedFS
 
@@ -25,7 +24,7 @@ struct S3Fixture: Sendable {
 
     var store: S3StateStore
     var objects: any ObjectStore
-    /// Goes on only when told.
+    /// The store's clock, which tests advance manually.
     let clock: ManualClock
     let folder: String
 
@@ -53,7 +52,7 @@ struct S3Fixture: Sendable {
         return try await body(S3Fixture(store: store, objects: objects, clock: clock, folder: folder))
     }
 
-    /// Locks are renewed by those tests alone that say so, and by no true time: on a busy machine that passes in the midst of a test.
+    /// A context that never renews locks by itself. On a busy machine, a real timer could fire in the middle of a test.
     private static let unrenewed = RunContext(
         now: RunContext.live.now,
         sleep: { duration in try await Task.sleep(for: duration < S3StateStore.standardLease / 6 ? duration : .seconds(1_000_000)) },
@@ -64,7 +63,7 @@ struct S3Fixture: Sendable {
         return try #require(session as? S3StateSession)
     }
 
-    /// As if the session's process had died and its lock had ended.
+    /// Simulates the death of the session's process and the expiry of its lock.
     func kill(_ session: S3StateSession) async throws {
         await session.abandon()
         try await store.breakLock("demo", id: session.owner.id)
@@ -75,7 +74,7 @@ struct S3Fixture: Sendable {
     }
 }
 
-/// A clock that moves only when it is told to.
+/// A clock that only moves when `advance` is called.
 final class ManualClock: Sendable {
     private let time = Mutex(Duration.seconds(1000))
 

@@ -6,9 +6,9 @@ import Testing
 
 @testable import StateStore
 
-/// Keys, passphrases and history on S3: the same as in a folder.
+/// Checks that keys, passphrases and history work on S3 as they do in a folder.
 @Suite struct S3KeyTests {
-    /// The same objects by another key.
+    /// Returns a store for the same objects with different key settings.
     private func store(_ fixture: S3Fixture, _ change: (inout SecretsKey) -> Void) -> S3StateStore {
         var key = fixture.store.key
         change(&key)
@@ -18,7 +18,7 @@ import Testing
         return store
     }
 
-    @Test func secretsAreSealedWithAnotherKey() async throws {
+    @Test func keysCanBeRotated() async throws {
         try await S3Fixture.with { fixture in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())
@@ -49,11 +49,11 @@ import Testing
         }
     }
 
-    @Test(arguments: S3Fixture.Kind.available) func aDataKeySealsThem(_ kind: S3Fixture.Kind) async throws {
+    @Test(arguments: S3Fixture.Kind.available) func dataKeyEncryptsSecrets(_ kind: S3Fixture.Kind) async throws {
         try await S3Fixture.with(kind) { fixture in
             let source = FakeDataKeys()
             let secrets = ["a": Secret("b")]
-            // Each store is as another process has it: it knows no data key yet.
+            // Each store acts as a new process, with no cached data key.
             func open(_ name: String?, successor: SecretsKey.Successor? = nil) throws -> S3StateStore {
                 let kms = try name.map { try KMSKey($0, source: source) }
                 return store(fixture) {
@@ -76,13 +76,13 @@ import Testing
                 try await session.create(try Sample.state())
                 try await session.saveSecrets(secrets)
             }
-            #expect(!FileManager.default.fileExists(atPath: "\(fixture.folder)/key"), "no key file is made")
+            #expect(!FileManager.default.fileExists(atPath: "\(fixture.folder)/key"), "no key file is created")
             #expect(try await stored().envelope?.kmsKey == FakeDataKeys.one)
             #expect(try await open(FakeDataKeys.one).readSecrets("demo") == secrets)
             #expect(source.calls.value == ["make demo", "open demo"])
             try await expectError(.notFound) { _ = try await fixture.store.readSecrets("demo") }
             try await expectError(.refused) { _ = try await open(FakeDataKeys.two).readSecrets("demo") }
-            #expect(try await fixture.store.readState("demo") == Sample.state(), "what needs no secret works without")
+            #expect(try await fixture.store.readState("demo") == Sample.state(), "reading the state needs no key")
 
             try await rotate(FakeDataKeys.one, .kms(try KMSKey(FakeDataKeys.two, source: source)))
             try await expectError(.refused) { _ = try await open(FakeDataKeys.one).readSecrets("demo") }
@@ -93,13 +93,13 @@ import Testing
         }
     }
 
-    /// As in a folder: what damages or overwrites one of the two objects seldom does it to both.
-    @Test(arguments: S3Fixture.Kind.available) func aCopyOfTheSecretsIsKeptAndNamed(_ kind: S3Fixture.Kind) async throws {
+    /// A copy helps because both objects are rarely damaged or overwritten together.
+    @Test(arguments: S3Fixture.Kind.available) func secretsCopyIsKeptAndSuggested(_ kind: S3Fixture.Kind) async throws {
         try await S3Fixture.with(kind) { fixture in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())
             _ = try await session.saveSecrets(["a": Secret("b")])
-            // More states than are kept push no copy out, and it is not taken for one of them.
+            // Pruning the history must not delete the copy or count it as a state.
             for ordinal in 1...12 {
                 try await session.record(.machineIntended(try Sample.machine(ordinal)))
                 try await session.checkpoint()
@@ -117,10 +117,10 @@ import Testing
             _ = try await fixture.objects.put(fixture.keys.secrets, whole.dropLast(31), if: .none)
             let url = fixture.store.url
             #expect(try await damaged().hint?.contains("copy \(url(fixture.keys.secretsCopy)) over \(url(fixture.keys.secrets))") == true)
-            // The copy is damaged, too, or of another cluster: then it is not named.
+            // The hint omits the copy if that is damaged too, or belongs to another cluster.
             _ = try await fixture.objects.put(fixture.keys.secretsCopy, whole.dropLast(7), if: .none)
             #expect(try await damaged().hint == "restore it from a copy")
-            // What the hint says to do.
+            // Follow the hint.
             _ = try await fixture.objects.put(fixture.keys.secrets, copy, if: .none)
             #expect(try await fixture.store.readSecrets("demo") == ["a": Secret("c")])
             // The next save fixes the copy.
@@ -130,8 +130,8 @@ import Testing
         }
     }
 
-    /// It stood still after the secrets were put; another one has the lock meanwhile, and saves.
-    @Test func whoLostTheLockBringsNoOldCopyBack() async throws {
+    /// The session stalls after writing the secrets. Meanwhile, another one takes the lock and saves.
+    @Test func sessionThatLostLockDoesNotOverwriteCopy() async throws {
         let objects = MemoryObjects()
         try await S3Fixture.with(objects: objects) { fixture in
             let session = try await fixture.lock()
@@ -150,7 +150,7 @@ import Testing
         }
     }
 
-    @Test func theLastStatesAreKept() async throws {
+    @Test func recentStatesAreKept() async throws {
         try await S3Fixture.with { fixture in
             #expect(try await fixture.store.history("demo").isEmpty)
             let session = try await fixture.lock()

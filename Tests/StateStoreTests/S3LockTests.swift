@@ -7,7 +7,7 @@ import Testing
 @testable import StateStore
 
 @Suite struct S3LockTests {
-    /// A bucket on the fixture's own clock.
+    /// Runs `body` with an in-memory bucket that uses the fixture's clock.
     private func with<Result>(tellsTime: Bool = true, _ body: (S3Fixture, MemoryObjects) async throws -> Result) async throws -> Result {
         let clock = Shared<ManualClock?>(nil)
         let objects = MemoryObjects(tellsTime: tellsTime) { clock.value?.date ?? Date(timeIntervalSince1970: 0) }
@@ -18,7 +18,7 @@ import Testing
     }
 
     @Test(arguments: S3Fixture.Kind.available)
-    func theLoserIsToldWhoHoldsIt(_ kind: S3Fixture.Kind) async throws {
+    func lockConflictReportsHolder(_ kind: S3Fixture.Kind) async throws {
         try await S3Fixture.with(kind) { fixture in
             let owner = Sample.owner("create cluster demo")
             let first = try await fixture.store.lock("demo", as: owner, timeout: .zero, waiting: { _ in })
@@ -27,14 +27,14 @@ import Testing
                 #expect(error.cause.contains(part))
             }
             #expect(error.hint?.contains("--lock-timeout") == true && error.hint?.contains("ends in") == true)
-            // Another cluster is another lock.
+            // Each cluster has its own lock.
             await (try await fixture.lock("other")).release()
             await first.release()
             await (try await fixture.lock()).release()
         }
     }
 
-    @Test func aSlowAnswerStillNamesTheHolder() async throws {
+    @Test func holderIsReportedDespiteSlowResponse() async throws {
         try await with { fixture, _ in
             let first = try await fixture.lock()
             var store = fixture.store
@@ -51,7 +51,7 @@ import Testing
         }
     }
 
-    @Test func aLockEndsByItselfAndNotBefore() async throws {
+    @Test func lockExpiresOnlyAfterLease() async throws {
         try await with { fixture, _ in
             let first = try await fixture.lock()
             try await first.create(try Sample.state())
@@ -60,7 +60,7 @@ import Testing
                 try await first.lease.renew()
                 try await expectError(.tryAgain) { _ = try await fixture.lock() }
             }
-            // The holder counts from before its renewal, the others a tenth and two seconds more.
+            // The holder counts from before its renewal. Others wait an extra 10% plus two seconds.
             fixture.clock.advance(.seconds(90 + 9))
             try await expectError(.tryAgain) { _ = try await fixture.lock() }
             fixture.clock.advance(.seconds(4))
@@ -70,7 +70,7 @@ import Testing
         }
     }
 
-    @Test func aLockEndsAlsoWhereTheServiceDoesNotSayTheTime() async throws {
+    @Test func lockExpiresWithoutServerTimestamps() async throws {
         try await with(tellsTime: false) { fixture, _ in
             let first = try await fixture.lock()
             let told = Shared(false)
@@ -85,8 +85,8 @@ import Testing
         }
     }
 
-    /// As a keeper asks.
-    @Test func triesThatDoNotWaitAddUpWhereTheServiceDoesNotSayTheTime() async throws {
+    /// The keeper polls for the lock in this way.
+    @Test func nonWaitingAttemptsAccumulateWithoutServerTimestamps() async throws {
         try await with(tellsTime: false) { fixture, _ in
             let first = try await fixture.lock()
             for _ in 1...2 {
@@ -95,14 +95,14 @@ import Testing
             }
             let second = try await fixture.lock()
             try await expectError(.tryAgain) { try await first.ensureHeld(for: .seconds(30)) }
-            // Another holder has its own time.
+            // The count restarts for a new holder.
             try await expectError(.tryAgain) { _ = try await fixture.lock() }
             await second.release()
         }
     }
 
-    /// The heart of it: a process stands still until its lock has ended and another one has worked.
-    @Test func whoLostTheLockChangesNothingMore() async throws {
+    /// The key guarantee: a process stalls until its lock has expired and another process has made changes.
+    @Test func sessionThatLostLockWritesNothing() async throws {
         try await with { fixture, objects in
             let first = try await fixture.lock()
             try await first.create(try Sample.state())
@@ -127,8 +127,8 @@ import Testing
         }
     }
 
-    /// It wakes in the middle of writing: its segment arrives after the other one has taken the lock.
-    @Test func aSegmentThatComesTooLateIsNotBelieved() async throws {
+    /// The session stalls during a write, so its segment arrives after another session has taken the lock.
+    @Test func lateSegmentFailsBothSessions() async throws {
         try await with { fixture, objects in
             let first = try await fixture.lock()
             try await first.create(try Sample.state())
@@ -143,18 +143,18 @@ import Testing
             }
             try await expectError(.tryAgain) { try await first.record(.machineIntended(try Sample.machine(1))) }
             let session = try #require(second.value)
-            // What it wrote is in the journal, where the other one did not see it: that one finds out, too.
+            // The late segment is in the journal, but the second session didn't load it, so that session's write fails too.
             let error = try await expectError(.tryAgain) { try await session.record(.machineIntended(try Sample.machine(2))) }
             #expect(error.cause.contains("another process wrote"))
             await session.release()
             let third = try await fixture.lock()
-            #expect(await third.state?.machines.keys.sorted() == ["demo-nodes-a-1"], "an intent without its act")
+            #expect(await third.state?.machines.keys.sorted() == ["demo-nodes-a-1"], "the intent was recorded but never acted on")
             await third.release()
         }
     }
 
-    /// A laptop that slept, and nobody took the lock.
-    @Test func aLockThatNobodyTookContinues() async throws {
+    /// Simulates a laptop that slept while no other process took the lock.
+    @Test func expiredLockContinuesIfNotTaken() async throws {
         try await with { fixture, _ in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())
@@ -165,7 +165,7 @@ import Testing
         }
     }
 
-    @Test func withoutAnAnswerTheLockEndsInTime() async throws {
+    @Test func lockIsLostInTimeWhenRenewalsFail() async throws {
         try await with { fixture, objects in
             let session = try await fixture.lock()
             objects.before { _, _ in throw MemoryObjects.Fault.lostRequest }
@@ -176,9 +176,9 @@ import Testing
             let error = try await expectError(.tryAgain) { try await session.ensureHeld(for: .seconds(30)) }
             #expect(error.cause.contains("could not be renewed") && error.retry == .permanent)
             objects.before { _, _ in }
-            // Once it is said to be lost it stays so.
+            // Once reported as lost, the lock stays lost.
             try await expectError(.tryAgain) { try await session.ensureHeld(for: .zero) }
-            // A call longer than the lease is begun with half of it.
+            // A call longer than the lease may start if half of the lease remains.
             let other = try await fixture.lock("other")
             fixture.clock.advance(.seconds(44))
             objects.before { _, _ in throw MemoryObjects.Fault.lostRequest }
@@ -188,7 +188,7 @@ import Testing
         }
     }
 
-    @Test func anAnswerThatWasLostDoesNotLoseTheLock() async throws {
+    @Test func lostResponseDoesNotLoseLock() async throws {
         try await with { fixture, objects in
             let session = try await fixture.lock()
             let faults = Shared(1)
@@ -212,7 +212,7 @@ import Testing
         }
     }
 
-    @Test func aServiceThatWantsETagsWithoutQuotesWorks() async throws {
+    @Test func serviceWithUnquotedETagsWorks() async throws {
         try await S3Fixture.with(objects: MemoryObjects(expected: { $0.replacing("\"", with: "") })) { fixture in
             for _ in 1...2 {
                 let session = try await fixture.lock()
@@ -222,22 +222,22 @@ import Testing
         }
     }
 
-    @Test func aServiceThatAcceptsNoETagIsRefused() async throws {
+    @Test func serviceRejectingAllETagsIsRefused() async throws {
         try await S3Fixture.with(objects: MemoryObjects(expected: { _ in "never" })) { fixture in
             let error = try await expectError(.refused) { _ = try await fixture.lock() }
             #expect(error.cause.contains("If-Match"))
         }
     }
 
-    @Test func aServiceThatIgnoresConditionsIsRefused() async throws {
+    @Test func serviceIgnoringConditionsIsRefused() async throws {
         try await S3Fixture.with(objects: MemoryObjects(obeysConditions: false)) { fixture in
             let error = try await expectError(.refused) { _ = try await fixture.lock() }
             #expect(error.cause.contains("cannot keep two runs apart"))
         }
     }
 
-    /// The holder counts from the renewal that it knows of, the others from the last one that took effect.
-    @Test func aRenewalAfterAnUnansweredOneIsAnother() async throws {
+    /// The holder counts from its last confirmed renewal, while others count from the last one that took effect.
+    @Test func renewalAfterLostResponseWritesNewBytes() async throws {
         try await with { fixture, objects in
             let session = try await fixture.lock()
             let key = fixture.keys.lock
@@ -249,7 +249,7 @@ import Testing
             fixture.clock.advance(.seconds(50))
             try await session.lease.renew()
             puts.append(try #require(objects.bytes(key)))
-            #expect(Set(puts).count == 3, "S3 names an object by its bytes")
+            #expect(Set(puts).count == 3, "S3 derives the ETag from the content")
             fixture.clock.advance(.seconds(85))
             try await session.ensureHeld(for: .seconds(1))
             try await expectError(.tryAgain) { _ = try await fixture.lock() }
@@ -257,8 +257,8 @@ import Testing
         }
     }
 
-    /// A release ends the renewals, also one that the service has applied but not answered.
-    @Test func aRenewalThatTheReleaseCutsOffKeepsNobodyWaiting() async throws {
+    /// A release must also supersede a renewal that took effect but got no response.
+    @Test func releaseWorksAfterUnconfirmedRenewal() async throws {
         try await with { fixture, objects in
             let session = try await fixture.lock()
             objects.before { act, _ in if act == .put { throw MemoryObjects.Fault.lostAnswer } }
@@ -269,7 +269,7 @@ import Testing
         }
     }
 
-    @Test func aDeadProcessOfThisMachineIsNotWaitedFor() async throws {
+    @Test func lockOfDeadLocalProcessIsTakenOver() async throws {
         try await with { fixture, objects in
             let session = try await fixture.lock()
             await session.abandon()
@@ -277,10 +277,10 @@ import Testing
             #expect(!current.isDead)
             var document = try LockDocument(try #require(objects.bytes(fixture.keys.lock)), cluster: "demo", key: "")
             #expect(document.process == current)
-            // Another process with the number of this one, which was started before.
+            // Simulate an earlier process with the same pid.
             document.process?.started -= 1
             #expect(document.process?.isDead == true)
-            // On another machine, or before a reboot, nobody knows.
+            // Liveness is unknown for a process on another machine or from before a reboot.
             document.process?.machine = "elsewhere"
             #expect(document.process?.isDead == false)
             objects.set(fixture.keys.lock, try document.bytes())
@@ -292,7 +292,7 @@ import Testing
     }
 
     @Test(arguments: S3Fixture.Kind.available)
-    func waitingEndsWithTheRelease(_ kind: S3Fixture.Kind) async throws {
+    func waiterAcquiresLockAfterRelease(_ kind: S3Fixture.Kind) async throws {
         try await S3Fixture.with(kind) { fixture in
             try await StoreContract.waitingEndsWithTheRelease(fixture.store, try await fixture.lock())
         }
@@ -305,7 +305,7 @@ import Testing
     }
 
     @Test(arguments: S3Fixture.Kind.available)
-    func oneAtATime(_ kind: S3Fixture.Kind) async throws {
+    func lockIsExclusive(_ kind: S3Fixture.Kind) async throws {
         try await S3Fixture.with(kind) { fixture in
             let inside = Shared((now: 0, most: 0, entered: 0))
             let store = fixture.store
@@ -325,14 +325,14 @@ import Testing
                         }
                     }
                 }
-                // The fixture's clock stands still, and whoever waits counts on it.
+                // The fixture's clock is stopped, so waiters never time out or see the lock expire.
                 try await group.waitForAll()
             }
             #expect(inside.value.entered == 16 && inside.value.most == 1)
         }
     }
 
-    @Test func breakingNeedsTheIdAndTheHolderFindsOut() async throws {
+    @Test func breakingLockRequiresIDAndStopsHolder() async throws {
         try await with { fixture, _ in
             try await expectError(.notFound) { try await fixture.store.breakLock("demo", id: "x") }
             let session = try await fixture.lock()
@@ -350,7 +350,7 @@ import Testing
         }
     }
 
-    @Test func aLockOfANewerVersionIsRefused() async throws {
+    @Test func lockFromNewerVersionIsRefused() async throws {
         try await with { fixture, objects in
             objects.set(fixture.keys.lock, Array(#"{"formatVersion":2}"#.utf8))
             let error = try await expectError(.refused) { _ = try await fixture.lock() }

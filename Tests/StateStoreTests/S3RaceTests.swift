@@ -6,18 +6,18 @@ import Testing
 
 @testable import StateStore
 
-/// Writers that stand still anywhere, for as long as it takes to lose the lock, and go on; and readers beside them.
+/// Races readers and writers. Writers can stall at any point for long enough to lose the lock, and then continue.
 @Suite struct S3RaceTests {
-    @Test func nothingThatWasSaidIsLostWhoeverStandsStillWhenever() async throws {
+    @Test func acknowledgedWritesSurviveRandomStalls() async throws {
         let written = try await withThrowingTaskGroup(of: Int.self) { group in
             for seed in 1...24 { group.addTask { try await race(seed) } }
             return try await group.reduce(0, +)
         }
-        // With some seeds every holder loses its lock; not with all.
+        // With some seeds every holder loses its lock, so only the total is checked.
         #expect(written > 24, "\(written)")
     }
 
-    /// How many changes were said to be written.
+    /// Runs one race and returns the number of acknowledged changes.
     private func race(_ seed: Int) async throws -> Int {
         let objects = MemoryObjects(tellsTime: seed % 4 != 0)
         let written = Shared(0)
@@ -32,7 +32,7 @@ import Testing
             let first = try await fixture.lock()
             try await first.create(try Sample.state())
             await first.release()
-            // Around each request this process may stand still, while all others go on and the time of locks passes.
+            // Any request may stall while other tasks continue and leases expire.
             objects.before { _, _ in
                 if draw(0..<12) == 0 { clock.advance(.seconds(draw(10..<130))) }
                 for _ in 0..<draw(0..<40) { await Task.yield() }

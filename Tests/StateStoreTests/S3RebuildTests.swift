@@ -4,12 +4,12 @@ import Testing
 
 @testable import StateStore
 
-/// A state on S3 that was lost and found again elsewhere.
+/// Tests rebuilding a lost state on S3 from one recovered elsewhere.
 @Suite struct S3RebuildTests {
     private let secrets = ["ssh.key": Secret("private")]
 
     @Test(arguments: S3Fixture.Kind.available)
-    func whatWasFoundIsTheStateAgainAndNothingOfTheLostOneIsReadAsItsJournal(_ kind: S3Fixture.Kind) async throws {
+    func rebuildRestoresStateAndIgnoresOldJournal(_ kind: S3Fixture.Kind) async throws {
         try await S3Fixture.with(kind) { fixture in
             let first = try await fixture.lock()
             try await first.create(try Sample.state())
@@ -26,7 +26,7 @@ import Testing
 
             let session = try await fixture.lock()
             #expect(await session.state == nil)
-            #expect(try await session.secrets()?["ssh.key"]?.revealText() == "private", "without a state, too")
+            #expect(try await session.secrets()?["ssh.key"]?.revealText() == "private", "secrets are readable without a state")
             let found = try Sample.state()
             #expect(try await !session.rebuild(found, secrets: secrets).created)
             try await session.record(.machineIntended(try Sample.machine(1)))
@@ -36,7 +36,7 @@ import Testing
             #expect(state.lineage == found.lineage && state.machines.count == 1 && state.network == found.network)
             #expect(try state.serial > Sample.changes().count - 2, "above every backup: \(state.serial)")
             #expect(try await fixture.store.readSecrets("demo")?["ssh.key"]?.revealText() == "private")
-            #expect(try await Set(fixture.names(fixture.keys.journal)).isSuperset(of: left), "what is left of the lost one stays")
+            #expect(try await Set(fixture.names(fixture.keys.journal)).isSuperset(of: left), "the lost state's journal is kept")
 
             let last = try await fixture.lock()
             await #expect(throws: SlipwayError.self) { try await last.rebuild(found, secrets: secrets) }
@@ -47,7 +47,7 @@ import Testing
         }
     }
 
-    @Test func anEmptyStoreIsBegun() async throws {
+    @Test func rebuildInitializesEmptyStore() async throws {
         try await S3Fixture.with { fixture in
             let session = try await fixture.lock()
             #expect(try await session.rebuild(try Sample.state(), secrets: secrets).created)

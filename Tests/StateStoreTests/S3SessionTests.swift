@@ -8,14 +8,14 @@ import Testing
 
 @Suite struct S3SessionTests {
     @Test(arguments: S3Fixture.Kind.available)
-    func everyChangeSurvives(_ kind: S3Fixture.Kind) async throws {
+    func everyChangeIsDurable(_ kind: S3Fixture.Kind) async throws {
         try await S3Fixture.with(kind) { fixture in
             #expect(try await fixture.store.readState("demo") == nil)
             #expect(try await fixture.store.clusters() == [])
             var expected = try Sample.state()
             let session = try await fixture.lock()
             #expect(await session.state == nil)
-            #expect(try await fixture.store.clusters() == [], "a lock is no cluster")
+            #expect(try await fixture.store.clusters() == [], "a lock alone doesn't count as a cluster")
             try await session.create(expected)
             #expect(try await fixture.store.readState("demo") == expected)
             try await expectError(.exists) { try await session.create(expected) }
@@ -37,7 +37,7 @@ import Testing
     }
 
     @Test(arguments: S3Fixture.Kind.available)
-    func aSessionThatJustVanishesLosesNothing(_ kind: S3Fixture.Kind) async throws {
+    func killedSessionLosesNothing(_ kind: S3Fixture.Kind) async throws {
         try await S3Fixture.with(kind) { fixture in
             var expected = try Sample.state()
             let session = try await fixture.lock()
@@ -54,7 +54,7 @@ import Testing
             let again = try await fixture.lock()
             #expect(await again.state == expected)
             #expect(await again.unfinishedSteps == ["b"])
-            #expect(try await fixture.names(fixture.keys.journal) == [], "what was left was folded")
+            #expect(try await fixture.names(fixture.keys.journal) == [], "the leftover journal was folded")
             await again.release()
         }
     }
@@ -85,7 +85,7 @@ import Testing
     }
 
     @Test(arguments: S3Fixture.Kind.available)
-    func logsArePutInParts(_ kind: S3Fixture.Kind) async throws {
+    func logsAreUploadedInParts(_ kind: S3Fixture.Kind) async throws {
         try await S3Fixture.with(kind) { fixture in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())
@@ -100,7 +100,7 @@ import Testing
             let events = try await fixture.store.runEvents("demo", run: "r1")
             #expect(events.map { $0.message.prefix { $0 != " " } } == (0..<100).map { "\($0)" })
             let open = try await session.runLog("r2")
-            open.append(Sample.event("said just before the end"))
+            open.append(Sample.event("logged just before the release"))
             await session.release()
             #expect(try await fixture.store.runs("demo") == ["r1", "r2"])
             #expect(try await fixture.store.runEvents("demo", run: "r2").count == 1)
@@ -109,7 +109,7 @@ import Testing
     }
 
     @Test(arguments: S3Fixture.Kind.available)
-    func aRemovedClusterIsGoneButForItsLogs(_ kind: S3Fixture.Kind) async throws {
+    func removalKeepsOnlyLogs(_ kind: S3Fixture.Kind) async throws {
         try await S3Fixture.with(kind) { fixture in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())
@@ -133,7 +133,7 @@ import Testing
         }
     }
 
-    @Test func aRemovalThatWasInterruptedIsCompleted() async throws {
+    @Test func interruptedRemovalIsCompleted() async throws {
         let objects = MemoryObjects()
         try await S3Fixture.with(objects: objects) { fixture in
             let session = try await fixture.lock()
@@ -158,7 +158,7 @@ import Testing
         }
     }
 
-    @Test func aLongJournalIsFoldedMeanwhileAndTenStatesAreKept() async throws {
+    @Test func longJournalIsFoldedAndTenStatesAreKept() async throws {
         let objects = MemoryObjects()
         try await S3Fixture.with(objects: objects) { fixture in
             var fixture = fixture
@@ -177,13 +177,13 @@ import Testing
         }
     }
 
-    /// While one put is under way the records of all other steps gather for the next.
+    /// While one put is in flight, the records of other steps are batched for the next.
     @Test func putsAreSharedByConcurrentSteps() async throws {
         let objects = MemoryObjects()
         try await S3Fixture.with(objects: objects) { fixture in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())
-            // The first put takes until all have something to record.
+            // Block the first put until every task has something to record.
             let asked = Shared(0)
             objects.before { act, _ in
                 while act == .put, asked.value < 200 { try await Task.sleep(for: .milliseconds(1)) }
@@ -205,7 +205,7 @@ import Testing
         }
     }
 
-    @Test func aLostStateIsSaid() async throws {
+    @Test func lostStateIsReported() async throws {
         let objects = MemoryObjects()
         try await S3Fixture.with(objects: objects) { fixture in
             let session = try await fixture.lock()
@@ -226,7 +226,7 @@ import Testing
         }
     }
 
-    /// Objects arrive whole, or something is wrong: any change of any byte is refused, naming the object.
+    /// S3 writes objects atomically, so any changed or missing byte is damage. The error names the object.
     @Test func damagedSegmentsAreRefused() async throws {
         let objects = MemoryObjects()
         try await S3Fixture.with(objects: objects) { fixture in
@@ -242,7 +242,7 @@ import Testing
                 damaged[index] ^= 1
                 objects.set(key, damaged)
                 let error = try await expectError(.refused) { _ = try await fixture.store.readState("demo") }
-                #expect(error.cause.contains("000000000002.jsonl") || error.cause.contains("does not know what it says"))
+                #expect(error.cause.contains("000000000002.jsonl") || error.cause.contains("cannot decode it"))
             }
             for count in whole.indices {
                 objects.set(key, Array(whole.prefix(count)))
@@ -257,16 +257,16 @@ import Testing
     }
 
     @Test(arguments: S3Fixture.Kind.available)
-    func aReaderWithoutLockSeesWholeStatesThatNeverGoBack(_ kind: S3Fixture.Kind) async throws {
+    func unlockedReadsAreConsistentAndMonotonic(_ kind: S3Fixture.Kind) async throws {
         try await S3Fixture.with(kind) { fixture in
             try await StoreContract.readersSeeWholeStatesThatNeverGoBack(fixture.store, try await fixture.lock(), rounds: 60)
         }
     }
 
-    /// Every request fails once, before it takes effect or after: what was said to be durable is there, and nothing else
-    /// but what came next.
+    /// Fails each request in turn, before or after it takes effect. The store must then hold every acknowledged change and at most one
+    /// more.
     @Test(arguments: [MemoryObjects.Fault.lostRequest, .lostAnswer])
-    func whereverARequestFailsNothingThatWasSaidIsLost(_ fault: MemoryObjects.Fault) async throws {
+    func acknowledgedWritesSurviveAnyFailedRequest(_ fault: MemoryObjects.Fault) async throws {
         var isOver = false
         var number = 0
         while !isOver {
@@ -289,7 +289,7 @@ import Testing
                 objects.before { _, _ in }
                 let next = try await fixture.lockAfterAll()
                 let found = await next.state?.serial ?? -1
-                #expect((said...said + 1).contains(found), "request \(failing): said \(said), found \(found)")
+                #expect((said...said + 1).contains(found), "request \(failing): acknowledged \(said), found \(found)")
                 if said >= 2 { #expect(try await next.secrets() != nil, "request \(failing)") }
                 if await next.state == nil { try await next.create(try Sample.state()) }
                 try await next.record(.deleting)
@@ -300,7 +300,7 @@ import Testing
         #expect(number > 30, "\(number) requests")
     }
 
-    /// - Returns: the last serial that was said to be durable, -1 for no state.
+    /// Runs a session until its first error, and returns the last acknowledged serial, or -1 if no state was created.
     private func story(_ fixture: S3Fixture) async -> Int {
         var said = -1
         do {
@@ -323,7 +323,7 @@ import Testing
 }
 
 extension S3Fixture {
-    /// The lock, whoever has it.
+    /// Takes the lock, breaking it first if it is held.
     func lockAfterAll() async throws -> S3StateSession {
         if let bytes = try await objects.get(keys.lock)?.bytes {
             let document = try LockDocument(bytes, cluster: "demo", key: keys.lock)

@@ -9,7 +9,7 @@ import Testing
     static let secret = Secret((0..<64).map { UInt8(truncatingIfNeeded: $0 &* 37 &+ 11) })
     static let text = Secret("-----BEGIN PRIVATE KEY-----\nhunter2hunter2hunter2\n-----END PRIVATE KEY-----\n")
 
-    @Test func theyComeBackAndAreNowhereInClear() async throws {
+    @Test func secretsRoundTripAndAreNeverStoredInPlaintext() async throws {
         try await Fixture.with { fixture in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())
@@ -40,7 +40,7 @@ import Testing
         }
     }
 
-    /// The bytes, in hexadecimal, and in base64 however they lie in what was encoded.
+    /// Returns search patterns for part of the bytes: raw, hexadecimal, and base64 at every alignment.
     private static func forms(_ bytes: [UInt8]) -> [Data] {
         let middle = Array(bytes.dropFirst(8).prefix(18))
         var forms = [Data(middle), Data(middle.hexadecimal.utf8)]
@@ -51,13 +51,13 @@ import Testing
         return forms
     }
 
-    @Test func theSearchFindsWhatIsThere() {
+    @Test func searchPatternsMatchEncodedSecret() {
         let inside = Data("xx".utf8) + Data(Self.text.reveal())
         let encoded = [inside, inside.dropFirst(1), inside.dropFirst(2)].map { Data(Data($0).base64EncodedString().utf8) }
         for content in encoded { #expect(Self.forms(Self.text.reveal()).contains { content.range(of: $0) != nil }) }
     }
 
-    @Test func readingNeedsNoKeyButForSecrets() async throws {
+    @Test func onlySecretsNeedKey() async throws {
         try await Fixture.with { fixture in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())
@@ -82,9 +82,9 @@ import Testing
                 #expect(error.cause.contains("that encrypted the secrets is not here: \(fixture.keyPath)"))
                 #expect(error.cause.contains(use.id))
             }
-            #expect(!fixture.exists(fixture.keyPath), "no new key in the place of the lost one")
+            #expect(!fixture.exists(fixture.keyPath), "a lost key is not replaced")
             await next.release()
-            // Neither for another cluster: the lost key may come back.
+            // No key is created for another cluster either, because the lost one may be restored.
             let other = try await fixture.lock("other")
             try await expectError(.notFound) { try await other.prepareKey() }
             await other.release()
@@ -94,7 +94,7 @@ import Testing
         }
     }
 
-    @Test func aWrongKeyIsNamedWithTheRightOne() async throws {
+    @Test func wrongKeyErrorNamesBothKeys() async throws {
         try await Fixture.with { fixture in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())
@@ -146,7 +146,7 @@ import Testing
         }
     }
 
-    @Test func aNewerFormatIsRefused() async throws {
+    @Test func newerFormatIsRefused() async throws {
         let error = try await expectError(.refused) {
             _ = try SecretsDocument(Array(#"{"formatVersion": 3}"#.utf8), cluster: "demo")
         }
@@ -155,7 +155,7 @@ import Testing
 }
 
 @Suite struct KeyFileTests {
-    @Test func itIsMadeOnceAndForTheOwnerOnly() async throws {
+    @Test func keyFileIsCreatedOnceAndOwnerOnly() async throws {
         try await Fixture.with { fixture in
             let file = KeyFile(path: "\(fixture.base)/home/.config/slipway/key")
             #expect(try file.load() == nil)
@@ -167,7 +167,7 @@ import Testing
         }
     }
 
-    @Test func oneOfManyMakesIt() async throws {
+    @Test func concurrentCallersCreateOneKey() async throws {
         try await Fixture.with { fixture in
             let file = KeyFile(path: "\(fixture.base)/new/key")
             let made = try await withThrowingTaskGroup(of: (String, Bool).self) { group in
@@ -198,7 +198,7 @@ import Testing
     }
 
     @Test(arguments: ["", "# only a comment\n", "not base64!\n", "c2hvcnQ=\n", "\(validLine)\n\(validLine)\n"])
-    func whatIsNoKeyIsRefused(content: String) async throws {
+    func invalidKeyFileIsRefused(content: String) async throws {
         try await Fixture.with { fixture in
             let file = KeyFile(path: "\(fixture.base)/state/key")
             try FileManager.default.createDirectory(atPath: "\(fixture.base)/state", withIntermediateDirectories: true)
@@ -206,18 +206,18 @@ import Testing
             chmod(file.path, 0o600)
             let error = try await expectError(.refused) { _ = try file.loadOrCreate(neededID: nil) }
             #expect(!error.description.contains("c2hvcnQ"), "no error shows what might be a key")
-            #expect(try fixture.read(file.path) == Array(content.utf8), "and nothing is overwritten")
+            #expect(try fixture.read(file.path) == Array(content.utf8), "the file is not overwritten")
         }
     }
 
     static let validLine = Data(repeating: 1, count: 32).base64EncodedString()
 
-    @Test func theStandardPlace() {
+    @Test func defaultPathComesFromEnvironment() {
         #expect(KeyFile.standard(environment: ["HOME": "/home/x"]).path == "/home/x/.config/slipway/key")
         #expect(KeyFile.standard(environment: ["HOME": "/home/x", "SLIPWAY_KEY_FILE": "/k"]).path == "/k")
     }
 
-    @Test func nothingPrintsAKey() {
+    @Test func descriptionsNeverRevealKeys() {
         let key = StoreKey([UInt8](repeating: 65, count: 32))
         var text = "\(key) \(String(reflecting: key)) \(String(describing: [key]))"
         dump(key, to: &text)
@@ -228,7 +228,7 @@ import Testing
         #expect(!more.contains("horse"))
     }
 
-    @Test func derivedNamesAreFixed() {
+    @Test func keyIDDerivationIsStable() {
         #expect(StoreKey([UInt8](repeating: 1, count: 32)).id == "8bcccfa71b119c2d")
     }
 }

@@ -6,7 +6,7 @@ import Testing
 @testable import StateStore
 
 @Suite struct SessionTests {
-    @Test func aFolderWithoutHardLinksIsAStore() async throws {
+    @Test func storeWorksWithoutHardLinks() async throws {
         var files = FileSystem()
         files.createLink = { _, _ in
             errno = EPERM
@@ -22,18 +22,18 @@ import Testing
         }
     }
 
-    @Test func nothingIsNil() async throws {
+    @Test func emptyStoreReturnsNothing() async throws {
         try await Fixture.with { fixture in
             let state = try await fixture.store.readState("demo")
             #expect(state == nil)
             #expect(try await fixture.store.readSecrets("demo") == nil)
             #expect(try await fixture.store.clusters() == [])
             #expect(try await fixture.store.runs("demo") == [])
-            #expect(!fixture.exists(fixture.root), "reading makes nothing")
+            #expect(!fixture.exists(fixture.root), "reading creates nothing")
         }
     }
 
-    @Test func everyChangeSurvives() async throws {
+    @Test func everyChangeIsDurable() async throws {
         try await Fixture.with { fixture in
             var expected = try Sample.state()
             let session = try await fixture.lock()
@@ -56,7 +56,7 @@ import Testing
         }
     }
 
-    @Test func aSessionThatJustVanishesLosesNothing() async throws {
+    @Test func unreleasedSessionLosesNothing() async throws {
         try await Fixture.with { fixture in
             var expected = try Sample.state()
             do {
@@ -67,10 +67,10 @@ import Testing
                     expected.apply(change)
                 }
             }
-            // Not released: the lock goes with the last reference, as it goes with the process.
+            // The session wasn't released. Dropping its last reference frees the lock, as process exit would.
             let again = try await fixture.lock(timeout: .seconds(300))
             #expect(await again.state == expected)
-            #expect(try fixture.read(fixture.folder.journal).isEmpty, "what was left was folded")
+            #expect(try fixture.read(fixture.folder.journal).isEmpty, "the leftover journal was folded")
             await again.release()
         }
     }
@@ -87,7 +87,7 @@ import Testing
         }
     }
 
-    @Test func aLockWithoutAClusterLeavesNothing() async throws {
+    @Test func lockWithoutClusterLeavesNoFolder() async throws {
         try await Fixture.with { fixture in
             let session = try await fixture.lock()
             #expect(try await fixture.store.clusters() == [])
@@ -97,7 +97,7 @@ import Testing
         }
     }
 
-    @Test func gitignoreOfTheUserStays() async throws {
+    @Test func existingGitignoreIsKept() async throws {
         try await Fixture.with { fixture in
             try FileManager.default.createDirectory(atPath: fixture.root, withIntermediateDirectories: true)
             try fixture.write("mine".utf8, to: "\(fixture.root)/.gitignore")
@@ -106,7 +106,7 @@ import Testing
         }
     }
 
-    @Test func onlyTheOwnerCanReadAnything() async throws {
+    @Test func allFilesAreOwnerOnly() async throws {
         try await Fixture.with { fixture in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())
@@ -128,7 +128,7 @@ import Testing
         }
     }
 
-    @Test func theLastTenDocumentsAreKept() async throws {
+    @Test func lastTenDocumentsAreKept() async throws {
         try await Fixture.with { fixture in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())
@@ -145,7 +145,7 @@ import Testing
         }
     }
 
-    @Test func aLargeJournalIsFoldedUnasked() async throws {
+    @Test func largeJournalIsFoldedAutomatically() async throws {
         try await Fixture.with { original in
             var fixture = original
             fixture.store.foldingSize = 2000
@@ -181,13 +181,13 @@ import Testing
         }
     }
 
-    @Test func fiftyAtOnceShareSyncsAndKeepTheirOrder() async throws {
+    @Test func concurrentWritersShareSyncsAndKeepOrder() async throws {
         let hook = Hook()
         try await Fixture.with(files: hook.files) { fixture in
             let session = try await fixture.lock()
             try await session.create(try Sample.state())
             let store = fixture.store
-            // Every sync takes until all who still write have come to the session. Its thread is its own, so it may wait.
+            // Block each sync until all remaining writers are waiting. It runs on its own thread, so blocking is safe.
             let (writers, waiting) = (Shared(50), Shared(0))
             hook.set { [path = fixture.folder.journal] act, file in
                 guard act == .sync, file == path else { return }

@@ -6,9 +6,8 @@ import Testing
 
 @testable import StateStore
 
-/// Many damaged state documents, journals and secrets: never a crash or a wait, and nothing is accepted that the schema
-/// rejects. Every fifth is damaged under a right checksum, as the checksum alone would keep all of it out. Each failure names
-/// its seed.
+/// Fuzzes state documents, journals and secrets. Loading must never crash or hang, or accept input that the schema rejects.
+/// Every fifth input gets a valid checksum, because the checksum would otherwise reject them all. Each failure reports its seed.
 @Suite struct StateFuzzTests {
     private static let documents = 50_000, journals = 45_000, secrets = 5_000
 
@@ -19,7 +18,7 @@ import Testing
         #"{"sum":""#, #","body":"#, #""formatVersion":2,"#, #""formatVersion":"#, #""_0":"#, #""serial":"#, #"{"a":1}"#, "é",
     ].map { Array($0.utf8) }
 
-    @Test func documents() throws {
+    @Test func fuzzedDocumentsAreValidOrRefused() throws {
         var state = try Sample.state()
         for change in try Sample.changes().prefix(5) { state.apply(change) }
         let whole = try StateDocument(state).bytes()
@@ -42,14 +41,14 @@ import Testing
             } catch is StateDamage {}
         }
         print("state: \(Self.documents) inputs, \(accepted) accepted")
-        #expect(accepted > Self.documents / 100, "the damage leaves too few readable")
+        #expect(accepted > Self.documents / 100, "too few corrupted inputs were readable")
     }
 
     private static func document(_ body: [UInt8]) -> [UInt8] {
         Array(#"{"formatVersion":1,"sum":"\#(StateCoding.checksum(body))","body":"#.utf8) + body + Array("}\n".utf8)
     }
 
-    @Test func journals() throws {
+    @Test func fuzzedJournalsAreValidOrRefused() throws {
         let records = try Sample.records()
         let lines = try records.map { try $0.line() }
         let trees = try records.map { try StateCoding.decode(JSONValue.self, StateCoding.encode($0)) }
@@ -81,7 +80,7 @@ import Testing
             } catch is StateDamage {}
         }
         print("journal: \(Self.journals) inputs, \(accepted) accepted")
-        #expect(accepted > Self.journals / 100, "the damage leaves too few readable")
+        #expect(accepted > Self.journals / 100, "too few corrupted inputs were readable")
     }
 
     private static func line(_ record: JSONValue) throws -> [UInt8] {
@@ -89,7 +88,7 @@ import Testing
         return Array(#"{"sum":"\#(StateCoding.checksum(bytes, bytes: 8))","record":"#.utf8) + bytes + Array("}\n".utf8)
     }
 
-    @Test func secretsAreTheSameOrRefused() throws {
+    @Test func fuzzedSecretsAreUnchangedOrRefused() throws {
         let key = StoreKey([UInt8](repeating: 7, count: 32))
         let whole = try SecretsDocument(sealing: ["a": Secret("b")], lineage: "l", key: key, derivation: Derivation(rounds: 16)).bytes()
         for seed in 0..<UInt64(Self.secrets) {

@@ -3,7 +3,7 @@ import Testing
 
 @testable import StateStore
 
-/// What every store promises, wherever it keeps things. Each takes a session that its test has just taken of "demo".
+/// Checks that every kind of store must pass. Each takes a session that has just locked "demo".
 enum StoreContract {
     static func waitingEndsWithTheRelease(_ store: any StateStore, _ first: any StateSession) async throws {
         let seen = Shared<[String?]>([])
@@ -17,7 +17,7 @@ enum StoreContract {
             signal.finish()
         }
         await release
-        #expect(seen.value == [first.owner.id], "told once, whom it waits for")
+        #expect(seen.value == [first.owner.id], "the holder is reported once")
         await second.release()
     }
 
@@ -32,8 +32,8 @@ enum StoreContract {
         await first.release()
     }
 
-    /// The writer folds in a loop, until it has done so often enough and the readers have seen enough of it. Each machine has the ordinal
-    /// of its change's serial: a state that mixes two moments shows.
+    /// Reads while a writer records and checkpoints, until both have done enough rounds. Each machine's ordinal equals its change's serial,
+    /// which exposes a state that mixes two points in time.
     static func readersSeeWholeStatesThatNeverGoBack(
         _ store: any StateStore, _ session: any StateSession, rounds: Int
     ) async throws {
@@ -44,13 +44,13 @@ enum StoreContract {
         try await withThrowingTaskGroup(of: Void.self) { group in
             for _ in 1...3 {
                 group.addTask {
-                    // Also when one of them fails.
+                    // If one reader fails, stop the others and the writer.
                     defer { isOver.change { $0 = true } }
                     var last = 0
                     while !isOver.value {
                         let before = recorded.value
                         let state = try #require(try await store.readState("demo"))
-                        #expect(state.serial >= max(before, last), "what was durable before is seen")
+                        #expect(state.serial >= max(before, last), "earlier durable changes are visible")
                         #expect((state.highWater["nodes"] ?? 0) == state.serial)
                         #expect(state.machines.count == min(state.serial, 20))
                         last = state.serial
@@ -64,7 +64,7 @@ enum StoreContract {
             while !isOver.value, ordinal < rounds || reads.value < 30 {
                 ordinal += 1
                 var entry = try Sample.machine(ordinal)
-                // Twenty names in turn, so that the document stays small.
+                // Cycle through twenty names to keep the document small.
                 entry.name = "demo-nodes-a-\(ordinal % 20 + 1)"
                 try await session.record(.machineIntended(entry))
                 recorded.change { [ordinal] in $0 = ordinal }

@@ -4,23 +4,23 @@ import Testing
 
 @testable import StateStore
 
-/// Whatever a disk does to a cluster's files: what is loaded was so at some earlier moment, or it is refused, naming what is
-/// damaged and the last good backup. Through a real store, with every kind of record.
+/// Corrupts a real store's files, with many kinds of record. Loading must either return an earlier state, or fail with an error that names
+/// the damage and the last good backup.
 @Suite struct TornWriteTests {
     private struct Moment: Equatable {
         var state: ClusterState
         var unfinished: [String]
     }
 
-    /// A folder as a run left it that was killed: a document, two backups, and a journal with what followed.
+    /// The files that a killed run leaves: a document, its backups, and a journal of later changes.
     private struct Left {
         var fixture: Fixture
         var journal: [UInt8]
-        /// After each record of the journal, the first without any.
+        /// The state before the journal, and after each of its records.
         var moments: [Moment]
-        /// The number of the journal's first record.
+        /// The sequence number of the journal's first record.
         var first: Int
-        /// Where each line ends, its newline included.
+        /// The end offset of each line, including its newline.
         var ends: [Int]
 
         func line(of place: Int) -> Int { (ends.firstIndex { place < $0 } ?? ends.count) }
@@ -41,7 +41,7 @@ import Testing
             for (change, mark) in try Sample.entries() {
                 if let change { try await session.record(change) }
                 if let mark { try await session.journal(mark) }
-                // Marks that need not be durable are there as soon as the next record is.
+                // Marks are written lazily, but are on disk once the next record is.
                 moments.append(try await moment())
             }
             let copy = try fixture.copy(to: "left")
@@ -54,7 +54,7 @@ import Testing
         }
     }
 
-    @Test func everyPrefixOfTheJournalIsAnEarlierMoment() async throws {
+    @Test func everyJournalPrefixIsAnEarlierState() async throws {
         try await withLeft { left in
             let fixture = left.fixture
             let document = try StateDocument(fixture.read(fixture.folder.state))
@@ -68,7 +68,7 @@ import Testing
                 try fixture.write(left.journal.prefix(length), to: fixture.folder.journal)
                 #expect(try await fixture.store.readState("demo") == wanted.state, "\(length) bytes")
             }
-            // The next run goes on from there, and what was torn off does not come back.
+            // The next run continues from that state, and the torn record doesn't reappear.
             for length in [left.ends[3] - 1, left.ends[3], left.ends[3] + 1] {
                 let copy = try fixture.copy(to: "next-\(length)")
                 try copy.write(left.journal.prefix(length), to: copy.folder.journal)
@@ -83,14 +83,14 @@ import Testing
         }
     }
 
-    @Test func everyFlippedBitOfTheLastRecordsNamesTheRecordAndTheBackup() async throws {
+    @Test func journalBitFlipErrorNamesRecordAndBackup() async throws {
         try await withLeft { left in
             let fixture = left.fixture
             let backup = fixture.folder.backup(serial: 2)
             #expect(fixture.exists(backup))
             var flips = 0
             for place in left.ends[left.ends.count - 4]..<left.journal.count {
-                // All bits of every byte are tried below, without a disk.
+                // The next test flips every bit of every byte, in memory.
                 let bits = place.isMultiple(of: 16) ? Array(0..<8) : [place % 8]
                 for bit in bits {
                     var journal = left.journal
@@ -102,7 +102,7 @@ import Testing
                         error.cause.contains("record \(left.first + line - 1) in line \(line) of \(fixture.folder.journal)"),
                         "\(place): \(error.cause)")
                     #expect(error.hint?.contains("\(backup) (serial 2)") == true, "\(place): \(error.hint ?? "")")
-                    #expect(error.hint?.contains("state.json itself is whole at serial 3") == true)
+                    #expect(error.hint?.contains("state.json itself is intact at serial 3") == true)
                     flips += 1
                 }
             }
@@ -110,7 +110,7 @@ import Testing
         }
     }
 
-    @Test func everyFlippedBitOfTheLastRecordsIsRefused() async throws {
+    @Test func everyJournalBitFlipIsRefused() async throws {
         try await withLeft { left in
             let start = left.ends[left.ends.count - 4]
             var document = try StateDocument(left.fixture.read(left.fixture.folder.state))
@@ -129,7 +129,7 @@ import Testing
         }
     }
 
-    @Test func everyFlippedByteOfTheDocumentNamesTheBackup() async throws {
+    @Test func documentBitFlipErrorNamesBackup() async throws {
         try await withLeft { left in
             let fixture = left.fixture
             let document = try fixture.read(fixture.folder.state)
@@ -150,7 +150,7 @@ import Testing
     }
 
     /// A page of the journal that never reached the disk reads as zeros.
-    @Test func zerosAreNoRecords() async throws {
+    @Test func zerosAreIgnoredOnlyAtEndOfJournal() async throws {
         try await withLeft { left in
             let fixture = left.fixture
             try fixture.write(left.journal + [UInt8](repeating: 0, count: 4096), to: fixture.folder.journal)
@@ -165,7 +165,7 @@ import Testing
 
     // MARK: Secrets
 
-    @Test(arguments: [false, true]) func damagedSecretsAreRefusedAndTheCopyIsNamed(byPassphrase: Bool) async throws {
+    @Test(arguments: [false, true]) func damagedSecretsErrorSuggestsCopy(byPassphrase: Bool) async throws {
         try await Fixture.with { fixture in
             var fixture = fixture
             if byPassphrase { fixture.usePassphrase("correct horse battery") }
@@ -193,7 +193,7 @@ import Testing
                     try await load(damaged, "bit \(bit) of byte \(place)")
                 }
             }
-            // Nobody is sent to a copy that does not open either.
+            // The hint must not suggest a copy that is also damaged.
             try fixture.write(whole.dropLast(30), to: fixture.folder.secrets)
             try fixture.write(whole.dropLast(31), to: fixture.folder.secretsCopy)
             let error = try await expectError(.refused) { _ = try await fixture.store.readSecrets("demo") }
