@@ -3,13 +3,13 @@ import ClusterModel
 import Foundation
 import Testing
 
-/// What restarts an API server that is not live: the script by a real shell, with stand-ins for all that it asks.
+/// Runs the script that restarts a hung API server in a real shell, with stubs for the programs it calls.
 @Suite struct APIWatchTests {
     let folder: TemporaryFolder
 
     init() throws {
         folder = try TemporaryFolder()
-        // Each turn of the script takes one from the file; with the last one it ends.
+        // Each iteration of the script decrements the counter in `left`. The script exits when the counter runs out.
         let programs = [
             "sleep": "left=$(($(cat left) - 1)); echo $left >left; [ $left -ge 0 ]",
             "curl": "[ -e live ]",
@@ -21,7 +21,7 @@ import Testing
             *Monotonic*) cat since ;;
             esac
             """,
-            // As etcdctl of 3.4 answers.
+            // Mimics the output of etcdctl 3.4.
             "etcdctl": """
             case "$*" in
             *"get "*) [ ! -e taken ] || echo taken ;;
@@ -36,7 +36,7 @@ import Testing
         }
     }
 
-    /// How often it restarts the API server within so many turns of ten seconds.
+    /// Returns how often the script restarts the API server within `turns` iterations of ten seconds.
     private func restarts(turns: Int) async throws -> Int {
         try folder.write("\(turns)\n", to: "left")
         try? FileManager.default.removeItem(atPath: "\(folder.path)/restarts")
@@ -50,31 +50,31 @@ import Testing
 
     private func remove(_ name: String) throws { try FileManager.default.removeItem(atPath: "\(folder.path)/\(name)") }
 
-    @Test func oneThatIsNotLiveIsRestartedAfterTwoMinutesAndThenLessOften() async throws {
+    @Test func hungAPIServerIsRestartedAfterTwoMinutesWithBackoff() async throws {
         defer { folder.remove() }
         #expect(try await restarts(turns: 30) == 0)
         try remove("live")
         #expect(try await restarts(turns: 11) == 0)
         #expect(try await restarts(turns: 12) == 1)
         #expect(folder.read("asked")?.contains("put --lease=694d9c slipway/api-restart") == true)
-        // It starts again with the API server, and knows of the restart that did not help.
+        // The script restarts along with the API server, and remembers that the last restart didn't help.
         try remove("taken")
         #expect(try await restarts(turns: 23) == 0)
         #expect(try await restarts(turns: 24) == 1)
         try folder.write("", to: "live")
         #expect(try await restarts(turns: 360) == 0)
-        #expect(folder.read("run/api-restarts") == nil, "an hour went well")
+        #expect(folder.read("run/api-restarts") == nil, "the backoff is reset after a healthy hour")
     }
 
-    @Test func oneThatHasJustStartedGetsItsTime() async throws {
+    @Test func startingAPIServerIsNotRestarted() async throws {
         defer { folder.remove() }
         try remove("live")
         try folder.write("start\n", to: "api")
         #expect(try await restarts(turns: 50) == 0)
     }
 
-    /// Clients are led to whoever takes connections: without etcd the API server does not start, and its port is closed.
-    @Test(arguments: ["failed", "activating"]) func oneWhoseEtcdIsGoneIsRestartedOnItsOwn(state: String) async throws {
+    /// Clients are routed to any open port. Without etcd the API server can't start again, so a restart closes its port.
+    @Test(arguments: ["failed", "activating"]) func apiServerIsRestartedWithoutCoordinationWhenEtcdIsDown(state: String) async throws {
         defer { folder.remove() }
         try folder.write("\(state)\n", to: "etcd")
         try remove("quorum")
@@ -83,28 +83,28 @@ import Testing
         #expect(try await restarts(turns: 3) == 1)
     }
 
-    /// It is up for some seconds each time.
-    @Test func anEtcdThatEndsAgainAndAgainIsGone() async throws {
+    /// A crash-looping etcd is active for a few seconds after each start.
+    @Test func crashLoopingEtcdCountsAsDown() async throws {
         defer { folder.remove() }
-        // Later than any moment of this test.
+        // A start time later than any time in this test.
         try folder.write("\(Int.max)\n", to: "since")
         #expect(try await restarts(turns: 11) == 0)
         #expect(try await restarts(turns: 12) == 1)
     }
 
-    /// Restarts would only add to what keeps all of them busy.
-    @Test func oneControlPlaneNodeAtATimeAndNoneWithoutAQuorum() async throws {
+    /// If all API servers are overloaded, restarts would only add to the load.
+    @Test func restartsAreOneAtATimeAndNeedQuorum() async throws {
         defer { folder.remove() }
         try remove("live")
         try folder.write("", to: "taken")
-        #expect(try await restarts(turns: 40) == 0, "another one has restarted")
+        #expect(try await restarts(turns: 40) == 0, "another API server has just restarted")
         try remove("taken")
         try remove("quorum")
         #expect(try await restarts(turns: 40) == 0)
     }
 
-    /// The certificate for its connections to itself is made when it starts, for 365 days, and is never renewed.
-    @Test func eachStartsAgainBeforeItsOwnCertificateEnds() throws {
+    /// The API server creates its loopback certificate at startup. It is valid for 365 days and is never renewed.
+    @Test func apiServerRestartsBeforeLoopbackCertificateExpires() throws {
         defer { folder.remove() }
         let unit = try NodeContent.render(Fixture.input()).text(at: "\(NodePaths.units)/kube-apiserver.service")
         func days(_ name: String) throws -> Int {
@@ -113,7 +113,7 @@ import Testing
         }
         let (least, extra) = (try days("RuntimeMaxSec"), try days("RuntimeRandomizedExtraSec"))
         #expect(least + extra < 365 - 90)
-        #expect(extra >= 30, "those that started together do not end together")
+        #expect(extra >= 30, "API servers that started together must not restart together")
         #expect(unit.contains("\nRestart=always\n"))
     }
 }

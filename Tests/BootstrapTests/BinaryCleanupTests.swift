@@ -4,8 +4,8 @@ import Foundation
 import Testing
 
 @Suite struct BinaryCleanupTests {
-    /// The shell itself stands for a shim: its arguments name one of the folders.
-    @Test func earlierVersionsGoUnlessAProcessNamesThem() async throws {
+    /// The shell itself plays a containerd shim: one of the folders appears in its arguments.
+    @Test func oldVersionsAreDeletedUnlessInUse() async throws {
         let folder = try TemporaryFolder()
         defer { folder.remove() }
         let current = NodeBinary(.runc, "1.3.0", "runc").path.replacing("/opt/slipway", with: folder.path)

@@ -5,7 +5,7 @@ import Foundation
 import TestSupport
 import Testing
 
-/// The script by which a machine fetches its programs, with a real shell and curl, from a server on this host.
+/// Runs the script that downloads a machine's binaries with a real shell and curl, against a loopback server.
 @Suite struct BinaryFetchTests {
     let folder: TemporaryFolder
 
@@ -21,7 +21,7 @@ import Testing
                 members.map { (BinaryOrigin(url: url, sha256: sha256, member: $0), "\(folder.path)/bin/\($0?.suffix(4) ?? "kubelet")") }))
     }
 
-    @Test func aBadLineOnlyCostsTime() async throws {
+    @Test func interruptedDownloadResumes() async throws {
         defer { folder.remove() }
         let program = Self.program
         let server = try LoopbackServer { (request: LoopbackServer.Request) -> LoopbackServer.Answer in
@@ -34,11 +34,11 @@ import Testing
         let path = "\(folder.path)/bin/kubelet"
         #expect(FileManager.default.contents(atPath: path) == Data(program))
         #expect(FileManager.default.isExecutableFile(atPath: path))
-        #expect(server.requests.map(\.first) == [nil, 100_000, 200_000], "it began anew")
+        #expect(server.requests.map(\.first) == [nil, 100_000, 200_000], "the download restarted from the beginning")
         #expect(try FileManager.default.contentsOfDirectory(atPath: "\(folder.path)/bin") == ["kubelet"])
     }
 
-    @Test func anArchiveIsFetchedOnce() async throws {
+    @Test func archiveIsDownloadedOnce() async throws {
         defer { folder.remove() }
         try folder.write("one", to: "content/release/etcd")
         try folder.write("two", to: "content/release/ctl2")
@@ -58,7 +58,7 @@ import Testing
         #expect(try FileManager.default.contentsOfDirectory(atPath: "\(folder.path)/bin").sorted() == [".archive", "ctl2", "etcd"])
     }
 
-    @Test func whatIsNotAsItsUpstreamSaysIsNotInstalled() async throws {
+    @Test func checksumMismatchIsNotInstalled() async throws {
         defer { folder.remove() }
         let server = try LoopbackServer { _, _ in .ok("another program") }
         defer { server.stop() }
@@ -67,8 +67,8 @@ import Testing
         #expect(try FileManager.default.contentsOfDirectory(atPath: "\(folder.path)/bin").isEmpty)
     }
 
-    /// Whoever asked brings the file then, and should not wait for long.
-    @Test func withoutAWayToTheFileItSaysSo() async throws {
+    /// The caller then uploads the file itself, so the script should give up quickly.
+    @Test func unreachableFileIsReportedQuickly() async throws {
         defer { folder.remove() }
         let server = try LoopbackServer { _, _ in .missing }
         let url = server.url

@@ -5,7 +5,7 @@ import Testing
 
 @testable import Bootstrap
 
-/// Content on clouds that lead to the API by an endpoint of their own.
+/// Node content on clouds that provide their own API endpoint.
 @Suite struct CloudContentTests {
     private let late = LateValues(
         address: "10.0.1.4", providerID: "aws:///eu-central-1a/i-1", apiAddress: "api.internal.example", accessAddress: "api.example",
@@ -17,7 +17,7 @@ import Testing
         return input
     }
 
-    @Test func theAPIServersCertificateIsForBothOfItsNames() throws {
+    @Test func apiServerCertificateCoversBothEndpoints() throws {
         let certificate = try #require(try NodeContent.render(input()).certificate(named: "apiserver"))
         #expect(certificate.request.dnsNames.suffix(2) == ["api.internal.example", "api.example"])
         #expect(
@@ -30,10 +30,10 @@ import Testing
         let addresses = try #require(try NodeContent.render(input(late: late)).certificate(named: "apiserver"))
         #expect(addresses.request.addresses.map(\.description) == ["10.96.0.1", "127.0.0.1", "10.0.1.9", "198.51.100.7", "10.0.1.4"])
         late.accessAddress = late.apiAddress
-        #expect(try NodeContent.render(input(late: late)).certificate(named: "apiserver")?.request.addresses.count == 4, "each once")
+        #expect(try NodeContent.render(input(late: late)).certificate(named: "apiserver")?.request.addresses.count == 4, "no duplicates")
     }
 
-    @Test func aNameThatTheSpecChoseIsInTheCertificateAndChangesTheDigestOfControlPlaneNodesAlone() throws {
+    @Test func customDNSNameIsInCertificateAndOnlyChangesControlPlaneDigest() throws {
         func input(_ role: MachineRole, _ name: String?) throws -> NodeContentInput {
             var spec = Self.onAWS
             spec.cloud.aws = AWSCloudSpec(region: "eu-central-1", dnsName: name)
@@ -48,14 +48,14 @@ import Testing
         #expect(try NodeContent.specDigest(of: input(.worker, name)) == NodeContent.specDigest(of: input(.worker, nil)))
     }
 
-    @Test func nodesReachTheAPIByItsNameInside() throws {
+    @Test func nodesUseInternalAPIName() throws {
         let content = try NodeContent.render(input(.worker))
         let texts = content.files.compactMap { file in if case .text(let text) = file.content { text } else { nil } }
         #expect(content.text(at: "/etc/kubernetes/kubelet.kubeconfig").contains("https://api.internal.example:6443"))
         #expect(!texts.contains { $0.contains("//api.example") })
     }
 
-    @Test func noUnitHoldsAnAddress() throws {
+    @Test func apiAddressUnitIsOmitted() throws {
         let content = try NodeContent.render(input())
         let local = try NodeContent.render(Fixture.input())
         #expect(!content.services.contains(.apiAddress) && local.services.contains(.apiAddress))
@@ -72,8 +72,8 @@ import Testing
                 == false)
     }
 
-    /// Its kernel and its disk are its own, and it may be shut down with all that runs on it.
-    @Test func aMachineOfItsOwnLooksAfterWhatAHostDoesForOthers() throws {
+    /// A cloud machine has its own kernel and disk, and can be shut down while pods are running on it.
+    @Test func cloudMachineGetsItsOwnKernelEvictionAndShutdownSettings() throws {
         func input(_ provider: CloudProvider, minor: Int) throws -> NodeContentInput {
             var input = try Fixture.input(.worker, version: "1.\(minor).0")
             input.provider = provider
@@ -105,7 +105,7 @@ import Testing
         return spec
     }
 
-    @Test func digestsSayNothingOfTheAddressForPeople() throws {
+    @Test func digestIgnoresExternalAPIAddress() throws {
         var without = late
         without.accessAddress = nil
         #expect(try NodeContent.specDigest(of: input()) == NodeContent.specDigest(of: input(late: without)))
@@ -114,7 +114,7 @@ import Testing
     }
 
     @Test(arguments: ["", "not a name", "a..b", "-a", "10.0.1", "@network.apiAddress@"])
-    func whatIsNeitherAnAddressNorANameIsRefused(_ text: String) throws {
+    func invalidAPIAddressIsRejected(_ text: String) throws {
         var late = late
         late.apiAddress = text
         #expect(throws: SlipwayError.self) { try NodeContent.render(input(late: late)) }
@@ -123,7 +123,7 @@ import Testing
         #expect(throws: SlipwayError.self) { try NodeContent.render(input(late: late)) }
     }
 
-    @Test func onlyMachinesThatShareTheAddressNeedKeepalived() {
+    @Test func keepalivedIsOnlyRequiredForSharedAddress() {
         let shared = RequiredTools.all(for: .controlPlane).map(\.program)
         let led = RequiredTools.all(for: .controlPlane, sharesAPIAddress: false).map(\.program)
         #expect(Set(shared).subtracting(led) == ["keepalived"] && Set(led).isSubset(of: shared))

@@ -4,7 +4,7 @@ import Testing
 
 @testable import Bootstrap
 
-/// Files are rendered for the version of each component that really runs.
+/// Files are rendered for the actual version of each component.
 @Suite struct ComponentVersionTests {
     private func input(_ change: (inout Companions) -> Void = { _ in }) throws -> NodeContentInput {
         var input = try Fixture.input(.controlPlane, version: "1.34.3")
@@ -15,7 +15,7 @@ import Testing
     }
 
     @Test(arguments: [(5, "--experimental-initial-corrupt-check=true"), (6, "--feature-gates=InitialCorruptCheck=true")])
-    func etcdGetsTheFlagsOfItsOwnVersion(minor: Int, flag: String) throws {
+    func etcdFlagsMatchEtcdVersion(minor: Int, flag: String) throws {
         let content = try NodeContent.render(input { $0.etcd = ComponentVersion(major: 3, minor: minor, patch: 30) })
         let unit = content.text(at: "\(NodePaths.units)/etcd.service")
         #expect(unit.contains("/opt/slipway/etcd/3.\(minor).30/etcd") && unit.contains(flag))
@@ -24,7 +24,7 @@ import Testing
     }
 
     @Test(arguments: [("1.7.34", "bin_dir =", true), ("2.0.7", "bin_dir =", false), ("2.1.9", "bin_dirs =", false)])
-    func containerdDecidesItsOwnSettingAndKubeletsFlag(version: String, setting: String, needsDriverFlag: Bool) throws {
+    func containerdVersionDeterminesConfigAndKubeletFlag(version: String, setting: String, needsDriverFlag: Bool) throws {
         let containerd = try #require(ComponentVersion(version))
         let content = try NodeContent.render(input { $0.containerd = containerd })
         #expect(content.text(at: "/etc/containerd/config.toml").contains(setting))
@@ -37,8 +37,8 @@ import Testing
         #expect(!NodeBinaries(for: .worker, input.version, companions: input.companions, ecr: false).note.contains("crictl"))
     }
 
-    /// The programs are scripts that note their arguments. One of them can reject a flag, after a usage text.
-    @Test(arguments: [nil, "kube-apiserver", "kubelet", "etcd", "runc"]) func theCheckRunsEachBinaryWithItsFlags(failing: String?)
+    /// The binaries are stubs that log their arguments. The `failing` one prints a usage text and rejects a flag.
+    @Test(arguments: [nil, "kube-apiserver", "kubelet", "etcd", "runc"]) func binaryCheckRunsEachBinaryWithItsFlags(failing: String?)
         async throws
     {
         let folder = try TemporaryFolder()

@@ -21,12 +21,12 @@ import Testing
             #expect(content.file(at: "\(NodePaths.units)/\(service.unit)") != nil, "\(service)")
         }
         let units = content.files.filter { $0.path.hasPrefix(NodePaths.units) }
-        // The timer's own service, and what watches the API server, are not ours to start.
+        // Slipway doesn't start two units itself: the backup timer's service and the API server watchdog.
         #expect(units.count == content.services.count + (role == .controlPlane ? 2 : 0))
         #expect(content.services == (role == .worker ? NodeService.node : NodeService.controlPlane + NodeService.node))
     }
 
-    @Test(arguments: MachineRole.ofNodes) func keysAndConfigurationsAreForTheirOwnerOnly(role: MachineRole) throws {
+    @Test(arguments: MachineRole.ofNodes) func keysAndConfigsAreOwnerOnly(role: MachineRole) throws {
         let content = try NodeContent.render(Fixture.input(role))
         for file in content.files {
             switch file.content {
@@ -40,7 +40,7 @@ import Testing
         }
     }
 
-    @Test func aWorkerHoldsNothingOfTheControlPlane() throws {
+    @Test func workerHasNoControlPlaneFiles() throws {
         let content = try NodeContent.render(Fixture.input(.worker))
         for file in content.files {
             #expect(!file.path.contains("etcd"))
@@ -55,7 +55,7 @@ import Testing
         #expect(content.text(at: "/etc/kubernetes/kubelet.kubeconfig").contains("https://100.96.8.2:6443"))
     }
 
-    @Test func containerdIsToldOfRegistriesWithoutARestart() throws {
+    @Test func registryChangesNeedNoContainerdRestart() throws {
         var input = try Fixture.input(.worker)
         input.registries = [
             RegistrySpec(name: "docker.io", mirrors: ["https://one.example", "http://10.0.0.1:5000"]),
@@ -84,13 +84,13 @@ import Testing
         #expect(
             content.text(at: "\(folder)/quay.io/hosts.toml").split(separator: "\n").filter { $0.hasPrefix("[") } == [
                 "[host.\"http://100.96.8.254:5001\"]"
-            ], "containerd reads none of them when one is there twice")
+            ], "containerd ignores all mirrors if one is listed twice")
         let all = content.text(at: "\(folder)/_default/hosts.toml").split(separator: "\n")
         #expect(all.count { $0 == "ca = \"\(folder)/_default/authority.crt\"" } == 2, "for the registry and for its mirror")
         #expect(content.files.filter { $0.path.hasPrefix(folder) }.allSatisfy { $0.effect == .nothing })
     }
 
-    @Test func theAPITakesTokensOfTheIssuerUnderAPrefix() throws {
+    @Test func oidcFlagsPrefixUsersAndGroups() throws {
         var input = try Fixture.input(.controlPlane)
         let unit = "/etc/systemd/system/kube-apiserver.service"
         #expect(try !NodeContent.render(input).text(at: unit).contains("--oidc"))
@@ -111,7 +111,7 @@ import Testing
         #expect(content.file(at: authority)?.effect == .restart([.apiserver]))
     }
 
-    @Test func kubeletKnowsHowToLogInToRegistries() throws {
+    @Test func kubeletGetsRegistryCredentials() throws {
         var input = try Fixture.input(.worker)
         let path = "/var/lib/kubelet/config.json"
         input.registries = [RegistrySpec(name: "quay.io", login: RegistrySpec.noLogin)]
@@ -127,11 +127,11 @@ import Testing
         let text = file.content.bytes(secret: { Secret(logins[$0] ?? "") }, certificate: Fixture.certificate).revealText()
         #expect(
             text == #"{"auths":{"https://index.docker.io/v1/":{"auth":"b25l"},"registry.example:5000":{"auth":"dHdv"}}}"# + "\n")
-        #expect(!content.files.contains { $0.path.hasPrefix("/etc/containerd/certs.d") }, "there is nothing to tell containerd")
+        #expect(!content.files.contains { $0.path.hasPrefix("/etc/containerd/certs.d") }, "containerd needs no registry configuration")
     }
 
-    /// Whoever is in the spec may log in, beside Slipway itself; nothing restarts when that changes.
-    @Test(arguments: MachineRole.ofNodes) func authorizedKeysAreTheClustersAndTheSpecs(role: MachineRole) throws {
+    /// The spec's keys can log in alongside Slipway's own. Changing them restarts nothing.
+    @Test(arguments: MachineRole.ofNodes) func authorizedKeysCombineClusterAndSpecKeys(role: MachineRole) throws {
         var input = try Fixture.input(role)
         input.sshPublicKeys = ["ssh-ed25519 AAAA ann@example.com", "ssh-ed25519 BBBB"]
         let content = try NodeContent.render(input)
@@ -141,11 +141,11 @@ import Testing
         let bytes = file.content.bytes(secret: { _ in Secret("ssh-ed25519 OWN") }, certificate: Fixture.certificate)
         #expect(
             bytes.revealText() == "ssh-ed25519 OWN slipway-demo\nssh-ed25519 AAAA ann@example.com\nssh-ed25519 BBBB\n",
-            "as the cloud laid it onto the disk")
+            "must match the file that the cloud wrote to the disk")
         #expect(content.effects(ofChanged: [file.path]) == ContentEffects())
     }
 
-    @Test func aControlPlaneNodeUsesItsOwnAPIServerAndItsOwnEtcd() throws {
+    @Test func controlPlaneNodeUsesLocalAPIServerAndEtcd() throws {
         let content = try NodeContent.render(Fixture.input())
         for name in ["kubelet", "kube-proxy", "controller-manager", "scheduler"] {
             #expect(content.text(at: "/etc/kubernetes/\(name).kubeconfig").contains("https://127.0.0.1:6443"))
@@ -172,7 +172,7 @@ import Testing
             #expect(request.usages == [.server, .client])
             #expect(request.addresses.map(\.description).contains("100.96.8.10"))
         }
-        // Every file that needs a certificate has a request, and every request a file.
+        // Every file that needs a certificate has a request, and every request has a file.
         var named: Set<String> = []
         for file in content.files {
             switch file.content {
@@ -203,8 +203,8 @@ import Testing
         #expect(delivered.allSatisfy { !$0.bytes.revealText().contains("@machine.") && !$0.bytes.revealText().contains("@network.") })
     }
 
-    /// What the user installs finds the usual programs where it looks for them, and nothing of ours in its way.
-    @Test(arguments: ["1.20.2", "1.36.3"]) func anotherNetworkHasItsPlace(_ version: String) throws {
+    /// A user-installed pod network finds the standard CNI plugins in the usual folder, and no conflicting Slipway configuration.
+    @Test(arguments: ["1.20.2", "1.36.3"]) func customPodNetworkGetsStandardCNIPaths(_ version: String) throws {
         var input = try Fixture.input(.worker, version: version)
         input.network.provider = .other
         let content = try NodeContent.render(input)
@@ -230,7 +230,7 @@ import Testing
         #expect(new.text(at: "/etc/kubernetes/kubelet.yaml").contains("slipway.dev/starting"))
     }
 
-    @Test func effectsAreTakenTogether() throws {
+    @Test func effectsOfChangedFilesAreMerged() throws {
         let content = try NodeContent.render(Fixture.input())
         let effects = content.effects(ofChanged: [
             "/etc/kubernetes/pki/sa.key", "/etc/systemd/system/kubelet.service", "/etc/kubernetes/kubelet.yaml", "/gone",

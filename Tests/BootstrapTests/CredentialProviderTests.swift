@@ -16,7 +16,7 @@ import Testing
         return try NodeContent.render(input)
     }
 
-    @Test(arguments: 33...36) func kubeletKnowsWhatItIsToldAndFindsItsProgram(minor: Int) throws {
+    @Test(arguments: 33...36) func kubeletConfigIsValidAndPointsToProviderBinary(minor: Int) throws {
         let content = try self.content(minor: minor, ecr: true)
         let facts = try Facts(minor: minor)
         let unit = content.text(at: Self.unit)
@@ -39,7 +39,7 @@ import Testing
         }
     }
 
-    @Test func onlyKubeletIsRestartedForIt() throws {
+    @Test func togglingECROnlyRestartsKubelet() throws {
         let (on, off) = (try content(minor: 36, ecr: true), try content(minor: 36, ecr: false))
         let changed: [String] = on.files.filter { off.file(at: $0.path) != $0 }.map(\.path)
         #expect(changed == [Self.path, Self.unit])
@@ -47,7 +47,7 @@ import Testing
         #expect(off.effects(ofChanged: changed).restart == [.kubelet])
     }
 
-    @Test func aKubeletWithItsOwnProviderGetsNothing() throws {
+    @Test func kubeletWithBuiltInProviderIsUnchanged() throws {
         let (on, off) = (try content(minor: 20, ecr: true), try content(minor: 20, ecr: false))
         #expect(on == off)
         #expect(NodeBinaries.forECR(KubernetesVersion(major: 1, minor: 20, patch: 2)).isEmpty)

@@ -3,7 +3,7 @@ import ClusterModel
 import Foundation
 import Testing
 
-/// Delivery and observation, by a real shell and a real tar on folders of the test's own.
+/// Runs the delivery and observation scripts with a real shell and tar in a temporary folder.
 @Suite struct DeliveryTests {
     let folder: TemporaryFolder
 
@@ -13,7 +13,7 @@ import Testing
         DeliveredFile(path: "\(folder.path)/\(name)", mode: mode, owner: "root", bytes: Secret(text))
     }
 
-    /// The script with its own folders moved into the test's.
+    /// Returns the script with its system paths redirected into the temporary folder.
     private func moved(_ script: String) -> String {
         script.replacing("/etc/slipway", with: "\(folder.path)/etc").replacing("/run/slipway", with: "\(folder.path)/run")
             .replacing("/opt/slipway", with: "\(folder.path)/opt").replacing("/var/lib/etcd", with: "\(folder.path)/data")
@@ -31,7 +31,7 @@ import Testing
 
     private func finish() throws { try FileManager.default.removeItem(atPath: "\(folder.path)/etc/changed") }
 
-    @Test func writesOnlyWhatDiffers() async throws {
+    @Test func writesOnlyChangedFiles() async throws {
         defer { folder.remove() }
         let large = String(repeating: "x", count: 5000)
         let files = [file("a", "one"), file("deep/b", large, mode: 0o755), file("private/c", ""), file("d", "last\n", mode: 0o644)]
@@ -53,8 +53,8 @@ import Testing
         #expect(folder.mode("d") == 0o644)
     }
 
-    /// Only what an earlier delivery brought, and only when the content comes whole.
-    @Test func removesWhatIsNoLongerWanted() async throws {
+    /// Only a full delivery removes files, and only files that an earlier delivery wrote.
+    @Test func removesObsoleteFiles() async throws {
         defer { folder.remove() }
         let sums = ["a", "old", "more/older", "gone"].map { "0123abcd  \(folder.path)/\($0)\n" }.joined()
         for name in ["old", "more/older", "theirs"] { try folder.write("old", to: name) }
@@ -66,7 +66,7 @@ import Testing
         #expect(!FileManager.default.fileExists(atPath: "\(folder.path)/more"))
     }
 
-    @Test func whatABrokenOffDeliveryChangedIsStillOwed() async throws {
+    @Test func changesOfInterruptedDeliveryStayPending() async throws {
         defer { folder.remove() }
         #expect(try await deliver([file("a", "one")]) == ["a"])
         #expect(try await deliver([file("a", "one"), file("b", "two")]) == ["a", "b"])
@@ -74,7 +74,7 @@ import Testing
         #expect(try await deliver([file("a", "one"), file("b", "two")]) == [])
     }
 
-    @Test func leavesNoSecretBehindInItsWorkplace() async throws {
+    @Test func leavesNoSecretsInStagingFolder() async throws {
         defer { folder.remove() }
         _ = try await deliver([file("a", "one")])
         #expect(try FileManager.default.contentsOfDirectory(atPath: "\(folder.path)/run") == [])
@@ -83,13 +83,13 @@ import Testing
         #expect(try FileManager.default.contentsOfDirectory(atPath: "\(folder.path)/run") == [])
     }
 
-    @Test func aPathThatTheFormatCannotHoldIsRefused() {
+    @Test func pathTooLongForTarIsRejected() {
         defer { folder.remove() }
         let file = DeliveredFile(path: "/" + String(repeating: "x", count: 101), mode: 0o600, owner: "root", bytes: Secret(""))
         #expect(throws: SlipwayError.self) { try NodeDelivery.archive([file]) }
     }
 
-    @Test func anEmptyMachineIsObserved() async throws {
+    @Test func emptyMachineIsObserved() async throws {
         defer { folder.remove() }
         let result = try await Shell.run(moved(ObservationScript.text))
         #expect(result.status == 0)
@@ -100,7 +100,7 @@ import Testing
         #expect(!facts.hasEtcdData)
         #expect(facts.bootID.count == 36)
         #expect(facts.diskUsed == nil)
-        // The disk is the one that kubelet has its pods on.
+        // Disk usage is measured on the disk that holds kubelet's pods.
         try folder.write("", to: "kubelet/pods/x")
         try folder.write("#!/bin/sh\n[ \"$3\" = '%a %b' ] && echo '250 1000'\n", to: "bin/stat", mode: 0o755)
         let second = try await Shell.run("PATH=\(folder.path)/bin:$PATH\n" + moved(ObservationScript.text))
@@ -155,7 +155,7 @@ import Testing
         #expect(facts.certificatesUntil == (secondsSinceExpiry < 0 ? nil : expiry))
     }
 
-    @Test func aDeliveredMachineIsObserved() async throws {
+    @Test func provisionedMachineIsObserved() async throws {
         defer { folder.remove() }
         var content = try NodeContent.render(Fixture.input())
         content.files =
@@ -188,7 +188,8 @@ import Testing
         let both: [String] = ["\(folder.path)/a", "\(folder.path)/b"]
         #expect(facts.damagedFiles == both)
 
-        // A repair that broke off before its effects. Nobody finishes the delivery of a single file, such as etcd's formation.
+        // A repair was interrupted before its effects ran. Single-file deliveries, such as etcd's formation file, are never finished, so
+        // they don't count as damage.
         _ = try await deliver(delivered + [file("single", "")])
         try folder.write("again", to: "a", mode: 0o600)
         #expect(try await observe().damagedFiles == both)
@@ -197,7 +198,7 @@ import Testing
         #expect(try await observe().damagedFiles == [])
     }
 
-    @Test func theIssuersOfTheAPIServerAreObserved() async throws {
+    @Test func serviceAccountIssuersAreObserved() async throws {
         defer { folder.remove() }
         let issuers: [String] = ["https://id.example.com/a_b/0011aabb", TokenIssuer.inCluster]
         let flags: [String] = issuers.map { UnitQuoting.argument("--service-account-issuer=\($0)") }
@@ -210,9 +211,9 @@ import Testing
         #expect(facts.issuers == issuers)
     }
 
-    /// Kubelet renews it while it runs, so its age says whether it did.
+    /// A running kubelet renews its certificate, so the file's age shows whether it was renewed.
     @Test(arguments: [(days: 364, isDue: false), (days: 366, isDue: true)])
-    func aKubeletThatWasOffForAYearNeedsAnotherCertificate(_ age: (days: Int, isDue: Bool)) async throws {
+    func kubeletThatWasOffForAYearNeedsNewCertificate(_ age: (days: Int, isDue: Bool)) async throws {
         defer { folder.remove() }
         try folder.write("", to: "kubelet/pki/kubelet-client-initial.pem")
         try FileManager.default.setAttributes(
@@ -225,7 +226,7 @@ import Testing
         #expect((until != nil) == age.isDue)
     }
 
-    @Test func certificatesThatServeAreKept() async throws {
+    @Test func existingCertificatesAreKept() async throws {
         defer { folder.remove() }
         var content = try NodeContent.render(Fixture.input(.worker))
         content.certificates = content.certificates.map { certificate in
@@ -257,7 +258,7 @@ import Testing
         #expect(present.map(\.name) == ["kube-proxy", "kubelet-client", "kubelet-serving"])
         #expect(present.map(\.certificate) == present.map { issued($0.name).certificate })
 
-        // Kept, they are not written again, and the manifest is what it would be with them.
+        // Kept certificates aren't written again, and the manifest is the same as if they had been.
         let second = content.delivered(keeping: present, secret: Fixture.secret) { name in
             Issue.record("\(name) was issued again")
             return issued(name)
@@ -272,7 +273,7 @@ import Testing
 
     @Test func servicesAreReadFromSystemd() async throws {
         defer { folder.remove() }
-        // A stand-in, as there is no systemd to be asked where tests run.
+        // Stub systemctl, because systemd isn't running where the tests run.
         try folder.write(
             """
             #!/bin/sh
@@ -285,10 +286,10 @@ import Testing
         #expect(try ObservationScript.facts(from: result.output).services == [.etcd: "failed", .podBridge: "active"])
     }
 
-    @Test func etcdsOwnWordIsRead() async throws {
+    @Test func etcdStatusIsParsed() async throws {
         defer { folder.remove() }
         try folder.write("#!/bin/sh\n[ \"$1\" = is-active ]\n", to: "bin/systemctl", mode: 0o755)
-        // What etcd 3.4 prints, its long ids included.
+        // The output of etcd 3.4, including its 64-bit IDs.
         try folder.write(
             """
             #!/bin/sh
@@ -311,11 +312,11 @@ import Testing
                     ], errors: ["memberID:1 alarm:NOSPACE "]))
     }
 
-    /// Once its file has its full size it takes no more writes.
-    @Test(arguments: [(6_800_000_000, []), (8_000_000_000, ["its data takes 93 % of the 8 GiB that it may"])])
-    func anEtcdThatGetsFullSaysSoEarly(size: Int, warnings: [String]) async throws {
+    /// Etcd rejects writes once its database reaches the quota.
+    @Test(arguments: [(6_800_000_000, []), (8_000_000_000, ["its data takes 93 % of the 8 GiB quota"])])
+    func nearlyFullEtcdIsReported(size: Int, warnings: [String]) async throws {
         defer { folder.remove() }
-        // A process with etcd's flag, which ends with the folder.
+        // A process with etcd's quota flag. It exits when the folder is removed.
         let process = "sh -c 'while [ -e \(folder.path)/etcd ]; do sleep 0.05; done' sh --quota-backend-bytes=8589934592 >/dev/null 2>&1 &"
         try folder.write("", to: "etcd")
         try folder.write("#!/bin/sh\n[ \"$1\" = is-active ] || cat \(folder.path)/pid\n", to: "bin/systemctl", mode: 0o755)
@@ -326,7 +327,7 @@ import Testing
         #expect(try ObservationScript.facts(from: result.output).etcd?.errors == warnings)
     }
 
-    @Test func anAnswerThatIsNoneIsAnError() {
+    @Test func unparsableObservationIsAnError() {
         defer { folder.remove() }
         #expect(throws: SlipwayError.self) { try ObservationScript.facts(from: "Connection closed") }
     }

@@ -13,12 +13,12 @@ import Testing
     @Test(arguments: [
         ("1.20.2", ["master"]), ("1.33.0", ["control-plane"]), ("1.36.2", ["control-plane"]),
     ])
-    func controlPlaneNodesAreTaintedAsKubeadmDid(version: String, keys: [String]) throws {
+    func controlPlaneTaintsMatchKubeadm(version: String, keys: [String]) throws {
         let taints = try design(.controlPlane, version: version).taints
         #expect(taints == keys.map { Taint(key: "node-role.kubernetes.io/\($0)", effect: .noSchedule) })
     }
 
-    @Test func labelsSayWhatTheMachineIs() throws {
+    @Test func labelsDescribeTheMachine() throws {
         let pool = PoolSpec(
             name: "nodes", zones: ["local-a"], count: 1, instanceType: "local.small",
             labels: ["tier": "web", NodeDesigns.poolLabel: "lie"],
@@ -36,7 +36,7 @@ import Testing
         #expect(try design(.controlPlane, version: "1.33.0").labels["node-role.kubernetes.io/master"] == nil)
     }
 
-    @Test func theNoteSaysWhatWasApplied() throws {
+    @Test func appliedManifestsDigestIsRecorded() throws {
         let version = try #require(KubernetesVersion("1.20.2"))
         let objects = ClusterManifests.objects(cluster: Fixture.cluster, version: version)
         let digest = ClusterManifests.digest(cluster: Fixture.cluster, version: version)
@@ -46,7 +46,7 @@ import Testing
         #expect(ClusterManifests.digest(cluster: Fixture.cluster, version: try #require(KubernetesVersion("1.20.3"))) != digest)
     }
 
-    @Test func theLogIsAskedForByUnit() {
+    @Test func logScriptSelectsUnit() {
         #expect(UnitLog.script(for: .apiserver, lines: 7).contains("--lines=7 --unit=kube-apiserver.service"))
     }
 }

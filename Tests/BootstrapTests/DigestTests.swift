@@ -14,11 +14,11 @@ import Testing
         #expect(try NodeContent.specDigest(of: real.symbolic) == digest)
         #expect(try NodeContent.render(real).specDigest == digest)
         #expect(try NodeContent.render(real.symbolic).specDigest == digest)
-        // But they are in what is delivered.
+        // The late values do affect the delivered files.
         #expect(try NodeContent.render(moved).files != NodeContent.render(real).files)
     }
 
-    @Test(arguments: MachineRole.ofNodes) func countsOfOtherMachinesChangeNothing(role: MachineRole) throws {
+    @Test(arguments: MachineRole.ofNodes) func machineCountsDoNotAffectDigest(role: MachineRole) throws {
         let isControlPlane = role == .controlPlane
         let machine = MachineDesign(
             name: "demo-x-a-1", pool: isControlPlane ? MachineRole.controlPlanePool : "nodes", zone: "local-a", role: role, ordinal: 1,
@@ -33,7 +33,7 @@ import Testing
         #expect(Set(digests).count == 1)
     }
 
-    @Test func whatIsWantedIsInTheDigest() throws {
+    @Test func desiredSettingsAffectDigest() throws {
         let base = try Fixture.input(.worker)
         var changed = [base, base, base, base, base, base, base]
         changed[0].taints = [Taint(key: "a", value: "b", effect: .noExecute)]
@@ -47,14 +47,14 @@ import Testing
         #expect(Set(digests).count == digests.count)
     }
 
-    @Test func theDigestIsStable() throws {
+    @Test func digestIsStable() throws {
         let input = try Fixture.input()
         let digest = try NodeContent.specDigest(of: input)
         for _ in 0..<5 { #expect(try NodeContent.specDigest(of: input) == digest) }
         #expect(digest.count == 64)
     }
 
-    @Test func whatTheNodeRewritesIsInNoDigestAndNoManifest() throws {
+    @Test func fileRewrittenByNodeIsExcludedFromDigestAndManifest() throws {
         let content = try NodeContent.render(Fixture.input())
         let file = try #require(content.files.first { !$0.inDigest })
         #expect(content.files.filter { !$0.inDigest }.count == 1)
@@ -71,7 +71,7 @@ import Testing
         #expect(!EtcdFormation.environment(token: "t", members: []).inDigest)
     }
 
-    @Test(arguments: MachineRole.ofNodes) func thePoolPartIsTheSameOnAllMachines(role: MachineRole) throws {
+    @Test(arguments: MachineRole.ofNodes) func poolFilesAreIdenticalOnAllMachines(role: MachineRole) throws {
         let one = try NodeContent.render(Fixture.input(role))
         var late = Fixture.late
         late.address = "100.96.8.99"
@@ -87,7 +87,7 @@ import Testing
         }
     }
 
-    @Test func falseLateValuesAreRefused() throws {
+    @Test func invalidLateValuesAreRejected() throws {
         var input = try Fixture.input()
         input.late.address = "not an address"
         #expect(throws: SlipwayError.self) { try NodeContent.render(input) }

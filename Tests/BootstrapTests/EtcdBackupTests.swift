@@ -3,8 +3,7 @@ import ClusterModel
 import Foundation
 import Testing
 
-/// The scripts that copy etcd's data and put a copy back, by a real shell on folders of the test's own, with an etcdctl that only says what
-/// a file tells it to.
+/// Runs the etcd backup and restore scripts with a real shell in a temporary folder. A stub etcdctl reads its responses from files.
 @Suite struct EtcdBackupTests {
     let folder: TemporaryFolder
     private static let version = KubernetesVersion(major: 1, minor: 20, patch: 2)
@@ -43,10 +42,10 @@ import Testing
         ((try? FileManager.default.contentsOfDirectory(atPath: "\(folder.path)/\(name)")) ?? []).sorted()
     }
 
-    // MARK: Copies
+    // MARK: Backups
 
-    /// A clock was ahead once, and there are copies with names of the future.
-    @Test func theNewestRevisionsAreKeptAndAlwaysTheNewCopy() async throws {
+    /// Some backups have future timestamps in their names, because a clock was once ahead.
+    @Test func pruningKeepsHighestRevisionsAndNewBackup() async throws {
         defer { folder.remove() }
         let old = ["20991222T110000Z-5", "20991222T120000Z-6", "20991222T130000Z-4", "20200101T000000Z-9", "00000000T000000Z-999999999999"]
         for name in old { try folder.write("", to: "lib/etcd-backups/\(name).db.gz") }
@@ -55,18 +54,18 @@ import Testing
         let name = made.output.trimmingCharacters(in: .newlines)
         #expect(name.hasSuffix("Z-7"))
         #expect(files("lib/etcd-backups") == ["20200101T000000Z-9", name, "20991222T120000Z-6"].map { "\($0).db.gz" })
-        // Also where all others are newer.
+        // The new backup is kept even if all others have higher revisions.
         try setRevision(1)
         let last = try await run(EtcdBackup.snapshotScript(keep: 1)).output.trimmingCharacters(in: .newlines)
         #expect(files("lib/etcd-backups") == ["\(last).db.gz"])
         #expect(files("lib") == ["etcd-backup.lock", "etcd-backups", "etcd-raised"])
     }
 
-    /// Copies are not to keep etcd from its room, nor from its next copy.
-    @Test func theOldestCopiesMakeRoomForANewOne() async throws {
+    /// Backups must not use up the space that etcd or the next backup needs.
+    @Test func oldestBackupsAreDeletedToFreeSpace() async throws {
         defer { folder.remove() }
         try await makeCopies(5, size: 100_000_000)
-        // Each copy takes 100 MB of 700.
+        // Each backup takes 100 MB of a 700 MB disk.
         try folder.write(
             """
             #!/bin/sh
@@ -82,7 +81,7 @@ import Testing
         let kept = files("lib/etcd-backups")
         #expect(kept.count == 5 && kept.first == "20261222T110000Z-2.db.gz" && kept.last?.hasSuffix("Z-7.db.gz") == true)
 
-        // The newest stays, also where that does not help; and where etcd does not serve, each of them may be needed.
+        // The newest backup is kept even if space is still short. While etcd is down, all are kept, because any of them may be needed.
         try folder.write("#!/bin/sh\necho 1\n", to: "bin/stat", mode: 0o755)
         try folder.write("", to: "silent")
         #expect(try await run(EtcdBackup.snapshotScript(keep: 24, atRest: true)).status == 1)
@@ -93,8 +92,8 @@ import Testing
         #expect(files("lib/etcd-backups") == kept.suffix(1))
     }
 
-    /// What older copies leave would be filled, too.
-    @Test func copiesMakeNoRoomForWhatOthersFillTheDiskWith() async throws {
+    /// Whatever is filling the disk would take the freed space too.
+    @Test func backupsAreKeptWhenOtherDataFillsDisk() async throws {
         defer { folder.remove() }
         try await makeCopies(5, size: 10_000_000)
         try folder.write("#!/bin/sh\ncase \"$*\" in *%b*) echo 700000000 ;; *) echo 8 ;; esac\n", to: "bin/stat", mode: 0o755)
@@ -108,24 +107,24 @@ import Testing
         _ = try await Shell.run("truncate -s \(size) \(folder.path)/lib/etcd-backups/*")
     }
 
-    /// An earlier release took revisions back when it restored.
-    @Test func copiesFromBeforeARestoreDoNotStayTheNewest() async throws {
+    /// An earlier Slipway release let revisions go backwards in a restore.
+    @Test func newBackupSortsAfterBackupsFromBeforeRestore() async throws {
         defer { folder.remove() }
         for name in ["20260101T000000Z-5000", "20260102T000000Z-6000"] { try folder.write("", to: "lib/etcd-backups/\(name).db.gz") }
-        // Without a leader the member may only not have heard of all yet.
+        // Without a leader, the member may simply be lagging.
         #expect(try await run(EtcdBackup.snapshotScript(keep: 9)).output.hasSuffix("Z-7\n"))
         try folder.write(#"[{"Status":{"header":{"member_id":1,"revision":7},"leader":1}}]"# + "\n", to: "status")
         #expect(try await run(EtcdBackup.snapshotScript(keep: 9)).output.hasSuffix("Z-1000000007\n"))
     }
 
-    @Test func aMemberThatDoesNotAnswerIsCopiedWhenAsked() async throws {
+    @Test func unresponsiveMemberIsBackedUpFromDiskOnRequest() async throws {
         defer { folder.remove() }
         try folder.write("", to: "silent")
         #expect(try await run(EtcdBackup.snapshotScript(keep: 3)).status == 1)
         let made = try await run(EtcdBackup.snapshotScript(keep: 3, atRest: true))
         #expect(made.status == 0 && made.output.hasSuffix("Z-7\n"), "\(made.errors)")
         let copy = "\(folder.path)/lib/etcd-backups/\(made.output.trimmingCharacters(in: .newlines)).db.gz"
-        // Etcd takes a copy only with its checksum behind.
+        // Etcd only accepts a snapshot that ends with its checksum.
         let check = try await Shell.run(
             "gzip -dc \(copy) >\(folder.path)/x; head -c 8 \(folder.path)/x; printf ' '; tail -c +9 \(folder.path)/x | od -An -v -tx1 | tr -d ' \\n'; "
                 + "printf ' '; printf 'old data' | sha256sum")
@@ -140,7 +139,7 @@ import Testing
         return try await run(EtcdBackup.unpackScript("A-7", for: restore, member: member, token: "t", version: Self.version, above: floor))
     }
 
-    @Test func eachRestorePutsItsDataInPlaceOnceAndRemovesNone() async throws {
+    @Test func restoreIsIdempotentAndKeepsPreviousData() async throws {
         defer { folder.remove() }
         try folder.write("the copy", to: "lib/etcd-backups/A-7.db.gz")
         for turn in 1...2 {
@@ -152,7 +151,7 @@ import Testing
             try folder.write("written since", to: "data/member/db")
         }
         #expect(try await run(EtcdBackup.isInPlaceScript("two")).status == 1)
-        // The same copy once more, on purpose.
+        // A second restore deliberately uses the same backup.
         _ = try await unpack("two")
         #expect(try await run(EtcdBackup.takeScript("two")).status == 0)
         #expect(folder.read("data/member/db") == "the copy")
@@ -161,11 +160,11 @@ import Testing
         #expect(files("data") == ["before-one", "before-two", "member"])
     }
 
-    @Test func otherMembersDataIsPutAsideAndNeverWrittenOver() async throws {
+    @Test func otherMembersDataIsMovedAsideAndNeverOverwritten() async throws {
         defer { folder.remove() }
         for _ in 1...2 { #expect(try await run(EtcdBackup.setAsideScript("one")).status == 0) }
         #expect(files("data") == ["before-one"] && folder.read("data/before-one/member/snap/db") == "old data")
-        // Somebody put it back, and went on with it.
+        // An operator moved the data back and kept using it.
         try folder.write("newer data", to: "data/member/snap/db")
         #expect(try await run(EtcdBackup.setAsideScript("one")).status == 0)
         #expect(folder.read("data/before-one/member/snap/db") == "old data")
@@ -173,13 +172,13 @@ import Testing
         #expect(folder.read("data/before-one/\(again)/member/snap/db") == "newer data")
     }
 
-    @Test func revisionsContinueAboveAllThatWasSeen() async throws {
+    @Test func restoredRevisionExceedsAllEarlierRevisions() async throws {
         defer { folder.remove() }
         try folder.write("the copy", to: "lib/etcd-backups/A-7.db.gz")
         try setRevision(1000)
         _ = try await unpack("one", floor: 5_000_000)
         #expect(folder.read("data/restored/member/restored-one") == "4999000\n")
-        // The copy itself may be from a time when a clock was ahead.
+        // The backup itself may date from a time when a clock was ahead.
         try setRevision(8_000_000)
         _ = try await unpack("one", floor: 5_000_000)
         #expect(folder.read("data/restored/member/restored-one") == "\(EtcdBackup.margin)\n")
@@ -187,7 +186,7 @@ import Testing
         #expect(try await run(EtcdBackup.highestRevisionScript(Self.version)).output == "9000000\n")
     }
 
-    @Test func whatCannotBeUnpackedLeavesNothingBesideEtcdsData() async throws {
+    @Test func failedUnpackLeavesNoFilesBehind() async throws {
         defer { folder.remove() }
         try folder.write("the copy", to: "lib/etcd-backups/A-7.db.gz")
         try folder.write("", to: "damaged")

@@ -3,7 +3,7 @@ import ClusterModel
 import Foundation
 import Testing
 
-/// How etcd's data gets smaller, by a real shell and an etcdctl that answers as that of 3.4 does and notes what it is told.
+/// Runs the defragmentation script with a real shell and a stub that mimics etcdctl 3.4 and logs its commands.
 @Suite struct EtcdDefragmentTests {
     let folder: TemporaryFolder
     private static let gigabyte = 1 << 30
@@ -31,7 +31,7 @@ import Testing
             + #""version":"3.4.23","dbSize":\#(size),"leader":\#(leader),"raftIndex":26,"raftTerm":3,"raftAppliedIndex":26,"dbSizeInUse":\#(used)}}"#
     }
 
-    /// What etcd is told on the machine with the member 10.
+    /// Runs the script on the machine of member 10 and returns the commands that it sent to etcd.
     private func told(sizes: [(Int, Int)], leader: Int = 10, alarms: String = "") async throws -> [String] {
         let members = sizes.enumerated().map { member($0.offset + 10, size: $0.element.0, used: $0.element.1, leader: leader) }
         try folder.write("[\(members.joined(separator: ","))]\n", to: "members")
@@ -46,16 +46,16 @@ import Testing
 
     private func defrag(_ id: Int) -> String { "defrag --endpoints=https://192.0.2.\(id):2379" }
 
-    @Test func oneMemberAfterTheOtherAndTheLeaderLast() async throws {
+    @Test func defragmentsOneMemberAtATimeWithLeaderLast() async throws {
         defer { folder.remove() }
         let large = (3 * Self.gigabyte, Self.gigabyte)
         let steps = try await told(sizes: [large, large, large])
         #expect(steps == [defrag(11), defrag(12), "move-leader b", defrag(10)])
-        #expect(try await told(sizes: [large, large, large], leader: 11) == [], "the leader's machine does it")
+        #expect(try await told(sizes: [large, large, large], leader: 11) == [], "only the leader's machine defragments")
         #expect(try await told(sizes: [large]) == [defrag(10)])
     }
 
-    @Test func onlyWhereItIsWorthItAndAllAreWell() async throws {
+    @Test func defragmentsOnlyWhenWorthwhileAndHealthy() async throws {
         defer { folder.remove() }
         let full = (3 * Self.gigabyte, 3 * Self.gigabyte - 1)
         let small = (Self.gigabyte - 1, 1)
@@ -64,10 +64,10 @@ import Testing
         #expect(try await told(sizes: [full, small, (3 * Self.gigabyte, Self.gigabyte)]) == [])
     }
 
-    /// Etcd that is full takes no writes, so the API server cannot have old revisions removed.
-    @Test func aFullEtcdTakesWritesAgain() async throws {
+    /// A full etcd rejects writes, so the API server can't compact old revisions.
+    @Test func fullEtcdIsCompactedAndAlarmIsCleared() async throws {
         defer { folder.remove() }
-        // With an alarm etcdctl calls no member healthy.
+        // While an alarm is active, etcdctl reports every member as unhealthy.
         try folder.write("", to: "sick")
         let size = (Self.gigabyte / 2, Self.gigabyte / 4)
         let full = "memberID:11 alarm:NOSPACE\n"
@@ -75,6 +75,6 @@ import Testing
             try await told(sizes: [size, size], alarms: full)
                 == ["compact --physical 99", defrag(11), "move-leader b", defrag(10), "alarm disarm"])
         let steps = try await told(sizes: [size, size], alarms: full + "memberID:10 alarm:CORRUPT\n")
-        #expect(!steps.contains("alarm disarm"), "an alarm for damaged data stays")
+        #expect(!steps.contains("alarm disarm"), "a corruption alarm must not be cleared")
     }
 }

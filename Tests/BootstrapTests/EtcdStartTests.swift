@@ -3,7 +3,7 @@ import ClusterModel
 import Foundation
 import Testing
 
-/// The script that decides whether etcd may start, run by a real shell on folders of the test's own.
+/// Runs the script that decides whether etcd may start, with a real shell in a temporary folder.
 @Suite struct EtcdStartTests {
     let folder: TemporaryFolder
     let script: String
@@ -52,13 +52,13 @@ import Testing
         #expect(result.output == "[--name=x y][--quota-backend-bytes=5368709120][--initial-cluster-state=existing]")
     }
 
-    @Test(arguments: [(4, 2), (16, 4), (500, 8)]) func itsDataMayTakeAQuarterOfTheDisk(disk: Int, quota: Int) async throws {
+    @Test(arguments: [(4, 2), (16, 4), (500, 8)]) func quotaIsAQuarterOfTheDiskWithinLimits(disk: Int, quota: Int) async throws {
         defer { folder.remove() }
         try folder.write("", to: "data/member/wal/0.wal")
         #expect(try await start(disk: disk << 30).output.contains("[--quota-backend-bytes=\(quota << 30)]"))
     }
 
-    @Test func formsOnlyWithTheFormationFile() async throws {
+    @Test func newClusterNeedsFormationFile() async throws {
         defer { folder.remove() }
         try form()
         let result = try await start()

@@ -2,7 +2,7 @@ import ClusterModel
 import Foundation
 import Testing
 
-/// What one minor release of Kubernetes accepts, as `scripts/version-facts` read it from that release's own sources.
+/// The flags, fields and APIs that one Kubernetes minor release accepts, extracted from its sources by `scripts/version-facts`.
 struct Facts: Decodable {
     /// The tested releases. Newer ones are rendered like the last of these, which `GoldenTests` checks.
     static let minors = SupportedVersions.tested.map(\.minor)
@@ -12,25 +12,25 @@ struct Facts: Decodable {
     var source: String
     /// Programs, kinds and plugins that were derived from those of other releases, and how.
     var derived: [String: String]
-    /// By program.
+    /// The accepted flags, by program.
     var flags: [String: Set<String>]
-    /// By API version and kind: every field, as `a.b`, within lists as `a[].b`.
+    /// The accepted fields, by API version and kind. Paths are written as `a.b`, or `a[].b` inside lists.
     var fields: [String: Set<String>]
-    /// Names of plugins, by what they plug into: `admission`.
+    /// Plugin names, by plugin type (`admission`).
     var plugins: [String: Set<String>]
-    /// As `policy/v1`, the core group's as `v1`.
+    /// The served API versions, such as `policy/v1`, or `v1` for the core group.
     var apis: Set<String>
 
     static func url(_ name: String) -> URL {
         URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Facts/\(name)")
     }
 
-    /// Of Kubernetes 1.`minor`.
+    /// Loads the facts for Kubernetes 1.`minor`.
     init(minor: Int) throws {
         self = try JSONDecoder().decode(Facts.self, from: Data(contentsOf: Facts.url("1.\(minor).json")))
     }
 
-    /// What the program does not accept of the flags on its unit's command line. Flags that are given twice count as well.
+    /// Returns the flags on a unit's command line that are unknown or repeated.
     static func unknownFlags(in unit: String, known: Set<String>) -> [String] {
         var seen: Set<String> = []
         return unit.split(whereSeparator: \.isWhitespace).filter { $0.hasPrefix("--") }
@@ -38,7 +38,7 @@ struct Facts: Decodable {
             .filter { !known.contains($0) || !seen.insert($0).inserted }
     }
 
-    /// Paths of fields in a configuration file that its kind does not have, its kind's own name if that is unknown.
+    /// Returns the paths of unknown fields in a configuration file, or the name of its kind if that is unknown.
     func unknownFields(in configuration: JSONValue) -> [String] {
         let name = "\(configuration["apiVersion"]?.text ?? "-") \(configuration["kind"]?.text ?? "-")"
         guard let known = fields[name] else { return [name] }
@@ -48,7 +48,7 @@ struct Facts: Decodable {
         return unknown(.object(object), "", known)
     }
 
-    /// Below a field without fields of its own (a map, a value) everything goes.
+    /// Returns the unknown paths in `value`. Anything is accepted below a field without known subfields, such as a map.
     private func unknown(_ value: JSONValue, _ path: String, _ known: Set<String>) -> [String] {
         switch value {
         case .array(let elements): known.contains(path + "[]") ? elements.flatMap { unknown($0, path + "[]", known) } : [path + "[]"]

@@ -5,7 +5,7 @@ import Foundation
 import TestSupport
 import Testing
 
-/// Nothing is rendered for a release that this release does not know.
+/// Checks that the content rendered for a Kubernetes release only uses flags, fields and APIs that the release supports.
 @Suite struct FactsTests {
     private func content(_ role: MachineRole, minor: Int) throws -> NodeContent {
         try NodeContent.render(Fixture.input(role, version: "1.\(minor).0"))
@@ -32,8 +32,8 @@ import Testing
         }
     }
 
-    /// Flags of etcd are those that `etcd --help` prints. Its release is the distribution's until it comes with Kubernetes.
-    @Test(arguments: Facts.minors) func everyFlagOfEtcdIsKnown(minor: Int) throws {
+    /// The known flags come from `etcd --help`. Releases without their own etcd version use the distribution's, 3.4.
+    @Test(arguments: Facts.minors) func everyEtcdFlagIsKnown(minor: Int) throws {
         let version = KubernetesVersion(major: 1, minor: minor, patch: 0)
         let release = try Fixtures.cluster().spec.companions(for: version).map { "\($0.etcd.major).\($0.etcd.minor)" }
         let known = Set(
@@ -50,7 +50,7 @@ import Testing
             let text: String
             switch file.content {
             case .text(let body): text = body
-            // The keys' place is a comment until they are filled in.
+            // The placeholder for the keys is a comment until they are filled in.
             case .template(let body, _): text = body.replacing("# @ENCRYPTION_KEYS@", with: "      - {name: key1, secret: x}")
             default: continue
             }
@@ -74,7 +74,7 @@ import Testing
         #expect(known.contains("DenyServiceExternalIPs") == (minor >= 21))
     }
 
-    @Test(arguments: Facts.minors) func everyObjectIsOfAnAPIThatIsServed(minor: Int) throws {
+    @Test(arguments: Facts.minors) func everyObjectUsesAServedAPI(minor: Int) throws {
         let facts = try Facts(minor: minor)
         let version = KubernetesVersion(major: 1, minor: minor, patch: 0)
         for object in ClusterManifests.objects(cluster: Fixture.cluster, version: version) {
@@ -82,8 +82,8 @@ import Testing
         }
     }
 
-    /// The facts differ where the releases do, so that the tests above can fail.
-    @Test func whatAReleaseDoesNotKnowIsFound() throws {
+    /// Proves that the facts differ between releases, so that the tests above can fail.
+    @Test func unknownFlagsAndFieldsAreDetected() throws {
         let (old, new) = (try Facts(minor: 20), try Facts(minor: 33))
         let unit = try content(.controlPlane, minor: 20).text(at: "\(NodePaths.units)/kube-apiserver.service")
         #expect(Facts.unknownFlags(in: unit, known: try #require(old.flags["kube-apiserver"])) == [])

@@ -38,7 +38,7 @@ enum Fixture {
             assets: AssetsSpec(), deletionProtection: false)
     }
 
-    /// Secrets and certificates whose bytes name themselves.
+    /// Returns a fake secret whose content is its own name. `certificate` does the same for certificates.
     static func secret(_ reference: SecretReference) -> Secret { Secret("secret \(reference)\n") }
     static func certificate(_ name: String) -> IssuedCertificate {
         IssuedCertificate(certificate: "certificate \(name)\n", key: Secret("key \(name)\n"))
@@ -52,7 +52,7 @@ extension NodeContent {
     }
 }
 
-/// A folder of its own, removed by `remove`.
+/// A unique temporary folder. Call `remove` to delete it.
 struct TemporaryFolder {
     let path: String
 

@@ -3,17 +3,17 @@ import ClusterModel
 import Foundation
 import Testing
 
-/// What nodes get, held by files. `SLIPWAY_REFRESH_GOLDEN=1` writes them again, for a person to read the difference.
+/// Compares node content with golden files. `SLIPWAY_REFRESH_GOLDEN=1` rewrites them, so that you can review the diff.
 @Suite struct GoldenTests {
-    /// Releases whose gated files are held whole; what changes between them is in `changes.txt`.
+    /// The releases whose version-dependent files are stored in full. `changes.txt` has the differences between releases.
     static let versions = ["1.20.2", "1.36.3"]
 
-    @Test(arguments: MachineRole.ofNodes) func wholeNode(role: MachineRole) throws {
+    @Test(arguments: MachineRole.ofNodes) func nodeContentMatchesGolden(role: MachineRole) throws {
         try hold(
             listing(try NodeContent.render(Fixture.input(role))) { !$0.path.hasPrefix(NodePaths.scripts) }, "\(role.rawValue)-1.20.2.txt")
     }
 
-    /// The files in which a version shows at all.
+    /// The files whose content depends on the Kubernetes version.
     static let gated =
         [
             "kube-apiserver.service", "kube-controller-manager.service", "kube-scheduler.service", "kubelet.service", "containerd.service",
@@ -26,15 +26,15 @@ import Testing
             "\(NodePaths.scripts)/slipway-kubelet-settings",
         ]
 
-    @Test(arguments: versions) func versionGates(version: String) throws {
+    @Test(arguments: versions) func versionDependentFilesMatchGolden(version: String) throws {
         let base = try NodeContent.render(Fixture.input(.controlPlane, version: "1.20.2"))
         let content = try NodeContent.render(Fixture.input(.controlPlane, version: version))
         try hold(listing(content) { Self.gated.contains($0.path) }, "gated-\(version).txt")
         #expect(base.files.filter { !Self.gated.contains($0.path) } == content.files.filter { !Self.gated.contains($0.path) })
     }
 
-    /// What each minor release changes against the one before it, line by line.
-    @Test func changesFromReleaseToRelease() throws {
+    /// Compares the line-by-line changes between consecutive minor releases.
+    @Test func changesBetweenReleasesMatchGolden() throws {
         func lines(_ minor: Int) throws -> [String: [String]] {
             let content = try NodeContent.render(Fixture.input(.controlPlane, version: "1.\(minor).0"))
             return Dictionary(

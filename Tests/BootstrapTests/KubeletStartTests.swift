@@ -8,7 +8,7 @@ import Testing
         return KubeletStart.waitScript(for: node, version: KubernetesVersion(major: 1, minor: minor, patch: 0))
     }
 
-    @Test func onlyAnOldKubeletThatStillStartsIsWaitedFor() {
+    @Test func waitsOnlyForOldKubeletThatIsStillStarting() {
         let starting = "PLEG is not healthy: pleg has yet to be successful"
         #expect(script(starting, minor: 20) != nil)
         #expect(script(starting, minor: 33) == nil)

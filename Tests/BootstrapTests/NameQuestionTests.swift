@@ -10,21 +10,21 @@ import Testing
         NameQuestion.health(from: output, errors: errors, expected: service)
     }
 
-    @Test func theRightAddressIsHealthy() {
+    @Test func expectedAddressIsHealthy() {
         #expect(health(NameQuestion.answer(service)) == APIHealth(status: .ready))
     }
 
-    @Test func anythingElseIsNamed() {
+    @Test func otherResponsesAreReportedWithDetails() {
         #expect(health(NameQuestion.answer(Fixtures.address("10.96.0.9"))).details.first?.contains("10.96.0.9, not at 10.96.0.1") == true)
         #expect(health("", errors: "socat[7] E connect: Connection refused\n").details == ["Connection refused"])
         #expect(health("").status == .unreachable)
-        // No such name (3), no answer.
+        // NXDOMAIN (response code 3), then a response without answers.
         #expect(health("0 54 81 29 133 131 0 1 0 0 0 0 0 0 10 107").details.first?.contains("response code 3") == true)
         #expect(health("0 54 81 29 133 128 0 1 0 0 0 0 0 0 10 107").status == .notReady)
     }
 
-    /// A true question: its bytes are what a shell's printf makes of the script.
-    @Test func asksForTheKubernetesService() async throws {
+    /// Decodes the bytes that the script's printf produces, to check that they are a valid DNS query.
+    @Test func queriesTheKubernetesService() async throws {
         let script = NameQuestion.script(Fixtures.address("10.96.0.10"))
         let question = try #require(script.split(separator: " | ").first)
         let bytes = try await Shell.run("\(question) | od -An -v -tu1").output.split(whereSeparator: \.isWhitespace).compactMap {

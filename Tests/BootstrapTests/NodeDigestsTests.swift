@@ -19,7 +19,7 @@ import Testing
             cluster: ClusterIdentity(name: "demo", uid: "0011aabb"), spec: spec, machine: design, secretsVersion: "one")
     }
 
-    @Test(arguments: [20, 24, 28, 32, 36]) func areThoseOfTheWholeContent(minor: Int) throws {
+    @Test(arguments: [20, 24, 28, 32, 36]) func digestsMatchFullRender(minor: Int) throws {
         let digests = NodeDigests()
         let version = KubernetesVersion(major: 1, minor: minor, patch: 2)
         for role in [MachineRole.controlPlane, .worker] {
@@ -34,8 +34,8 @@ import Testing
         }
     }
 
-    /// What could be quoted, and ranges that are in the content for other reasons, or of another size.
-    @Test func areThoseOfTheWholeContentForUnusualValuesToo() throws {
+    /// Covers names that need quoting, and pod ranges that have another size or also appear elsewhere in the content.
+    @Test func digestsMatchFullRenderForUnusualValues() throws {
         let digests = NodeDigests()
         for (name, range, pods) in [
             ("a b'\"$%", "10.244.7.0/24", "10.244.0.0/16"), ("1e5", "10.244.7.0/24", "10.244.0.0/16"),

@@ -16,7 +16,7 @@ import Testing
         return try NodeContent.render(input)
     }
 
-    @Test func itComesAndGoesWithoutARestartOfAnythingElse() throws {
+    @Test func addingOrRemovingKeeperRestartsNothingElse() throws {
         let plain = try content(.controlPlane, nil)
         let kept = try content(.controlPlane, Self.keeper)
         let added: [String] = kept.files.filter { plain.file(at: $0.path) != $0 }.map(\.path)
@@ -33,17 +33,17 @@ import Testing
         #expect(try content(.worker, Self.keeper) == content(.worker, nil))
     }
 
-    @Test func itServesItsOwnClusterAlone() throws {
+    @Test func unitServesOnlyItsOwnCluster() throws {
         let words: String = try content(.controlPlane, Self.keeper).text(at: Self.unit).replacing(" \\\n    ", with: " ")
         let wanted =
             "ExecStart=\(Self.script) file:///srv/slipway.deb DIGEST /opt/slipway/keeper/program serve run demo --yes --inside "
             + "--state=s3://all/ours --kms-key=KEY --port=9478 --sockets=/run/slipway/keeper --output=json\n"
         #expect(words.contains(wanted), "\(words)")
-        // Without a region it ends with 64, until the operator of a host has written its environment.
+        // Without a region the keeper exits with 64. It must keep restarting until the host's operator has written its environment file.
         #expect(words.contains("\nRestartPreventExitStatus=65\n"))
     }
 
-    @Test func onlyThePackageOfTheDigestIsRun() async throws {
+    @Test func onlyPackageWithMatchingDigestIsRun() async throws {
         let folder = try TemporaryFolder()
         defer { folder.remove() }
         let kept = try content(.controlPlane, Self.keeper)

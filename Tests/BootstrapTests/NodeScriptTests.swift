@@ -3,7 +3,7 @@ import ClusterModel
 import Foundation
 import Testing
 
-/// Scripts of a running node, by a real shell on folders of the test's own.
+/// Runs a node's scripts with a real shell in a temporary folder.
 @Suite struct NodeScriptTests {
     let folder: TemporaryFolder
 
@@ -13,8 +13,8 @@ import Testing
         try NodeContent.render(Fixture.input()).text(at: "\(NodePaths.scripts)/\(name)")
     }
 
-    /// An API server is killed after five seconds, and a kubelet may be stopped at its gate: systemd calls both failed.
-    @Test func anEarlierReleaseLeavesNoFailedUnit() async throws {
+    /// An API server is killed after five seconds, and a kubelet may be stopped at its network gate. Systemd marks both as failed.
+    @Test func retiringOldReleaseLeavesNoFailedUnits() async throws {
         defer { folder.remove() }
         let standIns = "systemctl() { echo $1; [ $1 = disable ]; }\nrm() { echo rm; }\nsync() { :; }\n"
         let result = try await Shell.run(standIns + NodeBinaries.retirementScript(for: .controlPlane))
@@ -22,7 +22,7 @@ import Testing
     }
 
     @Test(arguments: [(499, true, 0, false), (500, true, 0, true), (499, false, 0, true), (100, true, 400, true)])
-    func theNextReleaseIsOnlyStagedWithRoomForIt(free: Int, isWhole: Bool, staged: Int, passes: Bool) async throws {
+    func stagingNextReleaseNeedsDiskSpace(free: Int, isWhole: Bool, staged: Int, passes: Bool) async throws {
         defer { folder.remove() }
         let standIns = "df() { printf 'head\\ndisk 1 1 \(free) 1 /\\n'; }\ndu() { echo \(staged) total; }\ntest() { \(isWhole); }\n"
         let result = try await Shell.run(standIns + NodeBinaries.diskCheckScript)
@@ -39,7 +39,7 @@ import Testing
         #expect(folder.read("10-machine.conf") == "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n" + expected)
     }
 
-    // MARK: The gate before kubelet
+    // MARK: Kubelet's network gate
 
     private func gate(seconds: Int = 0) async throws -> ProgramResult {
         let values = [
@@ -50,14 +50,14 @@ import Testing
         return try await Shell.run(exports + script("slipway-network-gate"))
     }
 
-    @Test func aNewNodeIsLetGo() async throws {
+    @Test func newNodePassesGate() async throws {
         defer { folder.remove() }
         #expect(try await gate().status == 0)
         #expect(folder.read("known") == "")
         #expect(folder.read("run/passed") == "")
     }
 
-    @Test func aMachineThatStartedAgainIsHeldBackUntilItsNetworkIsUp() async throws {
+    @Test func rebootedMachineWaitsForItsNetwork() async throws {
         defer { folder.remove() }
         try folder.write("", to: "known")
         let result = try await gate()
@@ -66,19 +66,19 @@ import Testing
         #expect(folder.read("run/passed") == nil)
     }
 
-    @Test func kubeletAloneStartingAgainIsLetGo() async throws {
+    @Test func kubeletRestartPassesGate() async throws {
         defer { folder.remove() }
         try folder.write("", to: "known")
         try folder.write("", to: "run/passed")
         #expect(try await gate().status == 0)
     }
 
-    // MARK: The bridge of pods
+    // MARK: Pod bridge
 
-    /// Linux drops a packet that a bridge sends to all of its ports, if a program is to judge it.
-    @Test func theBridgeRemembersPodsThatAreSilent() async throws {
+    /// Linux drops a packet that a bridge floods to all ports if the packet is queued to a userspace filter.
+    @Test func bridgeRemembersIdlePods() async throws {
         defer { folder.remove() }
-        // The host's own network and modules are left alone.
+        // Use a network namespace and a stub modprobe, so that the host is unaffected.
         let values = "BRIDGE=pods0 BRIDGE_ADDRESS=10.244.1.1/24 BRIDGE_MAC=02:00:00:00:00:01"
         let text = "modprobe() { :; }\n" + (try script("slipway-pod-bridge")) + "\nip -details link show pods0; ip address show pods0\n"
         let result = try await Shell.run("export \(values)\nunshare --net sh -c \(text.shellWord)")
@@ -86,10 +86,10 @@ import Testing
         #expect(result.output.contains("ageing_time 8640000 ") && result.output.contains("inet 10.244.1.1/24"))
     }
 
-    // MARK: The address of the API
+    // MARK: API address
 
-    /// A check that fails takes the address only where another node could hold it: the only control plane node keeps it.
-    @Test func aNodeThatIsNotReadyHasLessPriority() throws {
+    /// A failed check only lowers the priority, so a single control plane node keeps the address.
+    @Test func unreadyNodeHasLowerPriority() throws {
         defer { folder.remove() }
         let text = try script("slipway-api-address")
         #expect(text.contains(" unready weight -50\n") && !text.contains("nopreempt"))
@@ -104,13 +104,13 @@ import Testing
                 + script("slipway-kubelet-prepare"))
     }
 
-    /// What kubelet wants when it is told to protect the kernel's settings.
+    /// The values that kubelet requires when `protectKernelDefaults` is on.
     private static let kernelSettings = [
         "kernel/keys/root_maxbytes": "25000000\n", "kernel/keys/root_maxkeys": "1000000\n", "kernel/panic": "10\n",
         "kernel/panic_on_oops": "1\n", "vm/overcommit_memory": "1\n", "vm/panic_on_oom": "0\n",
     ]
 
-    @Test func theKernelIsAsKubeletWantsIt() async throws {
+    @Test func kernelSettingsMatchKubeletRequirements() async throws {
         defer { folder.remove() }
         try folder.write("one", to: "kubelet-client-initial.pem")
         try folder.write("10\n", to: "sys/kernel/panic", mode: 0o400)
@@ -120,24 +120,24 @@ import Testing
         }
     }
 
-    /// With 128 watchers of files for all of root's programs no more than some 50 pods start.
-    @Test func aKernelOfItsOwnHasRoomForManyPods() async throws {
+    /// With the default of 128 inotify instances for root, only about 50 pods can start.
+    @Test func kernelLimitsAreRaisedOnlyOnOwnKernel() async throws {
         defer { folder.remove() }
         let names = ["fs/inotify/max_user_instances", "fs/inotify/max_user_watches", "net/ipv4/neigh/default/gc_thresh1"]
         try folder.write("one", to: "kubelet-client-initial.pem")
         for (name, value) in zip(names, ["128", "1000000", "128"]) { try folder.write("\(value)\n", to: "sys/\(name)") }
         #expect(try await prepare().status == 0)
-        #expect(names.map { folder.read("sys/\($0)") } == ["128\n", "1000000\n", "128\n"], "these are the host's")
+        #expect(names.map { folder.read("sys/\($0)") } == ["128\n", "1000000\n", "128\n"], "a shared kernel's settings are left alone")
         let result = try await prepare("OWN_KERNEL=yes")
         #expect(result.status == 0, "\(result.errors)")
-        #expect(names.map { folder.read("sys/\($0)") } == ["8192\n", "1000000\n", "0\n"], "and never lower")
-        // As in a container.
+        #expect(names.map { folder.read("sys/\($0)") } == ["8192\n", "1000000\n", "0\n"], "limits are never lowered")
+        // The network settings are missing, as in a container.
         try FileManager.default.removeItem(atPath: "\(folder.path)/sys/net")
         #expect(try await prepare("OWN_KERNEL=yes").status == 0, "kubelet starts without it")
     }
 
     @Test(arguments: [(1_984_000, 51), (7_900_000, 204), (32_000_000, 374)])
-    func aNewWorkerLeavesOutWhatItsPodsTakeBesideTheirMemory(memory: Int, reserved: Int) async throws {
+    func newWorkerReservesMemoryForPodOverhead(memory: Int, reserved: Int) async throws {
         defer { folder.remove() }
         try folder.write("one", to: "kubelet-client-initial.pem")
         for name in ["fs/inotify/max_user_instances", "fs/inotify/max_user_watches", "net/ipv4/neigh/default/gc_thresh1"] {
@@ -147,15 +147,15 @@ import Testing
         let values = "OWN_KERNEL=yes MEMORY=\(folder.path)/meminfo RESERVED=\(folder.path)/reserved GATE_KNOWN=\(folder.path)/known"
         #expect(try await prepare(values).status == 0)
         #expect(folder.read("reserved") == "SYSTEM_RESERVED=memory=\(reserved)Mi\n")
-        // A node that was there before keeps what it offers.
+        // An existing node keeps its allocatable memory.
         try folder.write("", to: "known")
         try FileManager.default.removeItem(atPath: "\(folder.path)/reserved")
         #expect(try await prepare(values).status == 0)
         #expect(folder.read("reserved") == nil)
     }
 
-    /// The rule of an earlier release would be the first that fits, and go on to count.
-    @Test func aNewRuleForEgressReplacesTheOldOne() async throws {
+    /// The rule from an earlier release would match first and stay in effect.
+    @Test func newEgressRuleReplacesOldOne() async throws {
         defer { folder.remove() }
         try folder.write("one", to: "kubelet-client-initial.pem")
         let tool = """
@@ -188,14 +188,14 @@ import Testing
                 .dropFirst(folder.path.count + 1))
     }
 
-    @Test func theFirstCertificateIsLinkedAndARotatedOneIsKept() async throws {
+    @Test func initialCertificateIsLinkedAndRotatedOneIsKept() async throws {
         defer { folder.remove() }
         try folder.write("one", to: "kubelet-client-initial.pem")
         #expect(try await prepare().status == 0)
         #expect(try linked() == "kubelet-client-initial.pem")
         #expect(folder.read("run/resolv.conf") != nil)
 
-        // Kubelet rotates: a newer file, and the link moved.
+        // Kubelet rotates the certificate: it writes a newer file and moves the link.
         try folder.write("two", to: "kubelet-client-2026.pem")
         try setAge(60, of: "kubelet-client-initial.pem")
         try FileManager.default.removeItem(atPath: "\(folder.path)/kubelet-client-current.pem")
@@ -204,14 +204,14 @@ import Testing
         #expect(try await prepare().status == 0)
         #expect(try linked() == "kubelet-client-2026.pem")
 
-        // Another one is delivered.
+        // Slipway delivers a new certificate.
         try setAge(60, of: "kubelet-client-2026.pem")
         try folder.write("three", to: "kubelet-client-initial.pem")
         #expect(try await prepare().status == 0)
         #expect(try linked() == "kubelet-client-initial.pem")
     }
 
-    @Test func aLinkThatLeadsNowhereIsFixed() async throws {
+    @Test func danglingCertificateLinkIsRepaired() async throws {
         defer { folder.remove() }
         try folder.write("one", to: "kubelet-client-initial.pem")
         try FileManager.default.createSymbolicLink(
@@ -237,7 +237,7 @@ import Testing
         #expect(result.status == 0)
         let finished = try #require(folder.read("run/containerd.toml"))
         #expect(finished.contains("SystemdCgroup = \(expected)\n"))
-        // The shell is asked the same question here that the script asks.
+        // Run the same check as the script, because the result depends on the host.
         let mayLower = try await Shell.run("echo -1 2>/dev/null >/proc/self/oom_score_adj").status == 0
         #expect(finished.contains("restrict_oom_score_adj = \(mayLower ? "false" : "true")\n"))
     }

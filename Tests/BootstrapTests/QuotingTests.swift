@@ -9,29 +9,29 @@ import Yams
         "-rf", "*", "~", "ümläut", "\u{1}", "!!", "#", "a\rb", "{{cluster}}", "'\"'\\\"$%\n'",
     ]
 
-    @Test(arguments: hostile) func shellTakesTheWordAsItIs(value: String) async throws {
+    @Test(arguments: hostile) func shellQuotingRoundTrips(value: String) async throws {
         let result = try await Shell.run("printf %s \(value.shellWord); printf .")
         #expect(result.output == value + ".")
         let several = try await Shell.run("printf '[%s]' \([value, "x", value].shellWords)")
         #expect(several.output == "[\(value)][x][\(value)]")
     }
 
-    /// By systemd's own rules, read backwards: quotes and escapes, then specifiers, then variables.
-    @Test(arguments: hostile) func systemdTakesTheWordAsItIs(value: String) {
+    /// Undoes the quoting by systemd's rules: quotes and escapes, then specifiers, then variables.
+    @Test(arguments: hostile) func systemdQuotingRoundTrips(value: String) {
         #expect(unquoted(UnitQuoting.argument(value), variables: true) == value)
         #expect(unquoted(UnitQuoting.assignment("NAME", value), variables: false) == "NAME=" + value)
         #expect(!UnitQuoting.argument(value).contains("\n"))
         #expect(!UnitQuoting.description(value).contains("\n"))
     }
 
-    @Test func whatNeedsNoQuotesHasNone() {
+    @Test func quotesAreOnlyAddedWhenNeeded() {
         #expect(UnitQuoting.argument("--a=b,c://d.e:1/2") == "--a=b,c://d.e:1/2")
         #expect(UnitQuoting.argument("$x%") == "\"$$x%%\"")
         #expect(UnitQuoting.assignment("A", "$x y") == "\"A=$x y\"")
         #expect("a/b.c".shellWord == "a/b.c")
     }
 
-    @Test func hostileValuesStayWhereTheyBelong() throws {
+    @Test func hostileValuesAreEscaped() throws {
         let name = "x\"; $(reboot) %n\nExecStartPre=/bin/false {{#controlPlane}}"
         var input = try Fixture.input(.controlPlane)
         input.cluster.name = name

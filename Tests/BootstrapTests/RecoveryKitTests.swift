@@ -19,31 +19,31 @@ import Testing
         RecoveryKit.digest(cluster: kit.cluster, desired: kit.desired, secretsVersion: secretsVersion)
     }
 
-    /// The same with the folder in the place of the machine's own.
+    /// Returns the script with Slipway's folder redirected to the temporary folder.
     private func local(_ script: String) -> String { script.replacing(NodePaths.slipway, with: folder.path) }
 
     private func store(_ kit: RecoveryKit, input: [UInt8]? = nil) async throws -> ProgramResult {
-        // The checksum is over the content, which names no path.
+        // The checksum covers only the content, so redirecting the paths doesn't change it.
         try await Shell.run(local(kit.storeScript(digest: digest(kit))), input: input ?? kit.bytes.reveal())
     }
 
-    @Test func whatIsWrittenIsRead() throws {
+    @Test func encodingRoundTrips() throws {
         defer { folder.remove() }
         #expect(try RecoveryKit(kit().bytes) == kit())
-        #expect(kit().bytes == kit().bytes, "the same kit is the same bytes")
+        #expect(kit().bytes == kit().bytes, "encoding is deterministic")
     }
 
-    @Test func theDigestKnowsSpecAndSecretsAndNotTheSerial() {
+    @Test func digestCoversSpecAndSecretsButNotSerial() {
         defer { folder.remove() }
         #expect(digest(kit(serial: 8)) == digest(kit()))
         #expect(digest(kit(workers: 2)) != digest(kit()))
         #expect(digest(kit(), secretsVersion: "2") != digest(kit()))
     }
 
-    @Test func damageAndNewerFormatsAreToldWithoutAWordOfTheContent() throws {
+    @Test func damagedOrNewerBundleIsRejectedWithoutLeakingContent() throws {
         defer { folder.remove() }
         for (text, cause) in [
-            ("a private key", "the recovery kit is damaged"), ("{\"formatVersion\":1}", "the recovery kit is damaged"),
+            ("a private key", "the recovery bundle is damaged"), ("{\"formatVersion\":1}", "the recovery bundle is damaged"),
             (
                 kit().bytes.revealText().replacing("\"formatVersion\":1", with: "\"formatVersion\":2"),
                 "its format version is 2, this version of Slipway reads up to 1"
@@ -51,7 +51,7 @@ import Testing
         ] {
             do {
                 _ = try RecoveryKit(Secret(text))
-                Issue.record("it was read")
+                Issue.record("the bundle was accepted")
             } catch let error as SlipwayError {
                 #expect(error.cause == cause && error.doing == RecoveryKit.reading)
             }
@@ -60,7 +60,7 @@ import Testing
 
     // MARK: On a machine
 
-    @Test func aMachineKeepsItForRootAloneAndSaysItsDigest() async throws {
+    @Test func storedBundleIsRootOnlyAndItsDigestIsObserved() async throws {
         defer { folder.remove() }
         #expect(try await Shell.run(local(RecoveryKit.readScript)).status == 3)
         #expect(try await Shell.run(local(RecoveryKit.digestScript)).output == "")
@@ -74,15 +74,15 @@ import Testing
         #expect(try ObservationScript.facts(from: observed.output).recoveryKit == digest(kit()))
     }
 
-    @Test func halfOfOneIsNotStored() async throws {
+    @Test func truncatedBundleIsNotStored() async throws {
         defer { folder.remove() }
         #expect(try await store(kit()).status == 0)
         let newer = kit(workers: 3)
         #expect(try await store(newer, input: Array(newer.bytes.reveal().dropLast(9))).status != 0)
-        #expect(try await Shell.run(local(RecoveryKit.digestScript)).output == digest(kit()) + "\n", "the old one is still whole")
+        #expect(try await Shell.run(local(RecoveryKit.digestScript)).output == digest(kit()) + "\n", "the old bundle is intact")
     }
 
-    @Test func aDamagedOneIsSaidToBeNone() async throws {
+    @Test func damagedBundleIsObservedAsMissing() async throws {
         defer { folder.remove() }
         #expect(try await store(kit()).status == 0)
         try folder.write("{}", to: "recovery.json")

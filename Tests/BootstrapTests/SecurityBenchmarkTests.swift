@@ -4,7 +4,7 @@ import Foundation
 import TestSupport
 import Testing
 
-/// The security benchmark on what is rendered, for every release. The end-to-end tests hold it on running nodes.
+/// Runs the CIS benchmark on the rendered content of every release. The end-to-end tests run it on live nodes.
 @Suite struct SecurityBenchmarkTests {
     private func node(_ role: MachineRole, minor: Int) throws -> BenchmarkNode {
         var node = BenchmarkNode(isControlPlane: role == .controlPlane, minor: minor)
@@ -30,14 +30,14 @@ import Testing
         return node
     }
 
-    @Test(arguments: MachineRole.ofNodes, Facts.minors) func renderedNodesHoldIt(role: MachineRole, minor: Int) throws {
+    @Test(arguments: MachineRole.ofNodes, Facts.minors) func renderedNodesPass(role: MachineRole, minor: Int) throws {
         let node = try node(role, minor: minor)
         #expect(Benchmark.checks.flatMap { $0.problems(on: node) } == [])
         let looked = Benchmark.checks.filter { $0.concerns(node) }.count
         #expect(looked > (role == .controlPlane ? 85 : 24), "\(looked) of \(Benchmark.checks.count)")
     }
 
-    @Test func everyCheckIsThereOnce() {
+    @Test func everyCheckIsListedOnce() {
         let sections = [
             ("1.1", 21), ("1.2", 30), ("1.3", 7), ("1.4", 2), ("2", 7), ("3.1", 3), ("3.2", 2), ("4.1", 10), ("4.2", 14), ("4.3", 1),
             ("5.1", 13), ("5.2", 12), ("5.3", 2), ("5.4", 2), ("5.5", 1), ("5.6", 4),
@@ -45,13 +45,13 @@ import Testing
         let expected = sections.flatMap { section, count in (1...count).map { "\(section).\($0)" } }
         #expect(expected.count == 131)
         #expect(Benchmark.checks.map(\.id).sorted() == expected.sorted())
-        // What is said to hold is looked at.
+        // Every check that is claimed to pass must be verified by a test.
         for check in Benchmark.checks where check.answer != .users && check.answer != .deviates {
             #expect(check.isTested || Benchmark.askedOfTheAPI.contains(check.id), "\(check.id)")
         }
     }
 
-    @Test func whatIsWrongIsFound() throws {
+    @Test func violationsAreDetected() throws {
         var node = try node(.controlPlane, minor: 36)
         node.commands["kube-apiserver"] = node.commands["kube-apiserver"]?.map {
             $0 == "--anonymous-auth=false" ? "--anonymous-auth=true" : $0.replacing("DenyServiceExternalIPs", with: "AlwaysAdmit")
@@ -77,7 +77,7 @@ import Testing
         }
     }
 
-    @Test func aReportOfARunningNodeIsRead() throws {
+    @Test func liveNodeReportIsParsed() throws {
         let report = """
             COMMAND\tkubelet\t/opt/slipway/bin/kubelet\t--config=/etc/kubernetes/kubelet.yaml\t--node-labels=a=b\t
             FILE\t600\troot:root\t/etc/kubernetes/kubelet.yaml
@@ -94,17 +94,17 @@ import Testing
         #expect(Benchmark.checks.first { $0.id == "4.2.2" }?.problems(on: node).isEmpty == false)
     }
 
-    /// `SLIPWAY_REFRESH_GOLDEN=1` writes the table again.
-    @Test func theDocumentationHasTheTable() throws {
+    /// `SLIPWAY_REFRESH_GOLDEN=1` regenerates the table.
+    @Test func documentedTableIsUpToDate() throws {
         let url = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../docs/reference/cis-benchmark.md")
         var text = try String(contentsOf: url, encoding: .utf8)
-        let start = try #require(text.range(of: "| check | asks for | Slipway |\n"), "the table is gone")
+        let start = try #require(text.range(of: "| Check | Requirement | Slipway |\n"), "the table is missing")
         let end = text.range(of: "\n\n", range: start.lowerBound..<text.endIndex)?.lowerBound ?? text.endIndex
         if ProcessInfo.processInfo.environment["SLIPWAY_REFRESH_GOLDEN"] == "1" {
             text.replaceSubrange(start.lowerBound..<end, with: Benchmark.markdown.dropLast())
             try Data(text.utf8).write(to: url)
         }
-        #expect(text.contains(Benchmark.markdown), "docs/reference/cis-benchmark.md has another table than the tests")
+        #expect(text.contains(Benchmark.markdown), "the table in docs/reference/cis-benchmark.md is out of date")
         let passed = Benchmark.checks.filter { $0.answer == .holds }.count
         #expect(text.contains("pass \(passed) of the \(Benchmark.checks.count) checks"))
     }

@@ -1,7 +1,7 @@
 import Subprocess
 import SystemPackage
 
-/// What a program did.
+/// The exit status and output of a program.
 struct ProgramResult {
     var status: Int32
     var output: String

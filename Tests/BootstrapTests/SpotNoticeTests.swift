@@ -4,7 +4,7 @@ import Foundation
 import TestSupport
 import Testing
 
-/// What a spot instance has for the moment when AWS takes it back.
+/// Tests the service that drains a spot instance when AWS reclaims it.
 @Suite struct SpotNoticeTests {
     private static let script = "\(NodePaths.scripts)/slipway-spot-notice"
     private static let unit = "\(NodePaths.units)/slipway-spot-notice.service"
@@ -15,7 +15,7 @@ import Testing
         return try NodeContent.render(input)
     }
 
-    @Test func aMachineThatRunsGetsItWithoutARestartOfAnythingElse() throws {
+    @Test func addingServiceRestartsNothingElse() throws {
         let plain = try content(isSpot: false)
         let spot = try content(isSpot: true)
         let added: [String] = spot.files.filter { plain.file(at: $0.path) != $0 }.map(\.path)
@@ -27,11 +27,11 @@ import Testing
     }
 
     @Test(.enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
-    func aNoticeGetsTheNodeCordonedAndItsPodsEvicted() async throws {
+    func interruptionNoticeCordonsNodeAndEvictsPods() async throws {
         let folder = try TemporaryFolder()
         defer { folder.remove() }
         try folder.write(try content(isSpot: true).text(at: Self.script), to: "script")
-        // Each turn of the script takes one from the file; with the last one it ends.
+        // Each iteration of the script decrements the counter in `left`. The script exits when the counter runs out.
         try folder.write("#!/bin/sh\nleft=$(($(cat left) - 1)); echo $left >left; [ $left -gt 0 ]\n", to: "bin/sleep", mode: 0o755)
         try folder.write("6\n", to: "left")
         let python = try #require(S3Server.python)
@@ -47,12 +47,12 @@ import Testing
         #expect(result.errors.contains("shop/guarded: its disruption budget refuses for now"))
     }
 
-    /// The metadata service and the API on a loopback port, around one run of the script. Prints what was asked in each turn.
+    /// Mocks the metadata service and the API on a loopback port, runs the script once, and prints the requests of each iteration.
     private static let server = #"""
         import collections, http.server, json, os, subprocess, sys, threading
 
         def pod(space, name, **more):
-            # Texts and keys that look like what the script looks for.
+            # Decoy keys and values that resemble the ones the script searches for.
             traps = {"name": "trap", "kind": "DaemonSet", "applied": '{"deletionTimestamp":"x\\"}]', "deletionTimestamp": "a:"}
             metadata = {"name": name, "namespace": space, "annotations": traps, **more}
             return {"metadata": metadata, "spec": {"containers": [{"name": "trap", "args": ["}", "["]}], "volumes": []}}
@@ -77,7 +77,7 @@ import Testing
                 gone, = (key for key, text in body["metadata"]["annotations"].items() if text is None)
                 if body["spec"] == {"unschedulable": True}: return 200, "{}", f"cordon {label}={value} without {gone}"
             if method == "GET" and path.startswith("/api/v1/pods?fieldSelector=spec.nodeName%3Dn,"):
-                # The API indents for curl, and need not.
+                # The API indents its JSON for curl, but the script must not rely on that.
                 form = {"indent": 2} if turn == 3 else {"separators": (",", ":")}
                 return 200, json.dumps({"kind": "PodList", "metadata": {}, "items": pods}, **form), "list"
             for metadata in (each["metadata"] for each in pods):

@@ -5,8 +5,8 @@ import TestSupport
 import Testing
 
 @Suite struct UnitTests {
-    /// systemd's own check, with stand-ins for the programs. It says nothing about a unit without fault.
-    @Test(arguments: MachineRole.ofNodes, ["1.20.2", "1.36.3"]) func systemdHasNothingToSay(role: MachineRole, version: String) async throws
+    /// Runs `systemd-analyze verify` with stub binaries. It prints nothing for valid units.
+    @Test(arguments: MachineRole.ofNodes, ["1.20.2", "1.36.3"]) func unitsPassSystemdVerify(role: MachineRole, version: String) async throws
     {
         let root = try TemporaryFolder()
         defer { root.remove() }
@@ -35,7 +35,7 @@ import Testing
         #expect(result.status == 0)
     }
 
-    @Test func theControlPlaneIsSandboxed() throws {
+    @Test func controlPlaneIsSandboxed() throws {
         let content = try NodeContent.render(Fixture.input())
         for service in [NodeService.etcd, .apiserver, .controllerManager, .scheduler] {
             let unit = content.text(at: "\(NodePaths.units)/\(service.unit)")
@@ -46,8 +46,8 @@ import Testing
         #expect(content.text(at: "\(NodePaths.units)/etcd.service").contains("StateDirectoryMode=0700"))
     }
 
-    /// systemd gives up for good what requires a unit that fails twice in a row.
-    @Test func nothingEndsWithWhatItNeeds() throws {
+    /// If a required unit fails twice in a row, systemd permanently gives up on the units that depend on it.
+    @Test func unitsRestartAndHaveNoHardDependencies() throws {
         for role in MachineRole.ofNodes {
             let content = try NodeContent.render(Fixture.input(role))
             for service in content.services {
@@ -58,8 +58,8 @@ import Testing
         }
     }
 
-    /// A copy keeps the disk of its machine busy.
-    @Test func machinesCopyTheirDataAtDifferentMoments() throws {
+    /// A backup keeps the machine's disk busy.
+    @Test func backupTimersAreStaggered() throws {
         let timers = try ["a-1", "a-2", "a-3"].map { name in
             try NodeContent.render(Fixture.input(machine: "demo-control-plane-\(name)"))
                 .text(at: "\(NodePaths.units)/\(NodeService.etcdBackup.unit)")
