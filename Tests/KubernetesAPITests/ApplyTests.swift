@@ -15,7 +15,7 @@ import Testing
         return ["apiVersion": "v1", "kind": "ConfigMap", "metadata": .object(metadata), "data": ["a": "1"]]
     }
 
-    @Test func appliesThroughDiscoveryAskedOnce() async throws {
+    @Test func applyCachesDiscovery() async throws {
         let role: JSONValue = [
             "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRoleBinding", "metadata": ["name": "slipway:admin"],
         ]
@@ -43,7 +43,7 @@ import Testing
         }
     }
 
-    @Test func readsAndDeletesWhatAnObjectNames() async throws {
+    @Test func objectIsReadAndDeleted() async throws {
         let place = "/api/v1/namespaces/kube-system/configmaps/one"
         let absent = #"{"kind":"Status","status":"Failure","reason":"NotFound","code":404}"#
         try await scenario([
@@ -53,17 +53,17 @@ import Testing
         ]) { client, server in
             #expect(try await client.get(configMap("one"))?["data"]?["a"]?.text == "1")
             #expect(try await client.get(configMap("one")) == nil)
-            // Once more finds nothing, and that is as good.
+            // The second delete finds nothing, which counts as success.
             for _ in 1...2 { try await client.delete(configMap("one")) }
             #expect(server.script.received.last { $0.method == "DELETE" }?.body.contains(#""propagationPolicy":"Background""#) == true)
-            // What the API serves no more cannot be there.
+            // An object can't exist if the API no longer serves its kind.
             let boat: JSONValue = ["apiVersion": "example.com/v1", "kind": "Boat", "metadata": ["name": "b"]]
             #expect(try await client.get(boat) == nil)
             try await client.delete(boat)
         }
     }
 
-    @Test func saysWhatAnApplyWouldDo() async throws {
+    @Test func dryRunReportsConflictsAndRejections() async throws {
         let place = "/api/v1/namespaces/kube-system/configmaps/one?fieldManager=slipway&dryRun=All"
         let taken = Answer.status(
             409, "Conflict", "Apply failed with 2 conflicts",
@@ -71,7 +71,7 @@ import Testing
                 {"causes":[{"reason":"FieldManagerConflict","message":"conflict with \"kubectl-edit\" using v1","field":".data.a"},
                 {"reason":"FieldManagerConflict","message":"conflict with \"helm\" with subresource \"x\" using v1","field":".data.b"}]}
                 """#)
-        // As Go prints the object that is refused.
+        // The server includes Go's dump of the rejected object.
         let value = "Invalid value: core.PodTemplateSpec{ObjectMeta:" + String(repeating: "x", count: 300) + "}: field is immutable"
         let fixed = Answer.status(
             422, "Invalid", "is invalid", details: #"{"causes":[{"message":"\#(value)","field":"spec.template"}]}"#)
@@ -93,8 +93,8 @@ import Testing
         }
     }
 
-    /// The API blames itself for it. Another attempt would end the same way.
-    @Test func aMisspeltFieldIsSaidAtOnce() async throws {
+    /// The API reports this as a 500, but a retry would fail in the same way.
+    @Test func unknownFieldFailsWithoutRetry() async throws {
         let cause = "failed to create typed patch object (/web; apps/v1, Kind=Deployment): .spec.replcas: field not declared in schema"
         let place = "PATCH /api/v1/namespaces/kube-system/configmaps/one?fieldManager=slipway"
         let answer = Answer.status(500, "", cause)
@@ -108,8 +108,8 @@ import Testing
         }
     }
 
-    /// As long as `kubectl apply` owns a field, too, leaving it out takes nothing away.
-    @Test func whatKubectlHasAppliedBecomesOurs() async throws {
+    /// While `kubectl apply` co-owns a field, omitting the field doesn't remove it.
+    @Test func applyTakesOverFieldsFromKubectl() async throws {
         func entry(_ manager: String, _ operation: String, _ fields: String) -> String {
             #"{"manager":"\#(manager)","operation":"\#(operation)","apiVersion":"v1","fieldsV1":\#(fields)}"#
         }
@@ -136,8 +136,8 @@ import Testing
         }
     }
 
-    /// What people have added by `kubectl apply` goes with the next apply, so a plan has to name it.
-    @Test func saysWhichFieldsOfKubectlGo() async throws {
+    /// The next apply removes fields that users added with `kubectl apply`, so the plan must list them.
+    @Test func dryRunListsKubectlFieldsToBeRemoved() async throws {
         let applied =
             #"{"metadata":{"name":"one","uid":"u","annotations":{}},"data":{"a":"1","extra":"2"},"list":[{"name":"x"},{"name":"y"}],"status":{"b":1}}"#
         let there: JSONValue = [
@@ -159,7 +159,7 @@ import Testing
         }
     }
 
-    @Test func manyAtOnceShareOneDiscovery() async throws {
+    @Test func concurrentAppliesShareOneDiscovery() async throws {
         let names = (1...6).map { "map-\($0)" }
         try await scenario(
             [(Self.core, [.json(Recorded.coreResources)])]
@@ -172,7 +172,7 @@ import Testing
         }
     }
 
-    @Test func kindsThatComeLaterAreFound() async throws {
+    @Test func kindsAddedLaterAreDiscovered() async throws {
         let resources = { (kinds: String) in #"{"kind":"APIResourceList","groupVersion":"example.com/v1","resources":[\#(kinds)]}"# }
         let boat: JSONValue = ["apiVersion": "example.com/v1", "kind": "Boat", "metadata": ["name": "b"]]
         try await scenario([
@@ -193,7 +193,7 @@ import Testing
         }
     }
 
-    @Test func aFailedDiscoveryIsNotRemembered() async throws {
+    @Test func failedDiscoveryIsNotCached() async throws {
         let trouble = Answer.text("no", status: 503)
         try await scenario([
             (Self.core, [trouble, trouble, trouble, .json(Recorded.coreResources)]),
@@ -228,7 +228,7 @@ import Testing
             [:], ["apiVersion": "v1", "kind": "Pod"], ["apiVersion": "a/b/c", "kind": "Pod", "metadata": ["name": "x"]],
             ["apiVersion": "", "kind": "Pod", "metadata": ["name": "x"]],
         ] as [JSONValue])
-    func objectsWithoutIdentity(object: JSONValue) async throws {
+    func objectWithoutIdentityIsRejected(object: JSONValue) async throws {
         try await scenario { client, _ in
             let error = await #expect(throws: SlipwayError.self) { try await client.apply(object) }
             #expect(error?.code == .bug)

@@ -6,7 +6,7 @@ import NIOPosix
 import TestSupport
 import Testing
 
-/// What can go wrong between client and server.
+/// Tests connection and TLS failures.
 @Suite struct ConnectionTests {
     private static let nodes = "GET /api/v1/nodes?limit=500"
     private static let none = Answer.json(Recorded.list([]))
@@ -20,7 +20,7 @@ import Testing
     }
 
     @Test(arguments: [Answer.silence, .stall(#"{"kind":"NodeList","#)])
-    func slowAnswersTimeOut(answer: Answer) async throws {
+    func slowResponsesTimeOut(answer: Answer) async throws {
         try await scenario([(Self.nodes, [answer])], limits: .hasty) { client, _ in
             let began = ContinuousClock.now
             let error = await #expect(throws: SlipwayError.self) { try await client.nodes() }
@@ -29,7 +29,7 @@ import Testing
         }
     }
 
-    /// The connection of a call that timed out is not given to the next.
+    /// The connection of a timed-out request must not be reused.
     @Test func worksAgainAfterATimeout() async throws {
         try await scenario([(Self.nodes, [.silence, Self.none])], limits: .hasty) { client, _ in
             await #expect(throws: SlipwayError.self) { try await client.nodes() }
@@ -39,7 +39,7 @@ import Testing
     }
 
     @Test(arguments: [Answer.cut(#"{"kind":"NodeList","#), .cut(""), .raw("SSH-2.0-OpenSSH_9.2\r\n"), .raw("")])
-    func brokenAnswersAreAskedForAgain(answer: Answer) async throws {
+    func brokenResponsesAreRetried(answer: Answer) async throws {
         try await scenario([(Self.nodes, [answer, answer, Self.none])]) { client, _ in
             let nodes = try await client.nodes()
             #expect(nodes.isEmpty)
@@ -51,8 +51,8 @@ import Testing
         }
     }
 
-    /// The certificate is for a name that leads nowhere, and not for the address; who answers there has to have it.
-    @Test func aNameIsVerifiedAtAnotherAddress() async throws {
+    /// The certificate covers an unresolvable name but not the address. The server at that address must still match the name.
+    @Test func hostNameIsVerifiedWhenAddressIsOverridden() async throws {
         try await scenario([(Self.nodes, [Self.none])], serverIdentity: \.displacedServer) { _, server in
             var endpoint = try await TestCertificates.shared.endpoint(port: server.port, host: "demo-control-plane-a-1")
             endpoint.connectsTo = IPv4Address(rawValue: 0x7F00_0001)
@@ -67,7 +67,7 @@ import Testing
         }
     }
 
-    @Test func serverOfAnotherAuthorityIsRefused() async throws {
+    @Test func serverCertificateFromOtherCAIsRejected() async throws {
         try await scenario(serverIdentity: \.strangeServer) { client, server in
             let error = await #expect(throws: SlipwayError.self) { try await client.nodes() }
             expectUnreachable(error, "not signed by the cluster's certificate authority", retry: .permanent)
@@ -75,7 +75,7 @@ import Testing
         }
     }
 
-    @Test func serverOfAnotherAddressIsRefused() async throws {
+    @Test func serverCertificateForOtherAddressIsRejected() async throws {
         try await scenario(serverIdentity: \.displacedServer) { client, server in
             let error = await #expect(throws: SlipwayError.self) { try await client.nodes() }
             expectUnreachable(error, "certificate is not for this address", retry: .permanent)
@@ -83,7 +83,7 @@ import Testing
         }
     }
 
-    @Test func clientOfAnotherAuthorityIsRefused() async throws {
+    @Test func clientCertificateFromOtherCAIsRejected() async throws {
         try await scenario(clientIdentity: \.strangeClient) { client, server in
             let error = await #expect(throws: SlipwayError.self) { try await client.nodes() }
             expectUnreachable(error, "does not accept the client certificate", retry: .permanent)
@@ -92,7 +92,7 @@ import Testing
     }
 
     @Test(arguments: ["127.0.0.1", "localhost"])
-    func refusedConnection(host: String) async throws {
+    func refusedConnectionIsRetried(host: String) async throws {
         let certificates = try await TestCertificates.shared
         let sleeps = Sleeps()
         let port = try ReservedPort()
@@ -106,7 +106,7 @@ import Testing
         #expect(sleeps.all.count == 2)
     }
 
-    @Test func hostNameInsteadOfAddress() async throws {
+    @Test func connectsByHostName() async throws {
         try await scenario([("GET /version", [.json(Recorded.version)])]) { _, server in
             let client = try KubernetesClient(
                 endpoint: try await TestCertificates.shared.endpoint(port: server.port, host: "localhost"), limits: .patient)
@@ -116,7 +116,7 @@ import Testing
         }
     }
 
-    @Test func plainServerIsNotSpokenTo() async throws {
+    @Test func serverWithoutTLSIsRejected() async throws {
         try await withListener(answering: "HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\n\r\n") { port in
             let client = try KubernetesClient(endpoint: try await TestCertificates.shared.endpoint(port: port), limits: .patient)
             let error = await #expect(throws: SlipwayError.self) { try await client.version() }
@@ -125,7 +125,7 @@ import Testing
         }
     }
 
-    @Test func handshakeThatNeverEndsTimesOut() async throws {
+    @Test func stalledHandshakeTimesOut() async throws {
         try await withListener(answering: nil) { port in
             let client = try KubernetesClient(
                 endpoint: try await TestCertificates.shared.endpoint(port: port),
@@ -136,7 +136,7 @@ import Testing
         }
     }
 
-    /// As after a restart of the API server: the pool's connection is dead.
+    /// A restart of the API server leaves a dead connection in the pool.
     @Test func survivesARestartOfTheServer() async throws {
         let certificates = try await TestCertificates.shared
         let port = try ReservedPort()
@@ -153,7 +153,7 @@ import Testing
         await client.close()
     }
 
-    @Test func cancellationIsPromptAndNoFailure() async throws {
+    @Test func cancellationThrowsCancellationError() async throws {
         try await scenario([(Self.nodes, [.silence])]) { client, server in
             let call = Task { try await client.nodes() }
             while server.script.received.isEmpty { try await Task.sleep(for: .milliseconds(5)) }
@@ -162,7 +162,7 @@ import Testing
         }
     }
 
-    @Test func closingTwiceAndCallingAfterwards() async throws {
+    @Test func closeIsIdempotentAndLaterCallsFail() async throws {
         try await scenario { client, _ in
             await client.close()
             await client.close()
@@ -172,13 +172,13 @@ import Testing
         }
     }
 
-    @Test func droppedWithoutClosing() async throws {
+    @Test func unclosedClientDoesNotCrash() async throws {
         let certificates = try await TestCertificates.shared
-        // Would stop the whole test run if it were not taken care of.
+        // Without the client's own cleanup, this would crash the test process.
         _ = try KubernetesClient(endpoint: certificates.endpoint(port: 1))
     }
 
-    @Test func unusableEndpoints() async throws {
+    @Test func invalidEndpointsAreRejected() async throws {
         let certificates = try await TestCertificates.shared
         let good = certificates.endpoint(port: 6443)
         func failure(_ change: (inout APIEndpoint) -> Void) -> SlipwayError? {

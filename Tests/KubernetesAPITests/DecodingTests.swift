@@ -9,7 +9,7 @@ import Testing
         try APIAnswer(status: 200, body: Data(text.utf8)).decoded(type)
     }
 
-    @Test func nodeWithEverything() throws {
+    @Test func decodesFullNode() throws {
         let node = try decode(NodeObject.self, Recorded.node).observation
         #expect(node.name == "demo-control-plane-local-a-1")
         #expect(node.providerID == "local://demo/demo-control-plane-local-a-1")
@@ -34,7 +34,7 @@ import Testing
         #expect(node.addresses == ["100.96.8.10"])
     }
 
-    @Test func nodeThatHasHardlyAnything() throws {
+    @Test func decodesMinimalNode() throws {
         let node = try decode(NodeObject.self, Recorded.youngNode).observation
         #expect(
             node
@@ -45,7 +45,7 @@ import Testing
         #expect(try decode(NodeObject.self, #"{"metadata":{"name":"n"}}"#).observation == NodeObservation(name: "n"))
     }
 
-    @Test func runningPod() throws {
+    @Test func decodesRunningPod() throws {
         let pod = try decode(PodObject.self, Recorded.runningPod).observation
         #expect(
             pod
@@ -56,7 +56,7 @@ import Testing
                     controller: .init(kind: "ReplicaSet", name: "web-5d8c7b9d4")))
     }
 
-    @Test func pendingPod() throws {
+    @Test func decodesPendingPod() throws {
         let pod = try decode(PodObject.self, Recorded.pendingPod).observation
         var expected = PodObservation(
             namespace: "shop", name: "web-5d8c7b9d4-zzzzz", uid: "77", node: nil, phase: "Pending", isReady: false, podIP: nil, labels: [:])
@@ -64,14 +64,14 @@ import Testing
         #expect(pod == expected)
     }
 
-    @Test func listPages() throws {
+    @Test func decodesListPages() throws {
         let page = try decode(ListPage<NodeObject>.self, Recorded.list([Recorded.node, Recorded.youngNode], next: "abc"))
         #expect(page.items.count == 2)
         #expect(page.next == "abc")
         #expect(try decode(ListPage<NodeObject>.self, #"{"metadata":{"continue":""},"items":null}"#).next == nil)
     }
 
-    @Test func unreadableSaysWhereWithoutTheValue() {
+    @Test func decodingErrorReportsPathButNotValue() {
         let error = #expect(throws: KubernetesAPIError.self) {
             try decode(ListPage<NodeObject>.self, #"{"metadata":{},"items":[{"metadata":{"name":5551234}}]}"#)
         }
@@ -90,7 +90,7 @@ import Testing
         func failure(_ text: String) -> HTTPFailure { HTTPFailure(APIAnswer(status: 502, body: Data(text.utf8))) }
         #expect(failure("Bad Gateway\nmore").message == "Bad Gateway")
         #expect(failure("").description == "502")
-        // Control characters of a stranger do not reach a terminal.
+        // Control characters from the server must not reach the terminal.
         #expect(failure("a\u{1b}[2Jb").message == "a[2Jb")
         #expect(failure(#"{"kind":"Other","message":"no","reason":"NotFound"}"#).reason == "")
         #expect(failure(#"{"kind":"Status","message":"\#(String(repeating: "x", count: 5000))"}"#).message.count < 1100)

@@ -8,7 +8,7 @@ import Testing
         namespace: "shop", name: "web-1", uid: "u-1", node: "n", phase: "Running", isReady: true, podIP: nil, labels: [:])
     private let post = "POST /api/v1/namespaces/shop/pods/web-1/eviction"
 
-    /// What the API says of the eviction in its list of resources.
+    /// Returns a discovery request and a response that lists the eviction subresource with this version.
     private func core(version: String) -> (String, [Answer]) {
         let resources = """
             {"kind":"APIResourceList","groupVersion":"v1","resources":[{"name":"pods","namespaced":true,"kind":"Pod"},
@@ -17,7 +17,7 @@ import Testing
         return ("GET /api/v1", [.json(resources)])
     }
 
-    @Test(arguments: ["v1", "v1beta1"]) func evictsWithTheVersionThatTheAPINames(version: String) async throws {
+    @Test(arguments: ["v1", "v1beta1"]) func evictionUsesDiscoveredVersion(version: String) async throws {
         try await scenario([core(version: version), (post, [.json("{}", status: 201)])]) { client, server in
             #expect(try await client.evict(pod) == .accepted)
             let body = try #require(server.script.received.last?.body)
@@ -32,7 +32,7 @@ import Testing
         "This pod has more than one PodDisruptionBudget, which the eviction subresource does not support."
     private static let terminating = "unable to create new content in namespace shop because it is being terminated"
 
-    @Test func everyAnswerIsToldApartAndNoneIsTriedAgain() async throws {
+    @Test func evictionResponsesAreClassifiedWithoutRetry() async throws {
         let answers: [(Answer, EvictionAnswer)] = [
             (.status(429, "TooManyRequests", "the budget web needs 5"), .blocked(reason: "the budget web needs 5")),
             (.status(500, "InternalError", Self.twoBudgets), .impossible(reason: Self.twoBudgets)),
@@ -79,7 +79,7 @@ import Testing
         }
     }
 
-    @Test func readsOfAPodWhatADrainDecidesBy() async throws {
+    @Test func decodesPodFieldsNeededForDrain() async throws {
         let list = """
             {"metadata":{},"items":[{"metadata":{"name":"web-1","namespace":"shop","uid":"u-1","deletionTimestamp":"2026-01-01T00:00:00Z",
             "deletionGracePeriodSeconds":40,"annotations":{"kubernetes.io/config.mirror":"x"},
@@ -93,15 +93,16 @@ import Testing
         }
     }
 
-    @Test func deletesExactlyThisPod() async throws {
+    @Test func podIsForceDeletedByUID() async throws {
         try await scenario([("DELETE /api/v1/namespaces/shop/pods/web-1", [.json("{}")])]) { client, server in
             try await client.deletePod(pod)
             let body = server.script.received[0].body
-            #expect(body.contains(#""uid":"u-1""#) && body.contains(#""gracePeriodSeconds":0"#), "nobody waits for its machine")
+            #expect(
+                body.contains(#""uid":"u-1""#) && body.contains(#""gracePeriodSeconds":0"#), "the deletion must not wait for the kubelet")
         }
     }
 
-    @Test func aCrashingPodHasItsExitCodeAndItsLog() async throws {
+    @Test func crashingPodReportsExitCodeAndLog() async throws {
         let list = """
             {"metadata":{},"items":[{"metadata":{"name":"web-1","namespace":"shop","uid":"u"},"status":{"containerStatuses":[
             {"name":"proxy","state":{"running":{}},"lastState":{"terminated":{"exitCode":2}}},

@@ -4,7 +4,7 @@ import KubernetesAPI
 import TestSupport
 import Testing
 
-/// An endpoint with several servers. Which of them hear the question for readiness is a race, so only the real requests are counted.
+/// Tests an endpoint with several servers. Readiness probes race each other, so only the real requests are counted.
 @Suite struct FailoverTests {
     private static let nodes = "GET /api/v1/nodes?limit=500"
     private static let ready = "GET /readyz"
@@ -12,7 +12,7 @@ import Testing
 
     private func listings(_ script: Script) -> Int { script.received.filter { $0.target.hasPrefix("/api/v1/nodes") }.count }
 
-    /// - Parameter refusing: a port that comes before those of the servers.
+    /// - Parameter refusing: a closed port, listed before the servers' ports.
     private func withServers(_ scripts: [Script], refusing: Int? = nil, _ body: (KubernetesClient) async throws -> Void) async throws {
         let certificates = try await TestCertificates.shared
         var servers: [ServerDouble] = []
@@ -31,7 +31,7 @@ import Testing
         if let failure { throw failure }
     }
 
-    /// Ready once: a second request must not ask again.
+    /// Returns a script that allows one readiness probe and two requests. The second request must not probe again.
     private func serving() -> Script {
         let script = Script()
         script.plan(Self.ready, [.text("ok")])
@@ -40,7 +40,7 @@ import Testing
     }
 
     @Test(arguments: [Answer.silence, .text("[-]etcd failed", status: 500), .raw("")])
-    func requestsGoToTheServerThatIsReady(answer: Answer) async throws {
+    func requestsGoToReadyServer(answer: Answer) async throws {
         let (first, second) = (Script(), serving())
         first.plan(Self.ready, [answer])
         try await withServers([first, second]) { client in
@@ -51,7 +51,7 @@ import Testing
         #expect(second.unexpected == [])
     }
 
-    @Test func aServerThatRefusesIsPassedOver() async throws {
+    @Test func refusingServerIsSkipped() async throws {
         let reserved = try ReservedPort()
         let second = serving()
         try await withServers([second], refusing: Int(reserved.number)) { client in _ = try await client.nodes() }
@@ -60,13 +60,13 @@ import Testing
     }
 
     @Test(arguments: [Answer.cut(""), .status(503, "ServiceUnavailable", "shutting down")])
-    func requestsMoveOnWhenTheChosenServerFails(answer: Answer) async throws {
+    func requestsFailOverWhenServerFails(answer: Answer) async throws {
         let (first, second) = (Script(), Script())
         first.plan(Self.ready, [.text("ok")])
         first.plan(Self.nodes, [Self.none, answer])
         try await withServers([first, second]) { client in
             _ = try await client.nodes()
-            // The first round's question may still be on its way.
+            // The first round's readiness probe may still be in flight.
             second.plan(Self.ready, [.text("ok"), .text("ok")])
             second.plan(Self.nodes, [Self.none])
             _ = try await client.nodes()

@@ -2,7 +2,7 @@ import ClusterModel
 import KubernetesAPI
 import Testing
 
-/// What the API answers when it does not do what was asked.
+/// Tests how the client handles error responses.
 @Suite struct FailureTests {
     private static let nodes = "GET /api/v1/nodes?limit=500"
     private static let none = Answer.json(Recorded.list([]))
@@ -17,7 +17,7 @@ import Testing
         return try #require(failure)
     }
 
-    @Test func forbiddenIsPermanentAndAskedOnce() async throws {
+    @Test func forbiddenIsNotRetried() async throws {
         let sleeps = Sleeps()
         let error = try await nodesFailure(
             [.status(403, "Forbidden", "nodes is forbidden: User x cannot list resource nodes")], sleeps: sleeps)
@@ -35,8 +35,8 @@ import Testing
         #expect(error.hint?.contains("certificate") == true)
     }
 
-    /// The same call cannot succeed, so the client makes it once; who reads the object again can.
-    @Test func conflictIsToldToWhoCanReadAgain() async throws {
+    /// Repeating the request can't succeed, so the client doesn't. A caller that reads the object again can retry.
+    @Test func conflictIsTransientButNotRetried() async throws {
         try await scenario([
             ("PATCH /api/v1/nodes/n?fieldManager=slipway", [.status(409, "Conflict", "the object has been modified")])
         ]) { client, _ in
@@ -47,7 +47,7 @@ import Testing
         }
     }
 
-    @Test func waitsAsLongAsTheServerAsks() async throws {
+    @Test func retryAfterIsHonored() async throws {
         let sleeps = Sleeps()
         try await scenario(
             [
@@ -66,7 +66,7 @@ import Testing
         #expect(sleeps.all == [.seconds(7), .seconds(3)])
     }
 
-    @Test func doesNotWaitLongerThanTheCallMayTake() async throws {
+    @Test func retryAfterBeyondTimeoutFailsImmediately() async throws {
         let sleeps = Sleeps()
         let error = try await nodesFailure(
             [.status(429, "TooManyRequests", "slow down", headers: [("Retry-After", "3600")])], sleeps: sleeps)
@@ -75,7 +75,7 @@ import Testing
         #expect(sleeps.all.isEmpty)
     }
 
-    @Test func serverTroubleIsTriedThreeTimes() async throws {
+    @Test func serverErrorsGetThreeAttempts() async throws {
         let sleeps = Sleeps()
         let error = try await nodesFailure(
             [
@@ -88,7 +88,7 @@ import Testing
         #expect(sleeps.all == [.milliseconds(200), .milliseconds(400)])
     }
 
-    @Test func recoversFromTroubleOfAMoment() async throws {
+    @Test func recoversFromTransientError() async throws {
         try await scenario([(Self.nodes, [.text("starting", status: 503), Self.none])]) { client, _ in
             let nodes = try await client.nodes()
             #expect(nodes.isEmpty)
@@ -96,14 +96,14 @@ import Testing
     }
 
     @Test(arguments: ["this is not JSON", "", "[1,2,3]", #"{"kind":"NodeList"}"#, #"{"metadata":{},"items":[{}]}"#])
-    func garbageIsPermanent(body: String) async throws {
+    func invalidResponseIsPermanent(body: String) async throws {
         let error = try await nodesFailure([.json(body)])
         #expect(error.code == .failed)
         #expect(error.retry == .permanent)
-        #expect(error.cause.contains("makes no sense"))
+        #expect(error.cause.contains("sent an invalid response"))
     }
 
-    @Test func answersHaveALimit() async throws {
+    @Test func responseSizeIsLimited() async throws {
         var limits = KubernetesClient.Limits.patient
         limits.answerSize = 10_000
         let padding = String(repeating: " ", count: 10_001)

@@ -6,13 +6,13 @@ import Testing
 @Suite struct HealthTests {
     private static let readyz = "GET /readyz?verbose"
 
-    @Test func ready() async throws {
+    @Test func healthyServerIsReady() async throws {
         try await scenario([(Self.readyz, [.text(Recorded.ready)])]) { client, _ in
             #expect(await client.health() == APIHealth(status: .ready))
         }
     }
 
-    @Test func namesTheFailingChecks() async throws {
+    @Test func reportsFailingChecks() async throws {
         try await scenario([(Self.readyz, [.text(Recorded.notReady, status: 500)])]) { client, _ in
             #expect(
                 await client.health()
@@ -22,7 +22,7 @@ import Testing
         }
     }
 
-    @Test func refusalIsNotReady() async throws {
+    @Test func errorStatusIsNotReady() async throws {
         try await scenario([(Self.readyz, [.status(401, "Unauthorized", "Unauthorized"), .text("", status: 503)])]) { client, _ in
             #expect(
                 await client.health() == APIHealth(status: .notReady, details: ["the API server answered 401 (Unauthorized): Unauthorized"])
@@ -31,7 +31,7 @@ import Testing
         }
     }
 
-    @Test func timedOut() async throws {
+    @Test func timeoutIsUnreachable() async throws {
         try await scenario([(Self.readyz, [.silence])], limits: .hasty) { client, server in
             #expect(
                 await client.health()
@@ -39,7 +39,7 @@ import Testing
         }
     }
 
-    @Test func connectionRefusedIsToldAtOnce() async throws {
+    @Test func refusedConnectionIsNotRetried() async throws {
         let reserved = try ReservedPort()
         defer { withExtendedLifetime(reserved) {} }
         let port = Int(reserved.number)
@@ -56,7 +56,7 @@ import Testing
         #expect(sleeps.all.isEmpty)
     }
 
-    @Test func certificateProblem() async throws {
+    @Test func untrustedCertificateIsUnreachable() async throws {
         try await scenario(serverIdentity: \.strangeServer) { client, _ in
             let health = await client.health()
             #expect(health.status == .unreachable)
@@ -64,7 +64,7 @@ import Testing
         }
     }
 
-    @Test func brokenConnectionIsTriedOnceMore() async throws {
+    @Test func brokenConnectionIsRetriedOnce() async throws {
         try await scenario([(Self.readyz, [.cut(""), .text(Recorded.ready)])]) { client, _ in
             #expect(await client.health().status == .ready)
         }

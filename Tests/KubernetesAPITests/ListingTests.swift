@@ -3,8 +3,8 @@ import KubernetesAPI
 import Testing
 
 @Suite struct ListingTests {
-    /// A thousand nodes are many megabytes, and one is looked at often.
-    @Test func oneNodeIsReadWithoutTheOthers() async throws {
+    /// A list of a thousand nodes is many megabytes, and single nodes are read often.
+    @Test func singleNodeIsReadWithoutListing() async throws {
         let missing = Answer.status(404, "NotFound", #"nodes \"m\" not found"#, details: #"{"name":"m","kind":"nodes"}"#)
         try await scenario([("GET /api/v1/nodes/n", [.json(Recorded.node)]), ("GET /api/v1/nodes/m", [missing])]) { client, _ in
             let access: any ClusterAccess = client
@@ -53,7 +53,7 @@ import Testing
         }
     }
 
-    @Test func startsAgainWhenTheSnapshotExpires() async throws {
+    @Test func listRestartsWhenContinueTokenExpires() async throws {
         try await scenario([
             ("GET /api/v1/nodes?limit=500", [.json(Recorded.list([Recorded.bareNode("a")], next: "old"))]),
             (
@@ -67,13 +67,13 @@ import Testing
         }
     }
 
-    @Test func refusesAListThatNeverEnds() async throws {
+    @Test func repeatedContinueTokenIsRejected() async throws {
         try await scenario([
             ("GET /api/v1/nodes?limit=500", [.json(Recorded.list([Recorded.bareNode("a")], next: "x"))]),
             ("GET /api/v1/nodes?limit=500&continue=x", [.json(Recorded.list([Recorded.bareNode("a")], next: "x"))]),
         ]) { client, _ in
             let error = await #expect(throws: SlipwayError.self) { try await client.nodes() }
-            #expect(error?.cause.contains("never ends") == true)
+            #expect(error?.cause.contains("repeats its continue token") == true)
         }
     }
 
@@ -84,7 +84,7 @@ import Testing
         }
     }
 
-    @Test func namesOfWhatHasALabel() async throws {
+    @Test func listsNamesByLabel() async throws {
         let maps = Recorded.list(
             [
                 #"{"metadata":{"name":"one","namespace":"shop"}}"#,
@@ -100,7 +100,7 @@ import Testing
         }
     }
 
-    @Test func otherKindsAreDiscoveredAndAVersionMayBeGone() async throws {
+    @Test func customKindsAreDiscoveredAndRemovedVersionIsNil() async throws {
         let boats = Recorded.list([#"{"metadata":{"name":"one"}}"#], kind: "PartialObjectMetadataList")
         try await scenario([
             ("GET /apis/example.com/v1", [.json(#"{"resources":[{"name":"fleet","namespaced":false,"kind":"Boat"}]}"#)]),
@@ -113,7 +113,7 @@ import Testing
         }
     }
 
-    @Test func volumesThatNotEveryNodeCanHave() async throws {
+    @Test func volumeAffinityResolvesToNodes() async throws {
         func volume(_ claim: String, _ expressions: [String]) -> String {
             let terms = expressions.map { #"{"matchExpressions":[\#($0)]}"# }.joined(separator: ",")
             let affinity = expressions.isEmpty ? "" : #","nodeAffinity":{"required":{"nodeSelectorTerms":[\#(terms)]}}"#
@@ -138,7 +138,7 @@ import Testing
         }
     }
 
-    @Test func podsOfAllAndOfOneNamespace() async throws {
+    @Test func listsPodsInAllOrOneNamespace() async throws {
         let pods = Recorded.list([Recorded.runningPod, Recorded.pendingPod], kind: "PodList")
         try await scenario([
             ("GET /api/v1/pods?limit=500", [.json(pods)]),
@@ -165,7 +165,7 @@ import Testing
         }
     }
 
-    @Test func onlyTheNewestEvents() async throws {
+    @Test func eventsAreLimitedToNewest() async throws {
         let target = "GET /api/v1/events?fieldSelector=involvedObject.kind%3DPod%2CinvolvedObject.name%3Dp&limit=500"
         let items = (10...59).reversed().map {
             #"{"metadata":{"name":"e\#($0)"},"lastTimestamp":"2024-05-02T10:00:\#($0)Z","type":"Normal","reason":"R","message":"\#($0)"}"#

@@ -3,7 +3,7 @@ import KubernetesAPI
 import Testing
 
 @Suite struct ProbeTests {
-    @Test func aPodIsCreatedOnlyAsADryRunAndOnlyOnce() async throws {
+    @Test func podProbeIsDryRunAndNotRetried() async throws {
         let refusal = Answer.status(500, "InternalError", "failed calling webhook")
         try await scenario([("POST /api/v1/namespaces/shop/pods?dryRun=All", [refusal, .json("{}", status: 201)])]) { client, _ in
             let request = APIProbeRequest.createPod(["metadata": ["namespace": "shop"]])
@@ -12,7 +12,7 @@ import Testing
         }
     }
 
-    @Test func aKubeletIsAskedThroughTheAPI() async throws {
+    @Test func kubeletIsProbedThroughAPIProxy() async throws {
         let answers = [Answer.json("ok"), .status(503, "ServiceUnavailable", "connection refused")]
         try await scenario([("GET /api/v1/nodes/a/proxy/healthz", answers)]) { client, _ in
             let answers = [try await client.probe(.kubelet(node: "a")), try await client.probe(.kubelet(node: "a"))]

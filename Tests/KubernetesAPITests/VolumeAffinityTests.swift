@@ -21,14 +21,14 @@ import Testing
     private let onDisk = BoundVolume(namespace: "db", claim: "data", nodes: ["one"], isOfMachine: true)
 
     @Test(arguments: ["kubernetes.io/hostname", "topology.topolvm.io/node", "openebs.io/nodename"])
-    func anyKeyCanNameAMachine(_ key: String) throws { #expect(try volume(key: key) == onDisk) }
+    func anyLabelKeyCanSelectMachine(_ key: String) throws { #expect(try volume(key: key) == onDisk) }
 
-    @Test func aFieldCanNameAMachine() throws { #expect(try volume(key: "metadata.name", in: "matchFields") == onDisk) }
+    @Test func matchFieldsCanSelectMachine() throws { #expect(try volume(key: "metadata.name", in: "matchFields") == onDisk) }
 
     @Test(arguments: ["topology.kubernetes.io/zone", "topology.ebs.csi.aws.com/zone", "topology.kubernetes.io/region", "kubernetes.io/os"])
-    func aZoneIsNoMachine(_ key: String) throws { #expect(try volume(key: key)?.isOfMachine == false) }
+    func zoneAffinityDoesNotPinToMachine(_ key: String) throws { #expect(try volume(key: key)?.isOfMachine == false) }
 
-    @Test func aReleasedVolumeCountsOnlyIfItIsRetained() throws {
+    @Test func releasedVolumeCountsOnlyIfRetained() throws {
         #expect(try volume(key: "kubernetes.io/hostname", phase: "Released") == nil)
         #expect(try volume(key: "kubernetes.io/hostname", phase: "Released", policy: "Retain") == onDisk)
     }

@@ -23,7 +23,7 @@ import Testing
         }
     }
 
-    @Test func missingNodeIsNilToPatchAndDoneToDelete() async throws {
+    @Test func patchAndDeleteTolerateMissingNode() async throws {
         try await scenario([
             ("PATCH /api/v1/nodes/n?fieldManager=slipway", [Self.missing]), ("DELETE /api/v1/nodes/n", [Self.missing]),
         ]) { client, _ in
@@ -32,8 +32,8 @@ import Testing
         }
     }
 
-    /// It comes from a server that does not serve nodes (yet), which says nothing about this node.
-    @Test func bare404IsNoMissingNode() async throws {
+    /// A plain 404 means that the server doesn't serve nodes yet, not that this node is missing.
+    @Test func plain404IsAnError() async throws {
         try await scenario([("DELETE /api/v1/nodes/n", [.text("404 page not found\n", status: 404)])]) { client, _ in
             let error = await #expect(throws: SlipwayError.self) { try await client.deleteNode("n") }
             #expect(error?.cause.hasSuffix("answered 404: 404 page not found") == true)
@@ -48,8 +48,8 @@ import Testing
         }
     }
 
-    /// The answer to the first was lost, the node is gone: deleting again finds nothing, and that is success.
-    @Test func deletionWhoseAnswerWasLost() async throws {
+    /// The first response is lost after the node is deleted. The retry finds nothing, which counts as success.
+    @Test func deleteSucceedsAfterLostResponse() async throws {
         try await scenario([("DELETE /api/v1/nodes/n", [.cut(""), Self.missing])]) { client, _ in
             try await client.deleteNode("n")
         }
@@ -57,7 +57,7 @@ import Testing
 
     /// An empty name would delete all nodes.
     @Test(arguments: ["", ".", "..", "a/b", "../pods", "%2e%2e"])
-    func impossibleNames(name: String) async throws {
+    func invalidNamesAreRejected(name: String) async throws {
         try await scenario { client, server in
             let error = await #expect(throws: SlipwayError.self) { try await client.deleteNode(name) }
             #expect(error?.code == .bug)
@@ -81,7 +81,7 @@ import Testing
     }
 
     @Test(arguments: ["", "api", "/a b", "/a\r\nHost: x", "/ü", "/a#b"])
-    func impossiblePaths(path: String) async throws {
+    func invalidPathsAreRejected(path: String) async throws {
         try await scenario { client, _ in
             let error = await #expect(throws: SlipwayError.self) { try await client.get(path: path) }
             #expect(error?.code == .bug)

@@ -1,13 +1,13 @@
-/// What the server double does with a request.
+/// The mock server's reaction to a request.
 enum Answer: Sendable {
     case respond(Int, type: String, headers: [(String, String)], body: String)
-    /// Takes the request and says nothing, ever.
+    /// Accepts the request and never responds.
     case silence
-    /// Promises more than it sends, and keeps the connection open.
+    /// Sends less than the Content-Length and keeps the connection open.
     case stall(String)
-    /// Promises more than it sends, and closes the connection.
+    /// Sends less than the Content-Length and closes the connection.
     case cut(String)
-    /// Bytes that need not be HTTP, then closes the connection.
+    /// Sends bytes that need not be HTTP, then closes the connection.
     case raw(String)
 
     static func json(_ body: String, status: Int = 200, headers: [(String, String)] = []) -> Answer {
@@ -18,7 +18,7 @@ enum Answer: Sendable {
         .respond(status, type: "text/plain; charset=utf-8", headers: headers, body: body)
     }
 
-    /// A failure as Kubernetes explains it.
+    /// Returns an error response with a Kubernetes Status object.
     static func status(
         _ code: Int, _ reason: String, _ message: String, details: String = "{}", headers: [(String, String)] = []
     ) -> Answer {

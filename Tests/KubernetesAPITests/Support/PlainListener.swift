@@ -1,7 +1,7 @@
 import NIOCore
 import NIOPosix
 
-/// A server that speaks no TLS: says `answer` to whatever comes, or nothing at all.
+/// Runs `body` with a plain TCP server that replies to any input with `answer`, or never replies if it is nil.
 func withListener(answering answer: String?, _ body: (_ port: Int) async throws -> Void) async throws {
     let listener = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
         .childChannelInitializer { channel in

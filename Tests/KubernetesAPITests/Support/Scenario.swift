@@ -4,8 +4,8 @@ import KubernetesAPI
 import Synchronization
 import Testing
 
-/// A server that plays a script and a client that talks to it. Both are gone afterwards, whatever happens; the test
-/// fails for requests that were not planned and for plans that were not asked for.
+/// Runs `body` with a scripted server and a client for it, and always shuts both down. The test fails if a request is unexpected or a
+/// planned response is unused.
 func scenario(
     _ plans: [(String, [Answer])] = [], limits: KubernetesClient.Limits = .patient, sleeps: Sleeps = Sleeps(),
     serverIdentity: any KeyPath<TestCertificates, TestCertificates.Leaf> & Sendable = \.server,
@@ -39,13 +39,13 @@ func scenario(
 }
 
 extension KubernetesClient.Limits {
-    /// Never the reason why a test on a busy machine fails.
+    /// Timeouts long enough that a busy machine never causes a failure.
     static let patient = KubernetesClient.Limits(connect: .seconds(1200), call: .seconds(1200))
-    /// For tests that wait for the limit.
+    /// Short timeouts, for tests that wait for them to expire.
     static let hasty = KubernetesClient.Limits(connect: .seconds(30), call: .seconds(10))
 }
 
-/// Remembers how long the client wanted to sleep, and does not sleep.
+/// Records the client's sleeps without waiting.
 final class Sleeps: Sendable {
     private let wanted = Mutex<[Duration]>([])
 

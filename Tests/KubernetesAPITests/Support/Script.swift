@@ -1,6 +1,6 @@
 import Synchronization
 
-/// A request as the server double got it.
+/// A request that the mock server received.
 struct ReceivedRequest: Sendable, Equatable {
     var method: String
     var target: String
@@ -8,7 +8,7 @@ struct ReceivedRequest: Sendable, Equatable {
     var body: String
 }
 
-/// The requests that a test opted in to, each with the answers that it gets, in order; and what really came.
+/// The requests that a test expects, each with its responses in order, and a log of the requests received.
 final class Script: Sendable {
     private struct State {
         var planned: [String: [Answer]] = [:]
@@ -18,7 +18,7 @@ final class Script: Sendable {
 
     private let state = Mutex(State())
 
-    /// `request` as `GET /version`.
+    /// Queues responses for `request`, which has the form `GET /version`.
     func plan(_ request: String, _ answers: [Answer]) {
         state.withLock { $0.planned[request, default: []] += answers }
     }
@@ -39,6 +39,6 @@ final class Script: Sendable {
 
     var received: [ReceivedRequest] { state.withLock { $0.received } }
     var unexpected: [String] { state.withLock { $0.unexpected } }
-    /// Planned, but never asked for.
+    /// The requests that still have unused responses.
     var unplayed: [String] { state.withLock { state in state.planned.filter { !$0.value.isEmpty }.keys.sorted() } }
 }

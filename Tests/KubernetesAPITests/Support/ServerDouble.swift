@@ -5,8 +5,8 @@ import NIOPosix
 import NIOSSL
 import Synchronization
 
-/// A real HTTPS server on loopback that demands a client certificate and plays a script.
-/// A request that the script does not have is answered with 501 and remembered, for the test to fail.
+/// A real HTTPS server on loopback that requires a client certificate and follows a script.
+/// Unexpected requests get a 501 and are recorded, so that the test can fail.
 final class ServerDouble: Sendable {
     let script: Script
     let port: Int
@@ -21,8 +21,8 @@ final class ServerDouble: Sendable {
     }
 
     /// - Parameters:
-    ///   - identity: the certificate shown to clients.
-    ///   - port: 0 for any that is free.
+    ///   - identity: the certificate presented to clients.
+    ///   - port: 0 picks a free port.
     static func start(
         _ script: Script, as identity: TestCertificates.Leaf, trusting authority: String, port: Int = 0
     ) async throws -> ServerDouble {
@@ -30,7 +30,7 @@ final class ServerDouble: Sendable {
             certificateChain: try NIOSSLCertificate.fromPEMBytes(Array(identity.certificate.utf8)).map { .certificate($0) },
             privateKey: .privateKey(try NIOSSLPrivateKey(bytes: Array(identity.key.utf8), format: .pem)))
         tls.trustRoots = .certificates(try NIOSSLCertificate.fromPEMBytes(Array(authority.utf8)))
-        // Clients have no name to verify; their certificates are demanded and checked.
+        // Client certificates are required and verified, but have no host name to check.
         tls.certificateVerification = .noHostnameVerification
         tls.shutdownTimeout = .milliseconds(500)
         let context = try NIOSSLContext(configuration: tls)
@@ -51,7 +51,7 @@ final class ServerDouble: Sendable {
                 let listener = try await bootstrap.bind(host: "127.0.0.1", port: port).get()
                 return ServerDouble(script: script, port: listener.localAddress?.port ?? 0, listener: listener, connections: connections)
             } catch let error as IOError where error.errnoCode == EADDRINUSE && port != 0 {
-                // A child that another test is starting holds a copy of the last server's socket for a moment.
+                // A child process that another test is spawning may briefly hold a copy of the previous server's socket.
                 try await Task.sleep(for: .milliseconds(10))
             }
         }
@@ -63,7 +63,7 @@ final class ServerDouble: Sendable {
         for channel in connections.all { try? await channel.close().get() }
     }
 
-    /// How many connections were ever accepted.
+    /// The total number of connections accepted.
     var accepted: Int { connections.all.count }
 }
 
@@ -74,7 +74,7 @@ private final class Connections: Sendable {
     var all: [any Channel] { channels.withLock { $0 } }
 }
 
-/// Collects a whole request, then does what the script says.
+/// Reads a complete request, then responds as scripted.
 private final class Player: ChannelInboundHandler {
     typealias InboundIn = HTTPServerRequestPart
     typealias OutboundOut = HTTPServerResponsePart
@@ -102,7 +102,7 @@ private final class Player: ChannelInboundHandler {
         }
     }
 
-    // A client that goes away, or one whose certificate is refused, is part of the tests.
+    // Tests disconnect and present bad certificates on purpose.
     func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
 
     private func play(_ answer: Answer, _ context: ChannelHandlerContext) {
@@ -116,7 +116,7 @@ private final class Player: ChannelInboundHandler {
             writePart(text, context)
             context.close(promise: nil)
         case .raw(let text):
-            // From the encoder's own place, so that it goes through TLS only.
+            // Write from the encoder's context to bypass HTTP encoding but not TLS.
             if let encoder = try? context.pipeline.syncOperations.context(handlerType: HTTPResponseEncoder.self) {
                 encoder.writeAndFlush(NIOAny(ByteBuffer(string: text)), promise: nil)
             }

@@ -1,21 +1,21 @@
 import ClusterModel
 import Foundation
 
-/// Two authorities with leaf certificates, made once per run of the tests by the `openssl` command.
+/// Two CAs with leaf certificates, created once per test run with the `openssl` command.
 struct TestCertificates: Sendable {
     struct Leaf: Sendable {
         var certificate: String
         var key: String
     }
 
-    /// The authority of the cluster, and one that nobody trusts.
+    /// The cluster's CA, followed by an untrusted one.
     var authority: String
     var strangeAuthority: String
-    /// Valid for 127.0.0.1 and localhost.
+    /// A server certificate for 127.0.0.1 and localhost.
     var server: Leaf
-    /// For the same names, by the strange authority.
+    /// A server certificate for 127.0.0.1 and localhost, signed by the untrusted CA.
     var strangeServer: Leaf
-    /// For another address and a machine's name, by the right authority.
+    /// A server certificate for another address and a machine name, signed by the cluster's CA.
     var displacedServer: Leaf
     var client: Leaf
     var strangeClient: Leaf
@@ -78,7 +78,7 @@ struct TestCertificates: Sendable {
             process.terminationHandler = { continuation.resume(returning: $0.terminationStatus) }
             do { try process.run() } catch { continuation.resume(throwing: error) }
         }
-        guard status == 0 else { throw SlipwayError(.failed, doing: "making certificates for a test", cause: "openssl: \(status)") }
+        guard status == 0 else { throw SlipwayError(.failed, doing: "creating test certificates", cause: "openssl: \(status)") }
 
         func text(_ name: String) throws -> String { try String(contentsOf: folder.appendingPathComponent(name), encoding: .utf8) }
         func leaf(_ name: String) throws -> Leaf { Leaf(certificate: try text("\(name).crt"), key: try text("\(name).key")) }
