@@ -9,17 +9,17 @@ import SimulatedCloud
 import StateStore
 import TestSupport
 
-/// What preview, create, an update that finds nothing to do and delete of three control plane nodes and three workers cost on AWS, in time and
-/// in calls. The server is the one that `AWS_ENDPOINT_URL` names, and counts (`Tests/Mocks/s3-server`). Everything is as on real
-/// machines but the machines themselves: they take no time.
+/// Measures the time and the AWS calls of a preview, create, no-op update and delete of three control plane nodes and three workers.
+/// `AWS_ENDPOINT_URL` points to a mock server that counts calls (`Tests/Mocks/s3-server`). Only the machines are simulated, and they take
+/// no time.
 enum AWSBench {
     private static let region = "us-east-1"
-    /// One that every account of the server has.
+    /// An image that exists in every account of the mock server.
     private static let image = "ami-12c6146b"
 
     private typealias Work = @Sendable (OperationContext) async throws -> Plan
 
-    /// In order. Each has a cloud of its own, which remembers nothing, as a command would have.
+    /// The operations to measure, in order. Like a real command, each starts with a new cloud client and empty caches.
     private static var operations: [(name: String, work: Work)] {
         [
             ("preview", { try await CreateCluster($0)(cluster, yes: false) { _ in }.plan }),
@@ -72,17 +72,17 @@ enum AWSBench {
             let mutating = AWSCalls.changing(calls).values.reduce(0, +)
             print("measured\t\(name)\t\(Int(took))\t\(all)\t\(mutating)")
         }
-        guard try await cloud().clusters().isEmpty, world.isEmpty else { throw Surprise("the delete has left something") }
+        guard try await cloud().clusters().isEmpty, world.isEmpty else { throw Surprise("the delete left resources behind") }
     }
 
     private static func cloud() throws -> AWSCloud {
         try AWSCloud(settings: AWSSettings(), region: region, say: { note($0) })
     }
 
-    /// By operation, those since it was asked last.
+    /// Returns the number of calls per operation since this function was last called.
     private static func callsOnServer() throws -> [String: Int] {
         guard let address = ProcessInfo.processInfo.environment["AWS_ENDPOINT_URL"], let url = URL(string: "\(address)/.calls") else {
-            throw Surprise("AWS_ENDPOINT_URL names no server: start Benchmarks/scripts/bench aws")
+            throw Surprise("AWS_ENDPOINT_URL is not set: run Benchmarks/scripts/bench aws")
         }
         return try JSONDecoder().decode([String: Int].self, from: Data(contentsOf: url))
     }

@@ -5,8 +5,8 @@ import SimulatedCloud
 import StateStore
 import TestSupport
 
-/// How often an update that finds nothing to do asks the cloud, the machines and the API: the same operation and the same
-/// drivers as on real machines, on the simulated cloud, which counts.
+/// Counts the calls that a no-op update makes to the cloud, the machines and the API. Runs the real operation and drivers against the
+/// simulator.
 enum CallsBench {
     static func run() async throws {
         for hasAddons in [false, true] { try await run(hasAddons: hasAddons) }

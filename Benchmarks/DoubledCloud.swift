@@ -2,8 +2,8 @@ import AWSCloud
 import ClusterModel
 import SimulatedCloud
 
-/// AWS whose instances are no machines: each that is made there is made in a simulated world, too, under the addresses that AWS
-/// gave it. Logins and the API find it in that world, where nothing takes time; all that is asked of the cloud is asked of AWS.
+/// An AWS cloud whose instances are backed by simulated machines with the same addresses. Cloud calls go to AWS; SSH and Kubernetes API
+/// calls go to the simulator, where they take no time.
 struct DoubledCloud: CloudWithDefaults, LoadBalancerService {
     let aws: AWSCloud
     let world: SimulatedWorld
@@ -14,7 +14,7 @@ struct DoubledCloud: CloudWithDefaults, LoadBalancerService {
     var volumeService: (any VolumeService)? { aws }
     var issuerService: (any IssuerService)? { aws }
 
-    // MARK: What only AWS is asked for
+    // MARK: Calls that go to AWS only
 
     func preflight(_ spec: Cluster) async throws { try await aws.preflight(spec) }
     func preflight(_ machines: [MachineDesign], of spec: Cluster) async throws { try await aws.preflight(machines, of: spec) }
@@ -41,7 +41,7 @@ struct DoubledCloud: CloudWithDefaults, LoadBalancerService {
         try await aws.consoleTail(cluster, name: name, lines: lines)
     }
 
-    // MARK: What the world has to follow
+    // MARK: Calls that are mirrored in the simulator
 
     func ensureNetwork(_ request: NetworkRequest) async throws -> NetworkRecord {
         let record = try await aws.ensureNetwork(request)

@@ -5,7 +5,7 @@ import SimulatedCloud
 import StateStore
 import TestSupport
 
-/// How the processor time of whole commands grows with ten times as many workers. It covers the store, the observation, the planner, the
+/// Measures how the CPU time of whole commands grows with ten times as many workers. Covers the store, the observation, the planner, the
 /// safety checks, the drivers and the simulator.
 enum GrowthBench {
     private static let goal = 12.0

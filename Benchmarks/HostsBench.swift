@@ -2,31 +2,31 @@ import ClusterModel
 import Foundation
 import SSH
 
-/// One command or one file for many hosts at once. `Benchmarks/scripts/bench-hosts` starts the servers, says what to do, takes the time of the
-/// whole process and verifies the result, as it does for the peers.
+/// Runs one command on, or uploads one file to, many hosts at once. `Benchmarks/scripts/bench-hosts` starts the servers, describes the job,
+/// times the whole process and verifies the result, as it does for the tools that Slipway is compared with.
 enum HostsBench {
     private struct Job: Decodable, Sendable {
         let addresses: [String]
         let keyFile: String
         let fingerprint: String
         let command: String
-        /// Sent in the place of the command.
+        /// A file to upload instead of running the command.
         let upload: Upload?
     }
 
     private struct Upload: Decodable, Sendable {
         let path: String
         let sha256: String
-        /// The hosts share their files, so each gets one that is named by its address.
+        /// The target folder. The hosts share a file system, so each upload is named after the host's address.
         let folder: String
     }
 
-    /// All hosts share this machine's processors, so a login takes as long as all of them together.
+    /// All hosts share this machine's CPUs, so one login can take as long as all logins together.
     private static let patience = Duration.seconds(120)
 
     static func run() async throws {
         guard let text = ProcessInfo.processInfo.environment["SLIPWAY_BENCH_HOSTS"] else {
-            throw Surprise("SLIPWAY_BENCH_HOSTS names no servers: start Benchmarks/scripts/bench hosts")
+            throw Surprise("SLIPWAY_BENCH_HOSTS is not set: run Benchmarks/scripts/bench hosts")
         }
         let job = try JSONDecoder().decode(Job.self, from: Data(text.utf8))
         let key = try Data(contentsOf: URL(fileURLWithPath: job.keyFile))
@@ -45,7 +45,7 @@ enum HostsBench {
         await hosts.close()
     }
 
-    /// - Returns: the line that tells what the host did.
+    /// Runs the job on one host and returns the line to print for it.
     private static func perform(_ job: Job, on host: HostEndpoint, through hosts: SSHHosts) async throws -> String {
         if let upload = job.upload {
             let content = HostFileContent.file(path: upload.path, sha256: upload.sha256)
@@ -53,7 +53,7 @@ enum HostsBench {
             return "sent\t\(host.machine)"
         }
         let result = try await hosts.run(job.command, on: host, input: [], timeout: patience)
-        guard result.exitStatus == 0 else { throw Surprise("\(host.machine) ended with status \(result.exitStatus): \(result.errorText)") }
+        guard result.exitStatus == 0 else { throw Surprise("\(host.machine) exited with status \(result.exitStatus): \(result.errorText)") }
         return "output\t\(host.machine)\t\(result.text.trimmingCharacters(in: .newlines))"
     }
 }

@@ -2,7 +2,7 @@ import ClusterModel
 import Foundation
 import Planning
 
-/// How planning grows with the number of machines, beside reading the same spec and observation from JSON.
+/// Measures how planning time grows with the number of machines, compared with decoding the same spec and observation from JSON.
 enum PlanningBench {
     private struct Sample {
         var create = 0.0, settled = 0.0, roll = 0.0, json = 0.0
@@ -32,7 +32,7 @@ enum PlanningBench {
         ).show()
     }
 
-    /// Content is rendered and digested in each run, as a command does.
+    /// Times each kind of plan. Like a real command, every run renders and hashes the node content.
     private static func measure(_ machines: Int) throws -> Sample {
         var sample = Sample()
         let cluster = try SettledCluster(workers: machines - 3, surge: 10)
@@ -45,12 +45,12 @@ enum PlanningBench {
         }
         sample.create = try shortest(of: 3) { [empty] in
             let made = try Planner.converge(empty.input(), intent: .create).newMachines.count
-            guard made == machines else { throw Surprise("the create makes \(made) machines, not \(machines)") }
+            guard made == machines else { throw Surprise("the create plans \(made) machines, not \(machines)") }
         }
         let resized = cluster.resized
         sample.roll = try shortest(of: 3) {
             let made = try Planner.roll(cluster.input(resized), .differing).newMachines.count
-            guard made == machines - 3 else { throw Surprise("the roll makes \(made) machines, not \(machines - 3)") }
+            guard made == machines - 3 else { throw Surprise("the roll plans \(made) machines, not \(machines - 3)") }
         }
         let spec = try JSONEncoder().encode(cluster.state.desired)
         let observation = try JSONEncoder().encode(cluster.observation)
@@ -63,7 +63,7 @@ enum PlanningBench {
     }
 }
 
-/// A benchmark that measured something else than it says.
+/// An unexpected result that invalidates a measurement.
 struct Surprise: Error, CustomStringConvertible {
     let description: String
     init(_ text: String) { description = text }

@@ -5,11 +5,11 @@ import PKI
 import Planning
 import SimulatedCloud
 
-/// A pool of 1,000 machines rolled on the simulated cloud, beside the least that it can take.
+/// Rolls a pool of 1,000 simulated machines and compares the duration with its lower bound.
 ///
-/// Only the boot of a machine takes time, from the cloud's answer to the first login: the rest is the schedule's own doing.
-/// The bound is what no schedule within the surge can beat: the first machine alone, then the sum of the other boots over
-/// the surge, or the longest boot if that is longer, and the time that the first one is watched.
+/// Only booting takes time (from the cloud's response to the first login), so any other delay comes from scheduling. The lower bound for a
+/// given surge is the first machine's boot and validation, plus the sum of the other boots divided by the surge, or the longest of them if
+/// that is longer.
 enum RollBench {
     private static let median = 20.0
     private static let seeds: [UInt64] = [1]
@@ -24,7 +24,7 @@ enum RollBench {
 
     static func run() async throws {
         note(
-            "boots of a median of \(Int(median)) s; stragglers: of a hundred two take four times as long; \(seeds.count) seeds, the worst counts"
+            "median boot: \(Int(median)) s; stragglers: 2 % take four times as long; worst of \(seeds.count) seeds"
         )
         for (surge, goal) in [(10, 1.1), (100, 1.3)] {
             let cluster = try SettledCluster(workers: Size.rolled, surge: surge)

@@ -1,18 +1,18 @@
 import Foundation
 
-/// One line of the benchmark's table. Printed as words between tabs; `Benchmarks/scripts/bench` makes the table.
+/// One row of the results. It is printed as tab-separated fields, which `Benchmarks/scripts/bench` formats as a table.
 struct Row {
     var what: String
     var value: String
-    /// What it is held against, with its own value; empty for an absolute goal.
+    /// The baseline's name and value, or empty for an absolute goal.
     var peer = ""
-    /// Empty where there is nothing to divide by.
+    /// The value divided by the baseline, or nil without a baseline.
     var ratio: Double?
-    /// In words, as `at most 1.1`.
+    /// The goal as text, such as `at most 1.1`.
     var goal = ""
     var isMet: Bool?
 
-    /// A measured value beside its peer.
+    /// Creates a row that compares a measured value with a baseline.
     static func ratio(_ what: String, _ value: String, to peer: String, _ ratio: Double, atMost goal: Double? = nil) -> Row {
         Row(
             what: what, value: value, peer: peer, ratio: ratio, goal: goal.map { "at most \($0)" } ?? "",
@@ -29,7 +29,7 @@ struct Row {
     }
 }
 
-/// Words for people between the rows.
+/// Prints a free-form line between the rows.
 func note(_ text: String) {
     print("note\t\(text)")
     fflush(nil)
@@ -37,7 +37,7 @@ func note(_ text: String) {
 
 func seconds(_ value: Double) -> String { String(format: value < 10 ? "%.3f s" : "%.1f s", value) }
 
-/// The shortest of a few runs, in seconds: the one that was disturbed the least.
+/// Returns the shortest of several runs in seconds, because that run has the least noise.
 func shortest(of runs: Int, _ work: () throws -> Void) rethrows -> Double {
     var best = Double.infinity
     for _ in 0..<runs {
@@ -48,7 +48,7 @@ func shortest(of runs: Int, _ work: () throws -> Void) rethrows -> Double {
     return best
 }
 
-/// The same for what waits.
+/// Returns the shortest of several asynchronous runs in seconds.
 func shortest(of runs: Int, _ work: () async throws -> Void) async rethrows -> Double {
     var best = Double.infinity
     for _ in 0..<runs {

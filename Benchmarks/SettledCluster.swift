@@ -4,8 +4,7 @@ import PKI
 import Planning
 import TestSupport
 
-/// A cluster as it stands when all is done: its state, and what is seen of it. Made from the plan of its create, without
-/// carrying that out.
+/// The state and observation of a fully converged cluster, derived from its create plan without applying it.
 struct SettledCluster {
     static let now = Date(timeIntervalSince1970: 1_800_000_000)
 
@@ -13,7 +12,7 @@ struct SettledCluster {
     var state: ClusterState
     var observation: Observation
 
-    /// Three control plane nodes in three zones, and a pool of `workers` over the same zones with three pods on each.
+    /// Creates three control plane nodes in three zones, and a pool of `workers` across the same zones with three pods on each worker.
     init(workers: Int, surge: Int = 1) throws {
         secrets = try ClusterSecrets.generate(clusterName: "demo", now: Self.now)
         let zones = ["local-a", "local-b", "local-c"]
@@ -41,7 +40,7 @@ struct SettledCluster {
         tellMembers()
     }
 
-    /// What is planned from, towards the stored spec or another one.
+    /// Returns the planner's input for `desired`, or for the stored spec if that is nil.
     func input(_ desired: Cluster? = nil) throws -> PlanningInput {
         let desired = desired ?? state.desired
         return PlanningInput(
@@ -49,7 +48,7 @@ struct SettledCluster {
             content: try ContentDesign(desired: desired, state: state, secretsVersion: secrets.versionID), now: Self.now)
     }
 
-    /// The spec with workers of another size: every one of them is to be replaced.
+    /// The spec with a different instance type for the workers, so that all of them need replacing.
     var resized: Cluster {
         var cluster = state.desired
         cluster.spec.pools[0].instanceType = "local.medium"

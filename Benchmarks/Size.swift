@@ -1,6 +1,6 @@
 import Foundation
 
-/// How many machines are measured. `Benchmarks/scripts/bench --small` only proves that everything runs.
+/// The machine counts to measure. `Benchmarks/scripts/bench --small` uses tiny counts, only to check that everything runs.
 enum Size {
     private static let isSmall = ProcessInfo.processInfo.environment["SLIPWAY_BENCH_SMALL"] != nil
 

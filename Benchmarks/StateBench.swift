@@ -6,8 +6,8 @@ import Planning
 import SimulatedCloud
 import StateStore
 
-/// What the state costs: a run with and without its journal, and loading and saving beside decoding and encoding the same
-/// bytes bare.
+/// Measures the state store's overhead: a run with and without the journal, and loading and saving compared with plain JSON decoding and
+/// encoding.
 enum StateBench {
     static func run() async throws {
         try await files()
@@ -62,7 +62,7 @@ enum StateBench {
             sample.encode = try shortest(of: 5) { _ = try encoder().encode(state) }
             sample.load = try await shortest(of: 5) { _ = try await store.readState("demo") }
             sample.save = try await shortest(of: 5) {
-                // A record, so that there is something to fold; it is one of thousands of times smaller.
+                // Give the checkpoint a record to fold in. The record is thousands of times smaller than the state.
                 try await session.record(.machineResized(name: "demo-nodes-a-1", instanceType: "local.small"))
                 try await session.checkpoint()
             }
@@ -71,7 +71,7 @@ enum StateBench {
         }
     }
 
-    /// As the store has it: keys in order, so that both do the same.
+    /// Returns an encoder that sorts keys like the store's, so that the comparison is fair.
     private static func encoder() -> JSONEncoder {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
@@ -122,7 +122,7 @@ enum StateBench {
     }
 }
 
-/// The engine's journal in a store, counted.
+/// A journal that writes to a store and counts the records that must be durable.
 private actor StoreJournal: RunJournal {
     private let session: any StateSession
     private let initial: ClusterState

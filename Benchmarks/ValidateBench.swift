@@ -6,7 +6,7 @@ import SimulatedCloud
 import StateStore
 import TestSupport
 
-/// The cost of one `validate` of a simulated cluster, by its size.
+/// Measures the cost of one `validate` for simulated clusters of several sizes.
 enum ValidateBench {
     static func run() async throws {
         var previous: (workers: Int, seconds: Double)?

@@ -1,6 +1,6 @@
 import Foundation
 
-// The measurements of `make bench` that need no machine. `Benchmarks/scripts/bench` runs it and makes a table of its lines.
+// The parts of `make bench` that need no machines. `Benchmarks/scripts/bench` runs this program and formats its output as a table.
 
 #if DEBUG
     note("configuration: debug")

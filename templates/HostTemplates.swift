@@ -1,10 +1,10 @@
-/// The scripts and units of hosts that people already have, as embedded into the binary.
+/// The embedded scripts and units for existing hosts.
 public enum HostTemplates {
-    /// Goes before each of the shell scripts that run over SSH.
+    /// The prelude of every shell script that runs over SSH.
     public static var common: String { text(PackageResources.host_common_sh) }
     public static var surveyScript: String { text(PackageResources.host_survey_sh) }
     public static var inspectScript: String { text(PackageResources.host_inspect_sh) }
-    /// For Perl.
+    /// A Perl script.
     public static var probeScript: String { text(PackageResources.host_probe_pl) }
     public static var claimScript: String { text(PackageResources.host_originals_sh + PackageResources.host_claim_sh) }
     public static var releaseScript: String { text(PackageResources.host_originals_sh + PackageResources.host_release_sh) }

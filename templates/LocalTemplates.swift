@@ -1,8 +1,8 @@
-/// Scripts and configuration of local machines, as text.
+/// The embedded scripts and configuration for local machines.
 public enum LocalTemplates {
-    /// Makes the machines' image on the host.
+    /// Builds the machine image on the host.
     public static var imageScript: String { text(PackageResources.local_image_sh) }
-    /// Starts a machine, on the host.
+    /// Runs on the host to start a machine.
     public static var startScript: String { text(PackageResources.local_start_sh) }
     /// Continues the start in the machine's own mount namespace.
     public static var launchScript: String { text(PackageResources.local_launch_sh) }

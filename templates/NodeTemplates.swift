@@ -1,4 +1,4 @@
-/// The text templates of a node's units and scripts, as embedded into the binary.
+/// The embedded templates of a node's units and scripts.
 public enum NodeTemplates {
     public static var apiAddressUnit: String { text(PackageResources.node_api_address_service) }
     public static var apiAddressScript: String { text(PackageResources.node_api_address_sh) }
@@ -8,7 +8,7 @@ public enum NodeTemplates {
     public static var binaryCheckScript: String { text(PackageResources.node_binary_check_sh) }
     public static var containerdUnit: String { text(PackageResources.node_containerd_service) }
     public static var containerdConfigScript: String { text(PackageResources.node_containerd_config_sh) }
-    /// Controller manager and scheduler.
+    /// The unit for the controller manager and the scheduler.
     public static var controlPlaneUnit: String { text(PackageResources.node_control_plane_service) }
     public static var etcdBackupScript: String { text(PackageResources.node_etcd_backup_sh) }
     public static var etcdBackupSendScript: String { text(PackageResources.node_etcd_backup_send_sh) }
@@ -21,7 +21,7 @@ public enum NodeTemplates {
     public static var hostKeyActivateScript: String { text(PackageResources.node_host_key_activate_sh) }
     public static var hostKeyProofScript: String { text(PackageResources.node_host_key_proof_sh) }
     public static var hostKeyStageScript: String { text(PackageResources.node_host_key_stage_sh) }
-    /// Sandboxing options of a unit that needs nothing of the machine but files and sockets.
+    /// Sandboxing options for units that only need files and sockets.
     public static var hardening: String { text(PackageResources.node_hardening_conf) }
     public static var installScript: String { text(PackageResources.node_install_sh) }
     public static var keeperUnit: String { text(PackageResources.node_keeper_service) }
