@@ -21,14 +21,14 @@ import Testing
         ("file:///var/cache/a%20b", "folder /var/cache/a b", "/var/cache/a b"),
         ("file://localhost/srv", "folder /srv", "/srv"),
     ])
-    func knowsWhatIsMeant(_ text: String, _ place: String, _ canonical: String) async throws {
+    func sourceIsResolved(_ text: String, _ place: String, _ canonical: String) async throws {
         let found = try await resolved(text)
         #expect(found.name == text)
         #expect(found.place == place)
         #expect(try AssetSources.canonical(text) == canonical)
     }
 
-    @Test func aRelativeFolderIsWrittenDownAbsolute() throws {
+    @Test func relativeFolderBecomesAbsolute() throws {
         let here = FileManager.default.currentDirectoryPath
         #expect(try AssetSources.canonical("mirrors/a") == "\(here)/mirrors/a")
         #expect(try AssetSources.canonical("./mirrors/../a/") == "\(here)/a")
@@ -38,7 +38,7 @@ import Testing
         "", "ftp://mirror.example/", "https://", "https://mirror.example/?x=1", "https://mirror.example/#x", "file://host/path",
         "https://me:hunter2@mirror.example/", "https://exa mple/",
     ])
-    func refusesWhatItCannotUse(_ text: String) throws {
+    func invalidSourceIsRejected(_ text: String) throws {
         let error = #expect(throws: SlipwayError.self) { try AssetSources.resolve(text) }
         #expect(error?.code == .usage)
         #expect(error?.cause.contains("hunter2") == false)

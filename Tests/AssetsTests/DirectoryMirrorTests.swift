@@ -16,7 +16,7 @@ import Testing
         mirror = DirectoryMirror(path: folder.path, architecture: .amd64, cache: AssetCache(root: cache.path))
     }
 
-    @Test func givesTheFileWhereItIs() async throws {
+    @Test func returnsFileWithoutCopying() async throws {
         let file = try await mirror.binary(.kubelet, version: Sample.version)
         #expect(
             file
@@ -24,7 +24,7 @@ import Testing
         #expect(try await mirror.newestVersion() == Sample.version)
     }
 
-    @Test func refusesAWrongDigestAndNamesBoth() async throws {
+    @Test func digestMismatchReportsBothDigests() async throws {
         let wrong = String(repeating: "0", count: 64)
         try folder.write(wrong, to: "\(Sample.kubelet).sha256")
         let error = await failure { try await mirror.binary(.kubelet, version: Sample.version) }
@@ -35,14 +35,14 @@ import Testing
     }
 
     @Test(arguments: ["", "1234", String(repeating: "g", count: 64), String(repeating: "0", count: 64) + "  kube-proxy"])
-    func refusesADigestFileThatHoldsNone(_ text: String) async throws {
+    func invalidChecksumFileIsRejected(_ text: String) async throws {
         try folder.write(text, to: "\(Sample.kubelet).sha256")
         let error = await failure { try await mirror.binary(.kubelet, version: Sample.version) }
         #expect(error?.code == .failed)
-        #expect(error?.cause.contains("does not hold a SHA-256 digest") == true)
+        #expect(error?.cause.contains("does not contain a SHA-256 digest") == true)
     }
 
-    @Test func whatIsMissingIsUnreachable() async throws {
+    @Test func missingFileIsUnreachable() async throws {
         let binary = await failure { try await mirror.binary(.proxy, version: Sample.version) }
         #expect(binary?.code == .unreachable)
         #expect(binary?.cause.contains("kube-proxy.sha256: No such file or directory") == true)
@@ -51,7 +51,7 @@ import Testing
         #expect(await failure { try await mirror.pauseImage(named: "pause:1", for: Sample.version) }?.code == .unreachable)
     }
 
-    @Test func hasTheImagesThatAreInIt() async throws {
+    @Test func findsImagesInFolder() async throws {
         #expect(try await !mirror.has(Sample.image))
         #expect(await failure { try await mirror.image(Sample.image) }?.code == .unreachable)
         try Sample.addImage(to: folder)
@@ -59,21 +59,21 @@ import Testing
         #expect(try await mirror.image(Sample.image).sha256 == Sample.digest(Sample.pause))
     }
 
-    @Test func checksAFileOnce() async throws {
+    @Test func fileIsVerifiedOnlyOnce() async throws {
         let first = try await mirror.binary(.kubelet, version: Sample.version)
-        // If it were read again, this would be found.
+        // Verifying the file again would detect this change.
         try folder.write("changed", to: Sample.kubelet)
         #expect(try await mirror.binary(.kubelet, version: Sample.version) == first)
     }
 
-    @Test func aFailureIsNotRemembered() async throws {
+    @Test func failureIsNotCached() async throws {
         try folder.write("changed", to: Sample.kubelet)
         #expect(await failure { try await mirror.binary(.kubelet, version: Sample.version) }?.code == .failed)
         try folder.write(Sample.binary, to: Sample.kubelet)
         #expect(try await mirror.binary(.kubelet, version: Sample.version).size == Sample.binary.count)
     }
 
-    @Test func keepsThePauseImageByItsDigest() async throws {
+    @Test func pauseImageIsCachedByDigest() async throws {
         let image = try await mirror.pauseImage(named: "registry.k8s.io/pause:3.5", for: Sample.version)
         #expect(cache.names(in: "container-images") == ["\(image.sha256).tar"])
         #expect(image.path == "\(cache.path)/container-images/\(image.sha256).tar")
@@ -84,7 +84,7 @@ import Testing
         #expect(try await mirror.pauseImage(named: "registry.k8s.io/pause:3.6", for: Sample.version) != image)
     }
 
-    @Test func aCacheThatCannotBeWrittenIsSaid() async throws {
+    @Test func unwritableCacheIsReported() async throws {
         try cache.write("a file, no folder", to: "in-the-way")
         let broken = DirectoryMirror(path: folder.path, architecture: .amd64, cache: AssetCache(root: "\(cache.path)/in-the-way"))
         let error = await failure { try await broken.pauseImage(named: "pause:1", for: Sample.version) }

@@ -6,7 +6,7 @@ import Testing
 
 @testable import Assets
 
-/// Servers and networks as they are: each misbehaves in its own way.
+/// Tests downloads from misbehaving servers and over unreliable networks.
 @Suite(.timeLimit(.minutes(30))) struct DownloadTests {
     let cache: TemporaryFolder
     static let body = Sample.binary
@@ -18,7 +18,7 @@ import Testing
 
     typealias Misbehaviour = @Sendable (LoopbackServer.Request) -> LoopbackServer.Answer
 
-    /// The file's own requests are answered by `misbehave`, all else as it should be.
+    /// Runs `work` against a server on which `misbehave` handles requests for the file. Other requests get normal responses.
     func serving(
         _ misbehave: @escaping Misbehaviour, context: RunContext = .hurried, idle: Duration = .seconds(30),
         patience: Duration = .seconds(60),
@@ -55,13 +55,13 @@ import Testing
         server.requests.filter { $0.path == Self.path }.map { $0.headers["range"] ?? "all" }
     }
 
-    /// Where each request began. The last bytes before a cut may be lost on the way, so a test cannot say where exactly.
+    /// Returns each request's start offset. Bytes sent just before a disconnect may be lost, so tests can't expect exact offsets.
     func starts(_ server: LoopbackServer) -> [Int] { server.requests.filter { $0.path == Self.path }.map { $0.first ?? 0 } }
 
     static func good(_ request: LoopbackServer.Request) -> LoopbackServer.Answer { .file(body, tag: tag, to: request) }
 
-    /// The true limit is 2 GiB, above what any upstream has.
-    @Test func aFileThatDoesNotEndIsLeft() async throws {
+    /// The real limit is 2 GiB, which is larger than any upstream file.
+    @Test func oversizedDownloadIsAborted() async throws {
         try await serving(Self.good, largest: Self.body.count - 1) { (mirror, server, _) async throws -> Void in
             let error = await failure { try await mirror.binary(.kubelet, version: Sample.version) }
             #expect(error?.cause.contains("the download exceeds") == true && ranges(server).count == 1, "\(error.map { "\($0)" } ?? "")")
@@ -69,7 +69,7 @@ import Testing
         #expect(Download.largest == 2 << 30)
     }
 
-    @Test(arguments: [false, true]) func aCutIsGoneOnFrom(_ byReset: Bool) async throws {
+    @Test(arguments: [false, true]) func interruptedDownloadResumes(_ byReset: Bool) async throws {
         let cut: Misbehaviour = { request in
             let answer = Self.good(request)
             return request.count < 4 ? answer.cut(after: 700_000, byReset ? .reset : .close) : answer
@@ -83,12 +83,12 @@ import Testing
             #expect(seen().last == AssetProgress(file: "kubelet", kind: .finished, received: Self.body.count, total: Self.body.count))
             #expect(seen().count { if case .retrying = $0.kind { true } else { false } } == 3)
             let received = seen().map(\.received)
-            #expect(received == received.sorted(), "it never goes back")
+            #expect(received == received.sorted(), "progress never decreases")
         }
     }
 
-    /// More cuts than tries: each got further, so none counts.
-    @Test func aLineThatAlwaysBreaksButGetsOnIsEnough() async throws {
+    /// There are more disconnects than allowed attempts, but attempts that make progress don't count.
+    @Test func attemptsWithProgressDoNotCount() async throws {
         try await serving({ Self.good($0).cut(after: 300_000) }) { (mirror, server, _) async throws -> Void in
             try await expectWhole(mirror)
             let starts = starts(server)
@@ -96,7 +96,7 @@ import Testing
         }
     }
 
-    @Test func whatAnotherProcessBeganIsGoneOnFrom() async throws {
+    @Test func partialFileOfAnotherProcessIsResumed() async throws {
         try cache.write(Array(Self.body.prefix(1_000_000)), to: "downloads/\(Self.digest).part")
         try await serving(Self.good) { (mirror, server, _) async throws -> Void in
             try await expectWhole(mirror)
@@ -104,7 +104,7 @@ import Testing
         }
     }
 
-    @Test func whatAnotherProcessFinishedButForTheNameIsTaken() async throws {
+    @Test func completePartialFileIsUsedWithoutDownload() async throws {
         try cache.write(Self.body, to: "downloads/\(Self.digest).part")
         try await serving(Self.good) { (mirror, server, _) async throws -> Void in
             try await expectWhole(mirror)
@@ -112,7 +112,7 @@ import Testing
         }
     }
 
-    @Test(arguments: [1_000_000, 3_000_001, 4_000_000]) func whatAnotherProcessLeftDamagedIsReplaced(_ size: Int) async throws {
+    @Test(arguments: [1_000_000, 3_000_001, 4_000_000]) func corruptPartialFileIsReplaced(_ size: Int) async throws {
         try cache.write([UInt8](repeating: 7, count: size), to: "downloads/\(Self.digest).part")
         try await serving(Self.good) { (mirror, server, _) async throws -> Void in
             try await expectWhole(mirror)
@@ -120,7 +120,7 @@ import Testing
         }
     }
 
-    @Test func aServerThatIgnoresRangesIsTakenFromTheStart() async throws {
+    @Test func downloadRestartsIfServerIgnoresRanges() async throws {
         let ignoring: Misbehaviour = { request in
             request.count < 3 ? LoopbackServer.Answer.ok(Self.body).cut(after: 2_000_000) : .ok(Self.body)
         }
@@ -130,8 +130,8 @@ import Testing
         }
     }
 
-    /// A proxy that serves the wrong part.
-    @Test func aRangeThatWasNotAskedForIsNotGluedOn() async throws {
+    /// Simulates a proxy that serves the wrong range.
+    @Test func unrequestedRangeIsNotAppended() async throws {
         let shifted: Misbehaviour = { request in
             if request.count == 1 { return Self.good(request).cut(after: 1_000_000) }
             guard request.count == 2 else { return Self.good(request) }
@@ -148,8 +148,8 @@ import Testing
         }
     }
 
-    /// The file was replaced by the right one while it was downloaded.
-    @Test(arguments: [true, false]) func aFileThatChangedMeanwhileIsTakenAgain(_ heedsIfRange: Bool) async throws {
+    /// The server replaces the file with the correct one during the download.
+    @Test(arguments: [true, false]) func downloadRestartsIfFileChanges(_ heedsIfRange: Bool) async throws {
         let old = Self.body.map { $0 ^ 1 }
         let changing: Misbehaviour = { request in
             if request.count == 1 { return LoopbackServer.Answer.file(old, tag: "\"old\"", to: request).cut(after: 1_000_000) }
@@ -164,8 +164,8 @@ import Testing
         }
     }
 
-    /// Neither ETag nor If-Range tell: the digest does.
-    @Test func piecesOfTwoFilesAreFoundByTheDigest() async throws {
+    /// A weak ETag rules out If-Range, so only the digest reveals the change.
+    @Test func digestDetectsPartsOfDifferentFiles() async throws {
         let old = Self.body.map { $0 ^ 1 }
         let changing: Misbehaviour = { request in
             let plain = request.count == 1 ? LoopbackServer.Answer.file(old, tag: "W/\"x\"", to: request).cut(after: 1_000_000) : nil
@@ -175,11 +175,11 @@ import Testing
             try await expectWhole(mirror)
             let starts = starts(server)
             #expect(starts.count == 3 && starts[1] > 0 && starts[2] == 0, "\(starts)")
-            #expect(server.requests.allSatisfy { $0.headers["if-range"] == nil }, "a weak ETag does not stand for bytes")
+            #expect(server.requests.allSatisfy { $0.headers["if-range"] == nil }, "a weak ETag can't validate a range")
         }
     }
 
-    @Test func aLengthThatPromisesMoreIsSeenThrough() async throws {
+    @Test func overstatedContentLengthIsTolerated() async throws {
         let boasting: Misbehaviour = { request in
             request.count == 1 ? .ok(Self.body, length: Self.body.count + 10) : Self.good(request)
         }
@@ -188,7 +188,7 @@ import Testing
         }
     }
 
-    @Test func aLengthThatPromisesLessIsAWrongFile() async throws {
+    @Test func understatedContentLengthFailsVerification() async throws {
         try await serving({ _ in .ok(Self.body, length: 1000) }) { (mirror, server, _) async throws -> Void in
             let error = await failure { try await mirror.binary(.kubelet, version: Sample.version) }
             #expect(error?.code == .failed && error?.cause.contains(Self.digest) == true)
@@ -196,7 +196,7 @@ import Testing
         }
     }
 
-    @Test func aWrongFileIsRemovedAndBothDigestsAreNamed() async throws {
+    @Test func wrongFileIsRemovedAndBothDigestsReported() async throws {
         let wrong = Array(Self.body.reversed())
         try await serving({ .file(wrong, tag: Self.tag, to: $0) }) { (mirror, server, _) async throws -> Void in
             let error = await failure { try await mirror.binary(.kubelet, version: Sample.version) }
@@ -208,18 +208,18 @@ import Testing
         }
     }
 
-    @Test func aWebPageInThePlaceOfAFileIsSaid() async throws {
+    @Test func webPageInsteadOfFileIsReported() async throws {
         let page: Misbehaviour = { _ in
             LoopbackServer.Answer(head: "200 OK\r\nContent-Type: text/html\r\nContent-Length: 12", body: Array("<html></html".utf8))
         }
         try await serving(page) { (mirror, _, _) async throws -> Void in
             let error = await failure { try await mirror.binary(.kubelet, version: Sample.version) }
-            #expect(error?.code == .failed && error?.cause.contains("the answer was a web page") == true)
+            #expect(error?.code == .failed && error?.cause.contains("the response was a web page") == true)
         }
     }
 
     @Test(arguments: ["<html><body>Sign in</body></html>", String(repeating: "x", count: 100_000), ""])
-    func aChecksumFileThatIsNoneIsSaid(_ text: String) async throws {
+    func invalidChecksumFileIsReported(_ text: String) async throws {
         let server = try LoopbackServer { path, _ in path.hasSuffix(".sha256") ? .ok(text) : .ok(Self.body) }
         defer { server.stop() }
         let mirror = HTTPMirror(url: server.url, cache: AssetCache(root: cache.path), context: .hurried)
@@ -227,12 +227,12 @@ import Testing
         await mirror.close()
         #expect(error?.cause.contains("\(Self.path).sha256") == true)
         #expect(
-            error?.cause.contains(text.isEmpty ? "the file is empty" : text.count > 1000 ? "too long" : "Sign in") == true,
+            error?.cause.contains(text.isEmpty ? "the file is empty" : text.count > 1000 ? "exceeds the size limit" : "Sign in") == true,
             "\(error?.cause ?? "")")
         #expect(server.count("\(Self.path).sha256") == 1 && server.count(Self.path) == 0)
     }
 
-    @Test func aServerThatAsksForAPauseIsGivenIt() async throws {
+    @Test func retryAfterIsHonored() async throws {
         let slept = Mutex<[Duration]>([])
         let context = RunContext(
             now: RunContext.live.now, sleep: { duration in slept.withLock { $0.append(duration) } }, randomHex: RunContext.live.randomHex)
@@ -251,7 +251,7 @@ import Testing
         }
     }
 
-    @Test func waitsGrowFromTryToTry() async throws {
+    @Test func retryDelayGrows() async throws {
         let slept = Mutex<[Duration]>([])
         let context = RunContext(
             now: RunContext.live.now, sleep: { duration in slept.withLock { $0.append(duration) } }, randomHex: RunContext.live.randomHex)
@@ -262,8 +262,8 @@ import Testing
         }
     }
 
-    /// Slow is no reason to give up, as long as it gets on.
-    @Test func aTrickleIsTakenAndShown() async throws {
+    /// A slow download continues as long as it makes progress.
+    @Test func slowDownloadCompletesAndReportsProgress() async throws {
         let trickle: Misbehaviour = { request in
             var answer = Self.good(request)
             answer.pace = (bytes: 100_000, seconds: 0.15)
@@ -272,11 +272,11 @@ import Testing
         try await serving(trickle) { (mirror, server, seen) async throws -> Void in
             try await expectWhole(mirror)
             #expect(ranges(server) == ["all"])
-            #expect(seen().count > 4, "it is shown before a whole piece is there")
+            #expect(seen().count > 4, "progress is reported before a full chunk arrives")
         }
     }
 
-    @Test func aServerThatHardlySendsAnythingIsAskedAgain() async throws {
+    @Test func tooSlowDownloadIsRetried() async throws {
         let stingy: Misbehaviour = { request in
             var answer = Self.good(request)
             if request.count == 1 { answer.pace = (bytes: 10, seconds: 0.05) }
@@ -284,13 +284,13 @@ import Testing
         }
         try await serving(stingy, patience: .seconds(5)) { (mirror, server, seen) async throws -> Void in
             try await expectWhole(mirror)
-            #expect(starts(server).count >= 2 && starts(server)[1] > 0, "it goes on where it was")
+            #expect(starts(server).count >= 2 && starts(server)[1] > 0, "the download resumes")
             #expect(seen().contains { if case .retrying(let cause) = $0.kind { cause.contains("the server is too slow") } else { false } })
         }
     }
 
-    /// Each try gets a few bytes further. That alone is no reason to go on for ever.
-    @Test func aServerThatNeverSendsMoreIsLeft() async throws {
+    /// Each attempt receives a few more bytes, which isn't enough to keep retrying forever.
+    @Test func persistentlySlowServerIsAbandoned() async throws {
         let stingy: Misbehaviour = { request in
             var answer = Self.good(request)
             answer.pace = (bytes: 10, seconds: 0.05)
@@ -313,7 +313,7 @@ import Testing
         #expect(error?.cause.contains("the server is too slow") == true && server.requests.count == 4, "\(error?.cause ?? "")")
     }
 
-    @Test func aServerThatFallsSilentIsAskedAgain() async throws {
+    @Test func stalledDownloadIsRetried() async throws {
         let silent: Misbehaviour = { request in
             request.count == 1 ? Self.good(request).cut(after: 1_200_000, .stall) : Self.good(request)
         }
@@ -323,7 +323,7 @@ import Testing
         }
     }
 
-    @Test func redirectsLeadToHTTPSOrToTheSameServer() async throws {
+    @Test func redirectsMustUseHTTPSOrSameServer() async throws {
         let elsewhere = try LoopbackServer { _, _ in .ok(Self.body) }
         defer { elsewhere.stop() }
         let target = elsewhere.url
@@ -338,7 +338,7 @@ import Testing
         }
     }
 
-    @Test func theNextRunContinuesFromWhatAFailedOneLeft() async throws {
+    @Test func nextRunResumesFailedDownload() async throws {
         let cut: Misbehaviour = { request in
             request.count <= 4 ? Self.good(request).cut(after: request.count == 1 ? 900_000 : 0) : Self.good(request)
         }
@@ -352,8 +352,8 @@ import Testing
         }
     }
 
-    /// As root, with a disk of its own; elsewhere there is none that could be filled. Other tests would find it on the host.
-    @Test(.enabled(if: geteuid() == 0)) func aFullDiskIsSaid() async throws {
+    /// Needs root to mount a small disk that can be filled. Holds the host lock, because other tests would notice the mount.
+    @Test(.enabled(if: geteuid() == 0)) func fullDiskIsReported() async throws {
         try await HostLock.with {
             let small = try TemporaryFolder()
             try #require(mount("tmpfs", small.path, "tmpfs", 0, "size=1m") == 0, "errno \(errno)")
@@ -363,7 +363,7 @@ import Testing
     }
 
     private func expectFullDisk(_ small: TemporaryFolder) async throws {
-        // One server says how much will come, the other does not.
+        // Try with and without a Content-Length header.
         for says in [true, false] {
             let answer: Misbehaviour = { _ in
                 says ? .ok(Self.body) : LoopbackServer.Answer(head: "200 OK", body: Self.body)
@@ -374,9 +374,9 @@ import Testing
                 await mine.close()
                 #expect(error?.code == .failed && error?.retry == .permanent)
                 #expect(error?.doing.contains("kubelet 1.20.2") == true)
-                #expect(error?.cause.contains(says ? "there are" : "No space left on device") == true, "\(error?.cause ?? "")")
+                #expect(error?.cause.contains(says ? "more, but only" : "No space left on device") == true, "\(error?.cause ?? "")")
                 #expect(error?.hint?.contains("SLIPWAY_CACHE") == true)
-                #expect(small.names(in: "downloads") == [], "what was written gives its room back")
+                #expect(small.names(in: "downloads") == [], "the partial file is deleted to free its space")
                 #expect(server.count(Self.path) == 1)
             }
         }

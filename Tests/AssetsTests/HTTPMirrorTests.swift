@@ -13,7 +13,7 @@ import Testing
     static let digest = Sample.digest(Sample.binary)
     static let kubelet = "/release/\(Sample.kubelet)"
 
-    /// A mirror under /release that is as it should be; `special` may answer in its place.
+    /// Runs `work` against a valid mirror under /release. `special` can override its responses.
     func serving(
         _ special: @escaping @Sendable (_ path: String, _ count: Int) -> LoopbackServer.Answer? = { _, _ in nil },
         _ work: (HTTPMirror, LoopbackServer) async throws -> Void
@@ -41,7 +41,7 @@ import Testing
         await mirror.close()
     }
 
-    @Test func hasTheImagesThatItServes() async throws {
+    @Test func findsImagesOnServer() async throws {
         try await serving { (mirror, _) async throws -> Void in
             #expect(try await mirror.has(Sample.image))
             #expect(try await mirror.image(Sample.image).sha256 == Sample.digest(Sample.pause))
@@ -51,17 +51,17 @@ import Testing
         }
     }
 
-    @Test func downloadsIntoTheCacheAndFindsItThere() async throws {
+    @Test func downloadIsCached() async throws {
         try await serving { (mirror, server) async throws -> Void in
             #expect(try await mirror.newestVersion() == Sample.version)
             let file = try await mirror.binary(.kubelet, version: Sample.version)
             let path = "\(cache.path)/downloads/\(Self.digest)"
             #expect(file == AssetFile(path: path, sha256: Self.digest, size: Sample.binary.count))
             #expect(try [UInt8](Data(contentsOf: URL(fileURLWithPath: path))) == Sample.binary)
-            // Nothing but the file is left.
+            // No temporary files remain.
             #expect(cache.names(in: "downloads") == [Self.digest])
 
-            // Another process: it asks for the digest, and for no more.
+            // Another process requests only the digest.
             let next = HTTPMirror(url: mirror.url, cache: AssetCache(root: cache.path))
             #expect(try await next.binary(.kubelet, version: Sample.version) == file)
             await next.close()
@@ -70,9 +70,9 @@ import Testing
         }
     }
 
-    @Test func downloadsOnceForAllWhoAskAtOnce() async throws {
+    @Test func concurrentRequestsShareOneDownload() async throws {
         try await serving { (mirror, server) async throws -> Void in
-            // Another process is played by another mirror object over the same cache.
+            // A second mirror with the same cache simulates another process.
             let other = HTTPMirror(url: mirror.url, cache: AssetCache(root: cache.path))
             let files = try await withThrowingTaskGroup(of: AssetFile.self) { group in
                 for index in 0..<20 {
@@ -87,9 +87,9 @@ import Testing
         }
     }
 
-    @Test func aDamagedFileInTheCacheIsReplaced() async throws {
+    @Test func corruptCachedFileIsReplaced() async throws {
         try cache.write("damaged", to: "downloads/\(Self.digest)")
-        // What a killed process leaves.
+        // A killed process leaves a partial file behind.
         try cache.write("half a fi", to: "downloads/\(Self.digest).part")
         try await serving { (mirror, _) async throws -> Void in
             let file = try await mirror.binary(.kubelet, version: Sample.version)
@@ -98,7 +98,7 @@ import Testing
         }
     }
 
-    @Test func aServerWithoutRangesIsAskedForAllOfItAgain() async throws {
+    @Test func downloadRestartsWithoutRangeSupport() async throws {
         let special: @Sendable (String, Int) -> LoopbackServer.Answer? = { path, count in
             path == Self.kubelet && count < 3 ? .ok(Array(Sample.binary.prefix(1_500_000 * count)), length: Sample.binary.count) : nil
         }
@@ -108,19 +108,19 @@ import Testing
         }
     }
 
-    @Test func aDownloadThatIsAlwaysTruncatedFails() async throws {
+    @Test func alwaysTruncatedDownloadFails() async throws {
         let special: @Sendable (String, Int) -> LoopbackServer.Answer? = { path, _ in
             path == Self.kubelet ? .ok(Array(Sample.binary.dropLast()), length: Sample.binary.count) : nil
         }
         try await serving(special) { (mirror, server) async throws -> Void in
             let error = await failure { try await mirror.binary(.kubelet, version: Sample.version) }
             #expect(error?.code == .unreachable)
-            #expect((4...12).contains(server.count(Self.kubelet)), "those that brought it further do not count")
+            #expect((4...12).contains(server.count(Self.kubelet)), "attempts that made progress don't count")
             #expect(cache.names(in: "downloads") == ["\(Self.digest).part"], "kept for the next run")
         }
     }
 
-    @Test func aWrongDigestIsNeitherKeptNorTriedAgain() async throws {
+    @Test func digestMismatchIsNotCachedOrRetried() async throws {
         let wrong: @Sendable (String, Int) -> LoopbackServer.Answer? = { path, _ in
             path == Self.kubelet ? .ok("something else") : nil
         }
@@ -135,7 +135,7 @@ import Testing
         }
     }
 
-    @Test func whatTheMirrorLacksIsUnreachableAtOnce() async throws {
+    @Test func missingFileFailsWithoutRetry() async throws {
         try await serving { (mirror, server) async throws -> Void in
             let error = await failure { try await mirror.binary(.proxy, version: Sample.version) }
             #expect(error?.code == .unreachable)
@@ -147,12 +147,12 @@ import Testing
     }
 
     @Test(arguments: ["503 Service Unavailable", "429 Too Many Requests", "500 Internal Server Error"])
-    func aBusyMirrorIsAskedAgain(_ status: String) async throws {
+    func busyMirrorIsRetried(_ status: String) async throws {
         try await serving({ _, count in count < 3 ? .status(status) : nil }) { (mirror, server) async throws -> Void in
             #expect(try await mirror.binary(.kubelet, version: Sample.version).size == Sample.binary.count)
             #expect(server.count(Self.kubelet) == 3)
         }
-        // Not for ever, though.
+        // The number of retries is limited.
         try await serving({ _, _ in .status(status) }) { (mirror, server) async throws -> Void in
             let error = await failure { try await mirror.newestVersion() }
             #expect(error?.code == .unreachable)
@@ -161,7 +161,7 @@ import Testing
         }
     }
 
-    @Test func anUnreachableMirrorIsSaid() async throws {
+    @Test func unreachableMirrorIsReported() async throws {
         let port = try ReservedPort()
         defer { withExtendedLifetime(port) {} }
         let url = "http://127.0.0.1:\(port.number)"
@@ -173,7 +173,7 @@ import Testing
         #expect(error?.cause.contains(url) == true)
     }
 
-    @Test func redirectsAreFollowedButNotInCircles() async throws {
+    @Test func redirectsAreFollowedUpToALimit() async throws {
         let elsewhere: @Sendable (String, Int) -> LoopbackServer.Answer? = { path, _ in
             switch path {
             case "/release/stable.txt": .redirect("/elsewhere")
@@ -189,7 +189,7 @@ import Testing
         }
     }
 
-    @Test func thePauseImageIsTheSameFromAnyMirror() async throws {
+    @Test func pauseImageIsIdenticalAcrossMirrors() async throws {
         let folder = try TemporaryFolder()
         try Sample.mirror(in: folder)
         let local = DirectoryMirror(path: folder.path, architecture: .amd64, cache: AssetCache(root: cache.path))
@@ -200,16 +200,16 @@ import Testing
         }
     }
 
-    /// Whoever forgets to close a mirror must not crash for it.
-    @Test func aMirrorNeedNotBeClosed() async throws {
+    /// Forgetting to close a mirror must not crash the process.
+    @Test func unclosedMirrorDoesNotCrash() async throws {
         try await serving { (mirror, _) async throws -> Void in
             let forgotten = HTTPMirror(url: mirror.url, cache: AssetCache(root: cache.path))
             #expect(try await forgotten.newestVersion() == Sample.version)
         }
     }
 
-    @Test func aCancelledDownloadStopsAndKeepsWhatItHas() async throws {
-        // It promises a file and stalls.
+    @Test func cancelledDownloadKeepsPartialFile() async throws {
+        // The server announces the full length but sends only 10 bytes.
         let stalled: @Sendable (String, Int) -> LoopbackServer.Answer? = { path, _ in
             path == Self.kubelet ? .ok(Array(Sample.binary.prefix(10)), length: Sample.binary.count) : nil
         }

@@ -11,11 +11,11 @@ import Testing
             .init(path: "/bin/busybox", mode: 0o755, content: .bytes([UInt8](repeating: 7, count: 1025))),
             .init(path: "/bin/sh", content: .link("busybox")),
             .init(path: "/empty", mode: 0o600, content: .bytes([])),
-            // More than 100 bytes: the folders go into the header's prefix.
+            // A path over 100 bytes needs the tar header's prefix field.
             .init(path: "/\(String(repeating: "d", count: 90))/\(String(repeating: "f", count: 90))", content: .bytes([1])),
         ])
 
-    /// What the distribution's tar says.
+    /// Runs the system's tar and returns its output.
     private func tar(_ arguments: String...) throws -> String {
         let process = Process()
         process.executableURL = URL(fileURLWithPath: "/usr/bin/env")
@@ -30,7 +30,7 @@ import Testing
         return text
     }
 
-    @Test func aRealTarReadsIt() throws {
+    @Test func systemTarReadsArchive() throws {
         let folder = try TemporaryFolder()
         try folder.write(image.archive(), to: "image.tar")
         _ = try tar("-xf", "\(folder.path)/image.tar", "-C", folder.path)
@@ -71,7 +71,7 @@ import Testing
         #expect(try String(contentsOfFile: "\(folder.path)/root/www/index.html", encoding: .utf8) == "hello\n")
     }
 
-    @Test func theSameImageGivesTheSameBytes() throws {
+    @Test func archiveIsDeterministic() throws {
         var other = image
         other.files.reverse()
         #expect(try image.archive() == other.archive())
@@ -83,13 +83,13 @@ import Testing
         ["relative"], ["/"], ["/a//b"], ["/a/"], ["/a/../b"], ["/./a"], [""], ["/a", "/a"], ["/a", "/a/b"],
         ["/\(String(repeating: "x", count: 101))"], ["/\(String(repeating: "x/", count: 200))y"],
     ])
-    func refusesPathsThatNoImageHas(_ paths: [String]) throws {
+    func invalidPathsAreRejected(_ paths: [String]) throws {
         let bad = ImageArchive(name: "bad:1", files: paths.map { .init(path: $0, content: .bytes([])) })
         let error = #expect(throws: SlipwayError.self) { try bad.archive() }
         #expect(error?.code == .failed)
     }
 
-    @Test func keepsTheArchiveByItsDigest() async throws {
+    @Test func archiveIsCachedByDigest() async throws {
         let folder = try TemporaryFolder()
         let file = try await AssetCache(root: folder.path).archive(of: image)
         #expect(try Sample.digest(image.archive()) == file.sha256)

@@ -28,7 +28,7 @@ import Testing
     }
 
     @Test(arguments: [("3.6.14", "2.3.4"), ("3.6.14", "2.3.8"), ("3.6.16", "2.3.7")])
-    func aMirrorWithoutAListKeepsWorking(etcd: String, containerd: String) async throws {
+    func mirrorWithoutVersionListStillWorks(etcd: String, containerd: String) async throws {
         try folder.write("", to: "etcd/v\(etcd)/SHA256SUMS")
         try folder.write("", to: "containerd/v\(containerd)/containerd-\(containerd)-linux-amd64.tar.gz.sha256sum")
         try folder.write("", to: "crictl/v1.34.0/crictl-v1.34.0-linux-amd64.tar.gz.sha256")
@@ -40,19 +40,19 @@ import Testing
         (#"{"runc": 1.4}"#, "runc is not a version"), (#"{"cni": "1.9.1"}"#, "'cni' is none of"), (#"{"images": []}"#, "images is not"),
         (#"{"images": {"coredns": "v1"}}"#, "is not an image name"), (#"{"images": {"a.io/b": "1; reboot"}}"#, "is not an image name"),
     ])
-    func anInvalidListIsRefused(text: String, cause: String) async throws {
+    func invalidVersionListIsRejected(text: String, cause: String) async throws {
         try folder.write(text, to: "v1.34.3/components.json")
         let error = await #expect(throws: SlipwayError.self) { try await mirror.versions(for: release) }
         #expect(error?.code == .failed && error?.cause.contains(cause) == true, "\(String(describing: error))")
     }
 
     /// Otherwise a mirror that isn't mounted would look like one that holds the default versions.
-    @Test func aMissingReleaseIsUnreachable() async throws {
+    @Test func missingReleaseIsUnreachable() async throws {
         let error = await #expect(throws: SlipwayError.self) { try await mirror.versions(for: SupportedVersions.example) }
         #expect(error?.code == .unreachable)
     }
 
-    @Test func theSandboxImageIsListedUnderTheNameThatExists() throws {
+    @Test func sandboxImageLocationUsesExistingFile() throws {
         #expect(mirror.sandboxImage(for: release).location.hasSuffix("/pause"))
         try folder.write("", to: "slipway/linux/amd64/pause.tar")
         #expect(mirror.sandboxImage(for: release).location.hasSuffix("/pause.tar"))

@@ -6,7 +6,7 @@ import Testing
 
 @testable import Assets
 
-/// The official releases, played by a loopback server of the same layout.
+/// Tests the official release source against a loopback server with the same layout.
 @Suite(.timeLimit(.minutes(30))) struct OfficialTests {
     let cache: TemporaryFolder
     static let version = KubernetesVersion(major: 1, minor: 20, patch: 15)
@@ -49,7 +49,7 @@ import Testing
             architecture: architecture, cache: AssetCache(root: cache.path), context: .hurried)
     }
 
-    @Test(arguments: Architecture.allCases) func allOfANodeIsFetchedOnceAndChecked(_ architecture: Architecture) async throws {
+    @Test(arguments: Architecture.allCases) func nodeAssetsAreFetchedOnceAndVerified(_ architecture: Architecture) async throws {
         try await serving({ _ in nil }, architecture) { (source, server) async throws -> Void in
             let assets = try await source.assets(for: Self.version, companions: Self.companions, images: [Sample.image])
             #expect(assets.count == 12)
@@ -65,7 +65,7 @@ import Testing
             let next = try self.source(server, architecture)
             for asset in assets { _ = try await next.fetch(asset, for: Self.version, imageNamed: "slipway.dev/pause:1") }
             await next.close()
-            // Of an image only what a tag means can have changed.
+            // Image tags can move, so they are the only part of an image that is fetched again.
             let tags = ["/registry/v2/pause/manifests/3.2", "/registry/v2/\(Sample.image.repository)/manifests/\(Sample.image.tag)"]
             let asked = server.requests.dropFirst(before).map(\.path).filter { !tags.contains($0) }
             #expect(asked.allSatisfy { $0.hasSuffix(".sha256") || $0.hasSuffix("SHA256SUMS") || $0.hasSuffix("sha256sum") }, "\(asked)")
@@ -73,8 +73,8 @@ import Testing
         }
     }
 
-    /// As Docker's registry does it: nobody needs a name, and everybody a token.
-    @Test func aRegistryThatWantsATokenGivesIt() async throws {
+    /// Docker Hub requires a token even for anonymous pulls.
+    @Test func anonymousRegistryTokenIsFetched() async throws {
         let answers: @Sendable (LoopbackServer.Request) -> LoopbackServer.Answer? = { request in
             if request.path == "/token?for=all&service=registry.example&scope=repository:\(Sample.image.repository):pull" {
                 return .ok("{\"token\": \"t0ken\", \"expires_in\": 300}")
@@ -89,14 +89,14 @@ import Testing
             #expect(file.size > 2000)
             #expect(server.requests.count { $0.path.hasPrefix("/token") } == 1)
         }
-        // Nothing is gained by trying where no token is offered.
+        // A 401 without a token challenge isn't retried.
         try await serving({ $0.path.hasPrefix("/registry/") ? .status("401 Unauthorized") : nil }) { source, server in
             let error = await failure { try await source.image(Sample.image) }
             #expect(error?.cause.contains("401") == true && server.requests.count == 1)
         }
     }
 
-    @Test func imagesAreAskedForWhereTheyAreNamedAfter() throws {
+    @Test func imageNameSelectsRegistry() throws {
         let official = try Addresses.official(environment: [:])
         #expect(official.registry(of: ContainerImage("pause", tag: "3.2")) == "https://registry.k8s.io")
         #expect(official.registry(of: ContainerImage(registry: "docker.io", "a/b", tag: "1")) == "https://registry-1.docker.io")
@@ -105,8 +105,8 @@ import Testing
         #expect(own.registry(of: ContainerImage(registry: "quay.io", "a/b", tag: "1")) == "http://10.0.0.1:5000")
     }
 
-    /// In each upstream's own layout.
-    @Test(arguments: Architecture.allCases) func programsComeOutOfArchives(_ architecture: Architecture) async throws {
+    /// Each upstream lays out its archive differently.
+    @Test(arguments: Architecture.allCases) func binariesAreExtractedFromArchives(_ architecture: Architecture) async throws {
         let arch = architecture.rawValue
         let wanted: [(NodeBinary, String, String)] = [
             (NodeBinary(.etcd, "3.4.45", "etcdctl"), "etcd-v3.4.45-linux-\(arch)/etcdctl", "etcd-v3.4.45-linux-\(arch).tar.gz"),
@@ -124,8 +124,8 @@ import Testing
             let runc = try await source.binary(NodeBinary(.runc, "1.3.0", "runc"))
             #expect(runc.sha256 == ReleaseServer.digest(ReleaseServer.content("runc.\(arch)")))
             let error = await failure { try await source.binary(NodeBinary(.crictl, "1.20.0", "critest")) }
-            #expect(error?.code == .failed && error?.cause == "the archive holds no critest")
-            // What was damaged in the cache is unpacked again by the next process.
+            #expect(error?.code == .failed && error?.cause == "the archive does not contain critest")
+            // The next process extracts a corrupted cached file again.
             let ctr = try await source.binary(wanted[1].0)
             try Data("changed".utf8).write(to: URL(fileURLWithPath: ctr.path))
             let next = try self.source(server, architecture)
@@ -135,7 +135,7 @@ import Testing
         }
     }
 
-    @Test func aMirrorGetsTheProviderForECRWhenAsked() async throws {
+    @Test func mirrorIncludesECRProviderOnRequest() async throws {
         let provider = ReleaseTable.ecrCredentialProvider
         let path = "/ecr-credential-provider/v\(provider.version)/linux/amd64/ecr-credential-provider-linux-amd64"
         let digest = ReleaseServer.digest(Array("program".utf8))
@@ -157,7 +157,7 @@ import Testing
         }
     }
 
-    @Test func aMirrorOfARelease() async throws {
+    @Test func createdMirrorServesRelease() async throws {
         let folder = try TemporaryFolder()
         try await serving { (source, _) async throws -> Void in
             for _ in 1...2 {
@@ -181,8 +181,8 @@ import Testing
         }
     }
 
-    /// A layer that a killed run has brought, or another image has, is not brought again.
-    @Test func anImageContinuesWhereItBrokeOff() async throws {
+    /// Layers already cached by a killed run or for another image aren't downloaded again.
+    @Test func interruptedImagePullResumes() async throws {
         let asked = Mutex(0)
         let broken: @Sendable (LoopbackServer.Request) -> LoopbackServer.Answer? = { request in
             guard request.path.contains("/blobs/") else { return nil }
@@ -199,8 +199,8 @@ import Testing
         }
     }
 
-    /// As mirrors have it that were made before, or that others have filled.
-    @Test func containerdsOtherArchiveDoes() async throws {
+    /// Older mirrors, and those filled by other tools, only have the non-static archive.
+    @Test func nonStaticContainerdArchiveIsFallback() async throws {
         let folder = try TemporaryFolder()
         var releases = ReleaseServer()
         try releases.addCompanions(etcd: "3.6.14", containerd: "2.3.8", runc: "1.4.3", plugins: "1.9.1", crictl: "1.36.0")
@@ -220,7 +220,7 @@ import Testing
         let remote = HTTPMirror(url: server.url, cache: AssetCache(root: "\(cache.path)/other"), context: .hurried)
         for source in [local, remote] as [any ClosableAssetSource] {
             #expect(try await source.binary(binary).sha256 == ReleaseServer.digest(ReleaseServer.binary("bin/ctr", in: archive)))
-            // Another release than those that it has.
+            // The mirror doesn't have this release.
             let error = await failure { try await source.binary(NodeBinary(.containerd, "2.3.9", "ctr")) }
             #expect(error?.code == .unreachable && error?.cause.contains("containerd-static-2.3.9") == true, "\(error?.cause ?? "")")
             #expect(error?.hint?.contains("slipway get assets --assets official") == true, "\(error?.hint ?? "")")
@@ -232,7 +232,7 @@ import Testing
         #expect(try await next.binary(binary).sha256 == ReleaseServer.digest(ReleaseServer.binary("bin/ctr", in: better)))
     }
 
-    @Test func whatADeadProcessHasHalfUnpackedGoes() async throws {
+    @Test func leftoverPartialExtractionIsRemoved() async throws {
         try await serving { (source, _) async throws -> Void in
             let crictl = NodeBinary(.crictl, "1.20.0", "crictl")
             let archive = try await source.file(ReleaseFile.holding(crictl, .amd64))
@@ -243,7 +243,7 @@ import Testing
         }
     }
 
-    @Test func manyAreFetchedAtOnceButNotAll() async throws {
+    @Test func downloadsRunConcurrentlyUpToALimit() async throws {
         let under = Mutex((now: 0, most: 0))
         let slow: @Sendable (LoopbackServer.Request) -> LoopbackServer.Answer? = { request in
             guard !request.path.contains("sha256"), !request.path.contains("SHA256") else { return nil }
@@ -251,7 +251,7 @@ import Testing
                 $0.now += 1
                 $0.most = max($0.most, $0.now)
             }
-            // Until another one is here, and a little longer, in which too many would come.
+            // Wait for a second request, then a little longer so that any excess requests can arrive.
             for _ in 0..<6000 where under.withLock({ $0.most }) < 2 { usleep(10_000) }
             usleep(150_000)
             under.withLock { $0.now -= 1 }
@@ -268,13 +268,13 @@ import Testing
         }
     }
 
-    @Test func theNewestIsThatOfTheNewestSupportedMinor() async throws {
+    @Test func newestVersionComesFromNewestSupportedMinor() async throws {
         let minor = SupportedVersions.example
         let file = "/kubernetes/stable-\(minor.major).\(minor.minor).txt"
         try await serving({ $0.path == file ? .ok("v\(minor.major).\(minor.minor).15\n") : nil }) { (source, server) async throws -> Void in
             let version = try await source.newestVersion()
             #expect(version == KubernetesVersion(major: minor.major, minor: minor.minor, patch: 15))
-            #expect(server.count("/kubernetes/stable.txt") == 0, "which is of a release that is not supported yet")
+            #expect(server.count("/kubernetes/stable.txt") == 0, "stable.txt may name a release that isn't supported yet")
         }
         try await serving({ $0.path == file ? .ok("<html>Please log in</html>") : nil }) { (source, _) async throws -> Void in
             let error = await failure { try await source.newestVersion() }
@@ -282,7 +282,7 @@ import Testing
         }
     }
 
-    @Test func aReleaseThatIsNotThereIsSaidWithTheNewestThatIs() async throws {
+    @Test func missingReleaseErrorSuggestsNewestPatch() async throws {
         try await serving { (source, server) async throws -> Void in
             let error = await failure { try await source.binary(.kubelet, version: KubernetesVersion(major: 1, minor: 20, patch: 77)) }
             #expect(error?.code == .unreachable && error?.retry == .permanent)
@@ -299,7 +299,7 @@ import Testing
         }
     }
 
-    @Test func theSandboxImageComesFromTheRegistry() async throws {
+    @Test func sandboxImageComesFromRegistry() async throws {
         try await serving { (source, server) async throws -> Void in
             let image = try await source.pauseImage(named: "slipway.dev/pause:1", for: Self.version)
             #expect(cache.names(in: "container-images") == ["\(image.sha256).tar"])
@@ -323,8 +323,8 @@ import Testing
         }
     }
 
-    @Test func partsOfAnImageThatAreOthersAreRefused() async throws {
-        // What was right is in the cache from then on.
+    @Test func imagePartsWithWrongDigestAreRejected() async throws {
+        // Order matters: once a part has been verified, it is read from the cache.
         for part in ["manifests/sha256:", "blobs"] {
             let wrong: @Sendable (LoopbackServer.Request) -> LoopbackServer.Answer? = { $0.path.contains(part) ? .ok("{}") : nil }
             try await serving(wrong) { (source, _) async throws -> Void in

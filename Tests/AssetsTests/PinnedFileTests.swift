@@ -19,13 +19,13 @@ import Testing
         return (text, error)
     }
 
-    @Test func theCacheIsAskedFirst() async throws {
+    @Test func cacheIsCheckedFirst() async throws {
         let server = try LoopbackServer { _, _ in .ok("a: 1\n") }
         defer { server.stop() }
         let address = "\(server.url)/a.yaml#sha256=\(Sample.digest(Array("a: 1\n".utf8)))"
         for _ in 1...2 { #expect(await read(address).text == "a: 1\n") }
         #expect(server.requests.count == 1)
-        // What was damaged there is brought again, and who has no cache needs none.
+        // A corrupted entry is downloaded again, and an unusable cache is ignored.
         try cache.write("b", to: "downloads/\(cache.names(in: "downloads").first ?? "")")
         #expect(await read(address).text == "a: 1\n")
         try cache.write("a file, no folder", to: "in-the-way")
@@ -33,7 +33,7 @@ import Testing
         #expect(server.requests.count == 3)
     }
 
-    @Test func onlyTheFileThatIsMeantIsTaken() async throws {
+    @Test func onlyFileWithPinnedDigestIsAccepted() async throws {
         let server = try LoopbackServer { path, _ in
             switch path {
             case "/a.yaml": .ok("a: 1\n")
@@ -49,7 +49,7 @@ import Testing
         #expect(other?.code == .failed && other?.cause.hasSuffix("its digest is \(digest)") == true)
         let missing = await read("\(server.url)/b.yaml#sha256=\(another)").error
         #expect(missing?.code == .unreachable && missing?.cause.contains("404") == true)
-        #expect(await read("\(server.url)/long.yaml#sha256=\(another)").error?.cause.contains("too long") == true)
+        #expect(await read("\(server.url)/long.yaml#sha256=\(another)").error?.cause.contains("exceeds the size limit") == true)
         for end in ["", "#sha256=", "#sha256=12", "#md5=\(digest)"] {
             let vague = await read("\(server.url)/a.yaml\(end)").error
             #expect(vague?.code == .usage && vague?.hint?.contains("#sha256=DIGEST") == true, "\(end)")

@@ -5,8 +5,7 @@ import Testing
 @testable import Assets
 
 @Suite struct ReleaseFileTests {
-    /// The upstreams' layouts, written out.
-    @Test func filesAreWhereTheirUpstreamsHaveThem() async throws {
+    @Test func urlsMatchUpstreamLayouts() async throws {
         let source = try AssetSources.resolve("official", architecture: .arm64, cacheRoot: "/nonexistent", environment: [:])
         let version = KubernetesVersion(major: 1, minor: 33, patch: 13)
         var companions = try ReleaseTable.row(for: version).companions
@@ -36,8 +35,8 @@ import Testing
             ])
     }
 
-    /// The archive whose programs ask nothing of a host's C library.
-    @Test func containerdIsTheStaticOne() throws {
+    /// The static binaries don't depend on the host's C library.
+    @Test func containerdArchiveIsStatic() throws {
         let file = try #require(
             ReleaseFile.companions(try ReleaseTable.row(for: SupportedVersions.example).companions, .amd64).first {
                 $0.upstream == .containerd
@@ -45,7 +44,7 @@ import Testing
         #expect(file.path == "v2.3.7/containerd-static-2.3.7-linux-amd64.tar.gz" && file.checksums == "\(file.path).sha256sum")
     }
 
-    @Test func aVariableReplacesAUpstream() throws {
+    @Test func environmentVariableOverridesUpstream() throws {
         let addresses = try Addresses.official(environment: ["SLIPWAY_ETCD_URL": "https://mirror.example/etcd/", "SLIPWAY_RUNC_URL": ""])
         #expect(addresses[.etcd] == "https://mirror.example/etcd")
         #expect(addresses[.runc] == "https://github.com/opencontainers/runc/releases/download")
@@ -65,7 +64,7 @@ import Testing
         (one, one), (" \(one.uppercased())\n", one),
         ("\(two)  runc.arm64\n\(one)  runc.amd64\n", one), ("\(one) *runc.amd64\r\n\(two) *runc.arm64\r\n", one),
         ("\(one)  ./release/runc.amd64\n", one),
-        // A signed text around the lines.
+        // The lines are wrapped in a PGP signature.
         ("-----BEGIN PGP SIGNED MESSAGE-----\nHash: SHA512\n\n\(one)  runc.amd64\n-----BEGIN PGP SIGNATURE-----\n", one),
         ("\(one)  runc.amd64\n\(one)  runc.amd64\n", one),
     ])
@@ -75,17 +74,19 @@ import Testing
         "", "<html>", "\(two)  runc.arm64", "\(one)  runc.amd64\n\(two)  runc.amd64", "\(one)x  runc.amd64", "\(one)  xrunc.amd64",
         "runc.amd64  \(one)", String(repeating: "g", count: 64),
     ])
-    func findsNone(_ text: String) { #expect(ChecksumText.digest(of: "runc.amd64", in: text) == nil) }
+    func missingOrAmbiguousDigestIsNil(_ text: String) { #expect(ChecksumText.digest(of: "runc.amd64", in: text) == nil) }
 
     @Test(
         arguments: [
             ("bytes 10-19/20", 10, 20), ("bytes 0-0/*", 0, nil), ("Bytes 5-9/10", 5, 10),
         ] as [(String, Int, Int?)])
-    func rangesAreRead(_ text: String, _ first: Int, _ total: Int?) {
+    func contentRangeIsParsed(_ text: String, _ first: Int, _ total: Int?) {
         #expect(ContentRange(text)?.first == first && ContentRange(text)?.total == total)
     }
 
-    @Test(arguments: ["", "bytes", "bytes */20", "items 1-2/3", "bytes 9-1/20", "bytes a-b/c"]) func noRangesAreNone(_ text: String) {
+    @Test(arguments: ["", "bytes", "bytes */20", "items 1-2/3", "bytes 9-1/20", "bytes a-b/c"]) func invalidContentRangeIsNil(
+        _ text: String
+    ) {
         #expect(ContentRange(text) == nil)
     }
 }

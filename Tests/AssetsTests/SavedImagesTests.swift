@@ -12,7 +12,7 @@ import Testing
         folder = try TemporaryFolder()
         archive = try ImageArchive(name: "web:1", files: [.init(path: "/web", content: .bytes(Array("hello".utf8)))]).archive()
         try folder.write(archive, to: "web.tar")
-        // In place of this host's own: docker has the image `web`, podman is broken.
+        // Stubs replace the host's programs: docker has the image `web`, and podman fails.
         try program("docker", "case $3 in */web) exec cat '\(folder.path)/web.tar' ;; esac; echo \"No such image: $3\" >&2; exit 1")
         try program("podman", "exit 125")
     }
@@ -38,9 +38,9 @@ import Testing
 
     @Test func namesAreReadFromTheArchive() async throws { try await expectArchive("web.tar") }
 
-    /// Nodes import nothing but a plain tar.
+    /// Nodes can only import an uncompressed tar.
     @Test(arguments: ["gzip", "zstd", "xz", "bzip2"].filter { FileManager.default.isExecutableFile(atPath: "/usr/bin/\($0)") })
-    func aPackedArchiveIsUnpacked(_ packer: String) async throws {
+    func compressedArchiveIsDecompressed(_ packer: String) async throws {
         let path = "\(folder.path)/web.tar"
         let process = try Process.run(URL(filePath: "/bin/sh"), arguments: ["-c", "\(packer) --stdout '\(path)' >'\(path).packed'"])
         process.waitUntilExit()
@@ -50,7 +50,7 @@ import Testing
         #expect(error?.code == .usage && error?.cause.contains("cannot be unpacked") == true, "\(error?.cause ?? "")")
     }
 
-    @Test func whatCannotBeUnpackedHereIsSaid() async throws {
+    @Test func missingDecompressorIsReported() async throws {
         try folder.write([0x28, 0xB5, 0x2F, 0xFD, 0, 0], to: "web.tar.zst")
         let error = await failure {
             try await SavedImages.with(["\(folder.path)/web.tar.zst"], path: "\(folder.path)/bin") { _ in }
@@ -59,7 +59,7 @@ import Testing
     }
 
     /// `docker save web:1 | slipway load image demo /dev/stdin`
-    @Test func anArchiveMayComeThroughAPipe() async throws {
+    @Test func archiveCanBeReadFromPipe() async throws {
         try #require(mkfifo("\(folder.path)/pipe", 0o600) == 0)
         let writer = Thread { [folder, archive] in
             try? FileHandle(forWritingAtPath: "\(folder.path)/pipe")?.write(contentsOf: Data(archive))
@@ -68,8 +68,8 @@ import Testing
         try await expectArchive("pipe")
     }
 
-    /// To tar a name with a colon is a file of another host, which it would ask for it.
-    @Test func tarIsToldNoNames() async throws {
+    /// tar treats a name with a colon as a file on a remote host and tries to connect to it.
+    @Test func fileNameIsNotPassedToTar() async throws {
         try program("tar", "echo \"$*\" >>'\(folder.path)/said'; exec /bin/tar \"$@\"")
         try folder.write(archive, to: "web:1.tar")
         try await expectArchive("web:1.tar")
@@ -77,21 +77,21 @@ import Testing
         #expect(said.contains("manifest.json") && !said.contains("web"), "\(said)")
     }
 
-    /// Projects have folders and programs that are called as their images are.
-    @Test(arguments: [false, true]) func whatIsCalledLikeAnImageDoesNotHideIt(_ isFolder: Bool) async throws {
+    /// Projects often have a folder or binary with the same name as their image.
+    @Test(arguments: [false, true]) func fileWithImageNameDoesNotShadowImage(_ isFolder: Bool) async throws {
         try folder.write("no archive", to: isFolder ? "web/main.go" : "web")
         try await expectArchive("web")
     }
 
-    /// Also when this process is killed.
-    @Test func nothingIsLeftBehind() async throws {
+    /// The file is already unlinked, so nothing remains even if the process is killed.
+    @Test func temporaryFileIsUnlinked() async throws {
         try await with("web") { saved in
             let place = try FileManager.default.destinationOfSymbolicLink(atPath: saved.file.path)
-            #expect(place.hasSuffix(" (deleted)"), "\(place) has a name")
+            #expect(place.hasSuffix(" (deleted)"), "\(place) is still linked")
         }
     }
 
-    @Test func otherFilesAreRefused() async throws {
+    @Test func nonArchivesAreRejected() async throws {
         try folder.write("hello", to: "note.txt")
         try folder.write("hello", to: "folder/note.txt")
         for (name, code) in [("note.txt", SlipwayError.Code.usage), ("folder", .notFound), ("missing:1", .notFound)] {

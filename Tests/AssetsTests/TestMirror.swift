@@ -4,7 +4,7 @@ import Foundation
 
 @testable import Assets
 
-/// A temporary folder that is gone when the test is over.
+/// A temporary folder that is deleted on deinit.
 final class TemporaryFolder: Sendable {
     let path: String
 
@@ -37,9 +37,9 @@ final class TemporaryFolder: Sendable {
 enum Sample {
     static let version = KubernetesVersion(major: 1, minor: 20, patch: 2)
     static let kubelet = "v1.20.2/bin/linux/amd64/kubelet"
-    /// More than one piece of a stream, and not a round number.
+    /// Sample content that spans several stream chunks and doesn't have a round size.
     static let binary: [UInt8] = {
-        // Without optimization `map` takes seconds for it.
+        // In debug builds, `map` would take seconds here.
         var bytes = [UInt8](repeating: 0, count: 3_000_001)
         var index = 0
         while index < bytes.count {
@@ -52,7 +52,7 @@ enum Sample {
     static let image = ContainerImage(registry: "registry.example", "names/server", tag: "v1")
     static let imageFile = "slipway/linux/amd64/images/registry.example/names/server/v1.tar"
 
-    /// Computed apart from the code under test.
+    /// Returns the SHA-256 digest, computed independently of the code under test.
     static func digest(_ bytes: [UInt8]) -> String {
         SHA256.hash(data: bytes).map { String(format: "%02x", $0) }.joined()
     }
@@ -64,7 +64,7 @@ enum Sample {
 
     static func mirror(in folder: TemporaryFolder) throws {
         try folder.write(binary, to: kubelet)
-        // As the official release has it, and as an editor would leave it.
+        // A bare digest as in official releases, with whitespace that an editor might add.
         try folder.write(" \(digest(binary).uppercased())\n", to: "\(kubelet).sha256")
         try folder.write(pause, to: "slipway/linux/amd64/pause")
         try folder.write(digest(pause), to: "slipway/linux/amd64/pause.sha256")
@@ -72,7 +72,7 @@ enum Sample {
     }
 }
 
-/// The error of a call that must fail.
+/// Returns the `SlipwayError` that `work` throws, or nil if it throws none.
 func failure(_ work: () async throws -> some Any) async -> SlipwayError? {
     do {
         _ = try await work()
@@ -97,6 +97,6 @@ extension HTTPMirror {
 }
 
 extension RunContext {
-    /// Waits for nothing.
+    /// A context whose sleeps return immediately.
     static let hurried = RunContext(now: RunContext.live.now, sleep: { _ in await Task.yield() }, randomHex: RunContext.live.randomHex)
 }
