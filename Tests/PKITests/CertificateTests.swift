@@ -21,7 +21,7 @@ import Testing
         usages: [.server, .client, .server])
     static let client = CertificateRequest(name: "kubelet", authority: .kubernetes, commonName: "system:node:a", usages: [.client])
 
-    /// The extensions as openssl prints them: name, then what stands under it.
+    /// Parses the extensions in openssl's text output into names and values.
     private func extensions(in text: String) -> [String: String] {
         var found: [String: String] = [:]
         var name: String?
@@ -43,7 +43,7 @@ import Testing
         return result.output
     }
 
-    @Test func authorityIsWhatItShouldBe() async throws {
+    @Test func caHasExpectedFields() async throws {
         try await Folder.with { folder in
             let text = try await text(of: authority.certificatePEM, in: folder)
             let extensions = extensions(in: text)
@@ -63,7 +63,7 @@ import Testing
         }
     }
 
-    @Test func leafHoldsExactlyWhatWasAskedFor() async throws {
+    @Test func leafMatchesRequest() async throws {
         let issued = try authority.issue(Self.server, now: someMoment)
         try await Folder.with { folder in
             let text = try await text(of: issued.certificatePEM, in: folder)
@@ -131,7 +131,7 @@ import Testing
         }
     }
 
-    @Test func keysAreReadAndBelongToTheirCertificates() async throws {
+    @Test func keysMatchTheirCertificates() async throws {
         let issued = try authority.issue(Self.server, now: someMoment)
         try await Folder.with { folder in
             for (name, certificate, key) in [("leaf", issued.certificatePEM, issued.key), ("ca", authority.certificatePEM, authority.key)] {
@@ -162,7 +162,7 @@ import Testing
         #expect(serials.count == 8)
     }
 
-    @Test func aLeafNeverOutlivesItsAuthority() throws {
+    @Test func leafNeverOutlivesCA() throws {
         let late = someMoment + .seconds(3600 * 86_400)
         #expect(try authority.issue(Self.client, now: late).notAfter == authority.notAfter)
         let error = #expect(throws: SlipwayError.self) { try authority.issue(Self.client, now: authority.notAfter) }
@@ -171,11 +171,11 @@ import Testing
     }
 
     @Test(arguments: [Duration.zero, .seconds(-5), .milliseconds(500)])
-    func aLifetimeHasToBePositive(_ lifetime: Duration) {
+    func lifetimeMustBePositive(_ lifetime: Duration) {
         #expect(throws: SlipwayError.self) { try authority.issue(Self.client, now: someMoment, lifetime: lifetime) }
     }
 
-    @Test func authoritySurvivesPEM() throws {
+    @Test func caRoundTripsThroughPEM() throws {
         let again = try CertificateAuthority(certificatePEM: authority.certificatePEM, key: authority.key)
         #expect(again == authority)
         #expect(again != other)
@@ -183,7 +183,7 @@ import Testing
         _ = try again.issue(Self.server, now: someMoment)
     }
 
-    @Test func authorityTakesAKeyInSEC1() async throws {
+    @Test func caAcceptsSEC1Key() async throws {
         try await Folder.with { folder in
             try folder.write(authority.key.revealText(), to: "ca.key")
             let converted = try await Tool.run("openssl", "ec", "-in", "ca.key", "-out", "sec1.key", in: folder)
@@ -194,7 +194,7 @@ import Testing
         }
     }
 
-    @Test func wrongPartsOfAnAuthorityAreRefused() throws {
+    @Test func invalidCACertificateOrKeyIsRejected() throws {
         let leaf = try authority.issue(Self.server, now: someMoment)
         let cases: [(String, Secret, String)] = [
             (authority.certificatePEM, other.key, "does not belong"),
@@ -206,7 +206,7 @@ import Testing
         ]
         for (certificate, key, cause) in cases {
             let error = #expect(throws: SlipwayError.self) { try CertificateAuthority(certificatePEM: certificate, key: key) }
-            #expect(error?.cause.contains(cause) == true, "\(error?.cause ?? "") is not about: \(cause)")
+            #expect(error?.cause.contains(cause) == true, "\(error?.cause ?? "") does not contain: \(cause)")
             #expect(error?.hint != nil)
             #expect("\(String(describing: error))".contains("hunter2") == false)
         }
@@ -227,7 +227,7 @@ import Testing
     }
 
     @Test(arguments: ["a", "A-1", "demo-nodes-a-3", "1.example", "10.0.0.1.example", String(repeating: "a", count: 63)])
-    func ordinaryDNSNamesAreTaken(_ name: String) throws {
+    func validDNSNamesAreAccepted(_ name: String) throws {
         var request = Self.server
         request.dnsNames = [name]
         _ = try authority.issue(request, now: someMoment)
@@ -244,8 +244,8 @@ import Testing
         #expect(throws: SlipwayError.self) { try CertificateAuthority(commonName: name, now: someMoment) }
     }
 
-    /// What looks like an attribute inside a name stays inside that name.
-    @Test func aNameCannotSmuggleInAnAttribute() async throws {
+    /// Text that resembles another attribute must stay part of the common name.
+    @Test func commonNameCannotInjectAttribute() async throws {
         var request = Self.client
         request.commonName = "a,O=system:masters/O=system:masters+O=\"x\""
         let issued = try authority.issue(request, now: someMoment)
@@ -258,7 +258,7 @@ import Testing
         }
     }
 
-    @Test func whatCouldNotWorkIsNotSigned() {
+    @Test func unusableRequestIsRejected() {
         var request = Self.server
         request.dnsNames = []
         request.addresses = []
@@ -268,7 +268,7 @@ import Testing
         #expect(throws: SlipwayError.self) { try authority.issue(request, now: someMoment) }
     }
 
-    @Test func everyProblemIsNamedAtOnce() {
+    @Test func allProblemsAreReportedTogether() {
         let request = CertificateRequest(
             name: "x", authority: .etcd, commonName: "", organizations: [""], dnsNames: ["a b", "*"], usages: [])
         let error = #expect(throws: SlipwayError.self) { try authority.issue(request, now: someMoment) }
@@ -280,12 +280,12 @@ import Testing
         let start = Date(timeIntervalSince1970: 1_900_000_000)
         #expect(try CertificateDates.notAfter(pem: issued.certificatePEM) == start + .seconds(3600))
         #expect(try CertificateDates.notBefore(pem: issued.certificatePEM) == start - .seconds(300))
-        // As kubelet writes its own: a key beside the certificate; and as `openssl x509 -text` writes: words before it.
+        // The kubelet stores its key next to the certificate, and `openssl x509 -text` puts text before it.
         let mixed = "Certificate:\n  Data\n" + issued.key.revealText() + issued.certificatePEM + authority.certificatePEM
         #expect(try CertificateDates.notAfter(pem: mixed) == issued.notAfter)
     }
 
-    @Test func datesOfNoCertificateAreAnErrorWithoutContent() throws {
+    @Test func invalidPEMErrorOmitsContent() throws {
         let key = authority.key.revealText()
         for pem in ["", "hunter2", key, authority.certificatePEM.replacing("M", with: "N"), String(authority.certificatePEM.dropLast(40))] {
             let error = #expect(throws: SlipwayError.self) { try CertificateDates.notAfter(pem: pem) }
@@ -293,7 +293,7 @@ import Testing
         }
     }
 
-    /// Dates beyond 2049 are written in another form (RFC 5280, 4.1.2.5).
+    /// Dates after 2049 use a different encoding (RFC 5280, 4.1.2.5).
     @Test func datesBeyond2049() async throws {
         let authority = try CertificateAuthority(commonName: "late", now: Date(timeIntervalSince1970: 2_400_000_000))
         #expect(try CertificateDates.notAfter(pem: authority.certificatePEM) == authority.notAfter)

@@ -10,7 +10,7 @@ import Testing
 
     init() throws { secrets = try ClusterSecrets.generate(clusterName: "demo", now: someMoment) }
 
-    @Test func surviveCoding() throws {
+    @Test func secretsRoundTrip() throws {
         let parts = secrets.encoded()
         #expect(parts.count == 11)
         let again = try ClusterSecrets(decoding: parts)
@@ -18,12 +18,12 @@ import Testing
         #expect(again.encoded() == parts)
         #expect(again.versionID == secrets.versionID)
         #expect(again.hostKey(for: "demo-nodes-a-1") == secrets.hostKey(for: "demo-nodes-a-1"))
-        // A later version may keep more.
+        // Parts added by a later version are ignored.
         #expect(try ClusterSecrets(decoding: parts.merging(["later": Secret("x")]) { $1 }) == secrets)
     }
 
-    /// A machine's content names the login that it has: another one is no reason to change anything else.
-    @Test func loginsToRegistriesComeAndGo() throws {
+    /// A machine's content refers to its registry login by name, so adding one must not change the secrets' version.
+    @Test func registryLoginsAreAddedAndPruned() throws {
         let one = secrets.adding(Secret("ann:one"), named: "0a", keeping: [])
         let both = try ClusterSecrets(decoding: one.adding(Secret("ann:two"), named: "0b", keeping: ["0a"]).encoded())
         #expect(both.registryLogins == ["0a": Secret("ann:one"), "0b": Secret("ann:two")])
@@ -33,7 +33,7 @@ import Testing
         #expect(both.bytes(of: .registryLogin("0c")) == Secret(""))
     }
 
-    @Test func areDifferentEachTime() throws {
+    @Test func generatedSecretsAreUnique() throws {
         let other = try ClusterSecrets.generate(clusterName: "demo", now: someMoment)
         let (mine, theirs) = (secrets.encoded(), other.encoded())
         for (name, part) in mine { #expect(part != theirs[name], "\(name)") }
@@ -44,7 +44,7 @@ import Testing
         #expect(secrets.encryptionKey != secrets.hostKeySeed)
     }
 
-    @Test func everyMissingPartIsNamed() {
+    @Test func missingPartsAreReported() {
         for name in secrets.encoded().keys {
             var parts = secrets.encoded()
             parts[name] = nil
@@ -55,7 +55,7 @@ import Testing
         #expect(error?.cause.split(separator: ";").count == 11)
     }
 
-    @Test func everyMalformedPartIsNamedAndNotShown() {
+    @Test func malformedPartsAreReportedWithoutContent() {
         for name in secrets.encoded().keys {
             for nonsense in ["", "hunter2", "aHVudGVyMg==", "-----BEGIN PRIVATE KEY-----\nhunter2\n-----END PRIVATE KEY-----\n"] {
                 var parts = secrets.encoded()
@@ -67,7 +67,7 @@ import Testing
         }
     }
 
-    @Test func partsThatDoNotFitTogetherAreRefused() {
+    @Test func mismatchedKeysAreRejected() {
         var parts = secrets.encoded()
         (parts["etcd-ca.key"], parts["kubernetes-ca.key"]) = (parts["kubernetes-ca.key"], parts["etcd-ca.key"])
         let error = #expect(throws: SlipwayError.self) { try ClusterSecrets(decoding: parts) }
@@ -76,7 +76,7 @@ import Testing
         #expect(error?.cause.contains("front-proxy") == false)
     }
 
-    @Test func referencesGiveWhatFilesHold() async throws {
+    @Test func referencesResolveToFileContents() async throws {
         for name in CAName.allCases {
             #expect(secrets.bytes(of: .authorityCertificate(name)).revealText() == secrets.authority(name).certificatePEM)
             #expect(secrets.bytes(of: .authorityKey(name)) == secrets.authority(name).key)
@@ -105,8 +105,8 @@ import Testing
         }
     }
 
-    /// The version may stand in any log: it depends on public parts alone.
-    @Test func versionIsShortAndTellsNothing() throws {
+    /// The version is safe to log because it depends only on public parts.
+    @Test func versionIDIsShortAndRevealsNoSecrets() throws {
         #expect(secrets.versionID.count == 16)
         #expect(secrets.versionID.allSatisfy { $0.isHexDigit && !$0.isUppercase })
         var parts = secrets.encoded()
@@ -123,7 +123,7 @@ import Testing
         #expect(try ClusterSecrets(decoding: parts).versionID != secrets.versionID)
     }
 
-    @Test func hostKeysFollowFromTheMachinesName() async throws {
+    @Test func hostKeysAreDerivedFromMachineName() async throws {
         let key = secrets.hostKey(for: "demo-nodes-a-1")
         #expect(key == secrets.hostKey(for: "demo-nodes-a-1"))
         #expect(key != secrets.hostKey(for: "demo-nodes-a-2"))
@@ -138,7 +138,7 @@ import Testing
         }
     }
 
-    /// Pinned: another derivation would change the host keys of every machine that runs.
+    /// Changing the derivation would change the host key of every running machine.
     @Test func hostKeyDerivationNeverChanges() throws {
         var parts = secrets.encoded()
         parts["host-key.seed"] = Secret(Array(UInt8(0)..<32)).base64
@@ -175,8 +175,8 @@ import Testing
         #expect(throws: SlipwayError.self) { try secrets.adminEndpoint(url: "https://a", now: someMoment, user: "a\nb") }
     }
 
-    /// However a value is printed, no private part of it is seen: neither as text nor as bytes, hex or base64.
-    @Test func nothingPrintsAKey() throws {
+    /// No way of printing a value may reveal private data, whether as text, bytes, hex or base64.
+    @Test func descriptionsNeverRevealKeys() throws {
         let issued = try secrets.issue(
             CertificateRequest(name: "a", authority: .etcd, commonName: "a", usages: [.client]), now: someMoment)
         let endpoint = try secrets.adminEndpoint(url: "https://a", now: someMoment)
@@ -184,7 +184,7 @@ import Testing
         let keys = CAName.allCases.map { secrets.authority($0).key } + [secrets.serviceAccountKey, issued.key, endpoint.key]
         var hidden: [String] = []
         for key in keys {
-            // The middle lines of the PEM, and the raw key in the usual spellings.
+            // Collect the PEM body lines and the raw key in common encodings.
             hidden += key.revealText().split(separator: "\n").dropFirst().dropLast().map(String.init)
             hidden += spellings([UInt8](try P256.Signing.PrivateKey(pemRepresentation: key.revealText()).rawRepresentation))
         }
@@ -209,11 +209,11 @@ import Testing
         [bytes.hexadecimal, Data(bytes).base64EncodedString(), bytes.prefix(8).map { "\($0)" }.joined(separator: ", ")]
     }
 
-    @Test func aNameThatCannotStandInACertificateIsRefused() {
+    @Test func invalidClusterNameIsRejected() {
         #expect(throws: SlipwayError.self) { try ClusterSecrets.generate(clusterName: "a\nb", now: someMoment) }
     }
 
-    /// A create issues some twenty certificates for a large control plane; none of it may be felt.
+    /// Creating a large control plane issues about twenty certificates, which must not cause a noticeable delay.
     @Test func signingIsFast() throws {
         let request = CertificateRequest(name: "a", authority: .etcd, commonName: "a", dnsNames: ["a"], usages: [.server, .client])
         let began = computedSeconds

@@ -4,7 +4,7 @@ import Testing
 
 @testable import PKI
 
-/// Machines change one after the other: whatever one of them uses, those that are a stage behind or ahead must take.
+/// Machines are updated one at a time, so each must accept the keys that machines one stage behind or ahead use.
 @Suite struct KeyRotationTests {
     private static func stages(_ kinds: Set<KeyRotation.Kind>) throws -> [ClusterSecrets] {
         let old = try ClusterSecrets.generate(clusterName: "demo", now: someMoment)
@@ -17,7 +17,7 @@ import Testing
         [.authorities], [.serviceAccountKey], [.encryptionKey], [.loginKey], Set(KeyRotation.Kind.allCases),
     ]
 
-    @Test(arguments: kinds) func neighboursUnderstandEachOther(_ kinds: Set<KeyRotation.Kind>) throws {
+    @Test(arguments: kinds) func adjacentStagesTrustEachOther(_ kinds: Set<KeyRotation.Kind>) throws {
         let stages = try Self.stages(kinds)
         #expect(stages.map(\.rotation?.stage) == [nil, .introduced, .keysUsed, .authoritiesUsed, .ended, nil])
         for (here, there) in zip(stages, stages.dropFirst()) {
@@ -33,7 +33,7 @@ import Testing
         }
     }
 
-    @Test(arguments: kinds) func nothingOldIsLeftButForReading(_ kinds: Set<KeyRotation.Kind>) throws {
+    @Test(arguments: kinds) func onlyOldEncryptionKeyRemainsAfterRotation(_ kinds: Set<KeyRotation.Kind>) throws {
         let stages = try Self.stages(kinds)
         let (old, new) = (stages[0], stages[stages.count - 1])
         for name in CAName.allCases {
@@ -42,14 +42,14 @@ import Testing
         }
         #expect((new.serviceAccount == old.serviceAccount) == !kinds.contains(.serviceAccountKey))
         #expect((new.encryptionKey == old.encryptionKey) == !kinds.contains(.encryptionKey))
-        #expect(new.encryptionKeys.last == old.encryptionKey, "copies of etcd's data from before open")
+        #expect(new.encryptionKeys.last == old.encryptionKey, "older etcd backups can still be decrypted")
         #expect((new.sshKey == old.sshKey) == !kinds.contains(.loginKey))
         #expect(new.authorizedKeys(comment: "me") == [new.sshKey.authorizedKey(comment: "me")])
         #expect(new.encoded().keys.allSatisfy { !$0.hasPrefix("other.") && $0 != "rotation" })
     }
 
-    /// The version decides whether a machine gets its content again.
-    @Test(arguments: kinds) func storedStagesAreTheSame(_ kinds: Set<KeyRotation.Kind>) throws {
+    /// The version decides whether a machine's content is delivered again.
+    @Test(arguments: kinds) func stagesRoundTripAndVersionTracksContent(_ kinds: Set<KeyRotation.Kind>) throws {
         func delivered(_ secrets: ClusterSecrets) -> [Secret] {
             CAName.allCases.flatMap { [secrets.bytes(of: .authorityCertificate($0)), secrets.bytes(of: .issuerCertificate($0))] }
                 + [secrets.bytes(of: .serviceAccountKey), secrets.bytes(of: .serviceAccountPublicKey), secrets.bytes(of: .encryptionKeys)]
@@ -66,15 +66,15 @@ import Testing
         }
     }
 
-    /// So a machine knows which of two copies is the later one.
-    @Test(arguments: kinds) func everyStageFollowsTheOneBefore(_ kinds: Set<KeyRotation.Kind>) throws {
+    /// The order lets a machine tell which of two copies is newer.
+    @Test(arguments: kinds) func stagesAreOrdered(_ kinds: Set<KeyRotation.Kind>) throws {
         let stages = try Self.stages(kinds)
         for (index, here) in stages.enumerated() {
             for there in stages[index...] {
                 #expect(!there.mark.isBehind(here.mark) && here.mark.isBehind(there.mark) == (here.versionID != there.versionID))
                 #expect(!here.isNewer(than: there))
             }
-            // Somebody has begun another exchange with an older copy.
+            // Simulate a second rotation that started from an older copy.
             let fork = try stages[0].introducing([.authorities], clusterName: "demo", now: someMoment)
             #expect(fork.mark.isBehind(here.mark) == (here.generation > 0))
             #expect(!fork.following(here.mark).mark.isBehind(here.mark))
@@ -82,7 +82,7 @@ import Testing
         #expect(SecretsMark(text: "\(stages[1].mark)") == stages[1].mark && SecretsMark(text: "x-1") == nil)
     }
 
-    @Test func damagedOnesAreNamed() throws {
+    @Test func malformedRotationPartsAreReported() throws {
         let stage = try Self.stages(Set(KeyRotation.Kind.allCases))[2]
         for name in [
             "rotation", "other.etcd-ca.key", "other.service-account.key", "other.ssh.key", "encryption.number", "encryption.key.1",
@@ -95,8 +95,8 @@ import Testing
         }
     }
 
-    /// They issue nothing, so the new ones are used at once; the stages that follow change that no more.
-    @Test func authoritiesThatHaveEndedAreLeftAtOnce() throws {
+    /// Expired CAs can't issue certificates, so the new ones are used immediately and in all later stages.
+    @Test func expiredCAsAreReplacedImmediately() throws {
         let old = try ClusterSecrets.generate(clusterName: "demo", now: someMoment)
         let later = old.caExpiry.addingTimeInterval(60)
         #expect(
@@ -112,16 +112,16 @@ import Testing
         #expect(secrets.trusted(.etcd) == new.etcd.certificatePEM)
     }
 
-    /// The new ones end before the old ones then.
-    @Test func authoritiesOfAClockThatWasAheadAreExchanged() throws {
+    /// In this case, the new CAs expire before the old ones.
+    @Test func futureDatedCAsAreRotated() throws {
         let old = try ClusterSecrets.generate(clusterName: "demo", now: someMoment.addingTimeInterval(86_400))
         var secrets = try old.introducing([.authorities], clusterName: "demo", now: someMoment)
         while secrets.rotation != nil { secrets = secrets.advanced(now: someMoment) }
         #expect(CAName.allCases.allSatisfy { secrets.authority($0) != old.authority($0) })
     }
 
-    /// A second time, with what the first one left.
-    @Test func numbersOfKeysAreNeverUsedTwice() throws {
+    /// Starts a second rotation from the result of the first.
+    @Test func encryptionKeyNumbersAreNeverReused() throws {
         let first = try #require(try Self.stages([.encryptionKey]).last)
         let second = try first.introducing([.encryptionKey], clusterName: "demo", now: someMoment).advanced(now: someMoment)
         #expect(([second.encryption] + second.otherEncryptionKeys).map(\.name) == ["key3", "key2", "key1"])

@@ -16,7 +16,7 @@ import Yams
 
     func base64(_ text: String) -> String { Data(text.utf8).base64EncodedString() }
 
-    /// Somebody's file: hand-written, with what kubectl does not know, and values that YAML versions read differently.
+    /// A user's hand-written file, with fields unknown to kubectl and values that YAML versions parse differently.
     static let existing = """
         # mine
         kind: Config
@@ -54,7 +54,7 @@ import Yams
 
         """
 
-    @Test func aNewFileIsAsKubectlWritesIt() throws {
+    @Test func newFileMatchesKubectlFormat() throws {
         #expect(
             try Kubeconfig.adding(entry(demo), to: nil) == """
                 apiVersion: v1
@@ -80,11 +80,11 @@ import Yams
                 """)
     }
 
-    @Test func whoLogsInAtAnIssuerHasNoSecretInTheFile() throws {
+    @Test func oidcEntryContainsNoSecret() throws {
         var oidc = OIDCSpec(issuer: "https://login.example.com", clientID: "kubernetes", scopes: ["email", "groups"])
         oidc.certificateAuthority = "ISSUER"
         let entry = KubeconfigEntry(identity: demo, url: "https://100.96.8.2:6443", authority: "CA\n", login: .issuer(oidc))
-        // What a certificate left there goes.
+        // The earlier client certificate and key are removed.
         let text = try Kubeconfig.adding(entry, to: Kubeconfig.adding(self.entry(demo), to: nil))
         #expect(
             text.components(separatedBy: "users:\n").last == """
@@ -108,13 +108,13 @@ import Yams
     }
 
     @Test(arguments: ["", "\n", "# nothing\n", "---\n", "---\n...\n", "null\n", "~", "\u{FEFF}"])
-    func aBlankFileIsLikeNone(_ text: String) throws {
+    func blankFileIsTreatedAsMissing(_ text: String) throws {
         #expect(try Kubeconfig.adding(entry(demo), to: text) == Kubeconfig.adding(entry(demo), to: nil))
         #expect(try Kubeconfig.isEmpty(text))
         #expect(try Kubeconfig.removing(cluster: demo, from: text) == text)
     }
 
-    @Test func whatIsThereStays() throws {
+    @Test func existingEntriesArePreserved() throws {
         let text = try Kubeconfig.adding(entry(demo), to: Self.existing)
         #expect(
             text == """
@@ -172,7 +172,7 @@ import Yams
                 current-context: demo
 
                 """)
-        // And away again: the same tree as before, but for the current context.
+        // Removing the entry restores the original tree, except for the current context.
         let removed = try Kubeconfig.removing(cluster: demo, from: text)
         var before = try #require(try compose(yaml: Self.existing)?.mapping)
         before["current-context"] = Node("", Tag(.str))
@@ -203,7 +203,7 @@ import Yams
         #expect(try Kubeconfig.removing(cluster: demo, from: text) == text)
     }
 
-    @Test func whatDoesNotChangeIsGivenBackByteForByte() throws {
+    @Test func unchangedFileIsReturnedVerbatim() throws {
         #expect(try Kubeconfig.removing(cluster: demo, from: Self.existing) == Self.existing)
         let text = "# kept\n" + (try Kubeconfig.adding(entry(demo), to: Self.existing))
         #expect(try Kubeconfig.adding(entry(demo), to: text) == text)
@@ -221,7 +221,7 @@ import Yams
         #expect(refreshed == expected)
     }
 
-    @Test func whatAUserChangedOnOurEntriesIsKeptWhereItCanBe() throws {
+    @Test func userEditsAreKeptWherePossible() throws {
         let changed = try Kubeconfig.adding(entry(demo), to: nil)
             .replacing("  name: demo", with: "  name: favourite")
             .replacing("    user: slipway-demo-0a1b2c3d", with: "    namespace: web\n    user: slipway-demo-0a1b2c3d")
@@ -238,7 +238,7 @@ import Yams
         #expect(removed.contains("current-context: \"\""))
     }
 
-    @Test func clustersOfOneNameStandSideBySide() throws {
+    @Test func clustersWithSameNameCoexist() throws {
         let twin = ClusterIdentity(name: "demo", uid: "99999999")
         var text = try Kubeconfig.adding(entry(demo), to: nil)
         text = try Kubeconfig.adding(entry(twin), to: text)
@@ -256,7 +256,7 @@ import Yams
                 == compose(yaml: Kubeconfig.adding(entry(demo), to: nil)))
     }
 
-    @Test func entriesOfOthersWithOurNamesStay() throws {
+    @Test func foreignEntriesWithSameNameAreKept() throws {
         let existing = """
             apiVersion: v1
             kind: Config
@@ -284,7 +284,7 @@ import Yams
     }
 
     @Test(arguments: ["yes", "1e3", "0123", "null", "on", "y", "n", "0x10", "1.20", "12345678", "1-2", "true", "e1", "a.b"])
-    func namesThatLookLikeOtherThings(_ name: String) throws {
+    func ambiguousNamesStayStrings(_ name: String) throws {
         let identity = ClusterIdentity(name: name, uid: "12345678")
         let text = try Kubeconfig.adding(entry(identity), to: nil)
         let root = try #require(try compose(yaml: text)?.mapping)
@@ -293,7 +293,7 @@ import Yams
         #expect(try Kubeconfig.isEmpty(Kubeconfig.removing(cluster: identity, from: text)))
     }
 
-    @Test func endpointsThatCouldBreakOutAreQuoted() throws {
+    @Test func specialCharactersInServerAreQuoted() throws {
         for server in ["https://a\nusers: []", "https://a #b", "https://a: b", "\"'", "{}", "https://[fd00::1]:6443", "a:"] {
             let text = try Kubeconfig.adding(entry(demo, server: server), to: Self.existing)
             let clusters = try #require(try compose(yaml: text)?.mapping?["clusters"]?.sequence)
@@ -309,25 +309,25 @@ import Yams
         "a: &a [*a]\n", String(repeating: "[", count: 2000), "a: " + String(repeating: "[", count: 60) + String(repeating: "]", count: 60),
         "token: @hunter2\n", "hunter2: 1\nhunter2: 2\n", "a: !!binary aHVudGVyMg==\n", "a: !mine hunter2\n",
     ])
-    func aMalformedFileIsAnErrorThatShowsNothing(_ text: String) {
+    func malformedFileErrorOmitsContent(_ text: String) {
         let error = #expect(throws: SlipwayError.self) { try Kubeconfig.adding(entry(demo), to: text) }
         #expect(error?.address == Address(.kubeconfig, "demo"))
         #expect(error?.hint?.contains("left as it is") == true)
         #expect(error.map { "\($0)\($0.cause)\($0.log)" }?.contains("hunter2") == false)
-        // What is only hard to write may stay when nothing has to be written.
+        // Tags only prevent writing, and this removal has nothing to write.
         if !text.contains("a: !") {
             #expect(throws: SlipwayError.self) { try Kubeconfig.removing(cluster: demo, from: text) }
         }
     }
 
-    @Test func errorsNameTheLine() {
+    @Test func errorsReportLineNumber() {
         let error = #expect(throws: SlipwayError.self) {
             try Kubeconfig.adding(entry(demo), to: "kind: Config\napiVersion: v1\nusers:\n- name: a\n  user: x\n")
         }
         #expect(error?.cause == "line 5: 'user' in an entry of 'users' is not a mapping")
     }
 
-    @Test func aBombOfAliasesIsRefusedSoon() {
+    @Test func aliasBombIsRejectedQuickly() {
         var text = "a0: &a0 [x, x, x, x, x, x, x, x, x, x]\n"
         for level in 1...9 {
             text += "a\(level): &a\(level) [\(Array(repeating: "*a\(level - 1)", count: 10).joined(separator: ", "))]\n"
@@ -356,7 +356,7 @@ import Yams
         #expect(!text.contains("*") && !text.contains("&"))
     }
 
-    @Test func aFileInJSONIsTaken() throws {
+    @Test func jsonFileIsAccepted() throws {
         let json = """
             {"apiVersion":"v1","kind":"Config","clusters":null,"contexts":[],"users":[{"name":"a","user":{"token":"0123"}}],\
             "current-context":""}
@@ -367,14 +367,14 @@ import Yams
         #expect(users.count == 2)
     }
 
-    @Test func ofEntriesWithOneNameTheFirstCounts() throws {
+    @Test func duplicateEntriesAreCollapsed() throws {
         let once = try Kubeconfig.adding(entry(demo), to: nil)
         let doubled = once.replacing("users:\n", with: "users:\n- name: slipway-demo-0a1b2c3d\n  user: {token: old}\n")
         #expect(try Kubeconfig.adding(entry(demo), to: doubled) == once)
         #expect(try Kubeconfig.isEmpty(Kubeconfig.removing(cluster: demo, from: doubled)))
     }
 
-    @Test func realCertificatesComeOutAsTheyWentIn() throws {
+    @Test func realCertificatesRoundTrip() throws {
         let secrets = try ClusterSecrets.generate(clusterName: "demo", now: someMoment)
         let endpoint = try secrets.adminEndpoint(url: "https://100.96.8.2:6443", now: someMoment)
         let text = try Kubeconfig.adding(KubeconfigEntry(identity: demo, endpoint: endpoint), to: Self.existing)
@@ -387,13 +387,12 @@ import Yams
         #expect(decoded(user["client-key-data"]) == endpoint.key.revealText())
         let cluster = try #require(root["clusters"]?.sequence?.last?.mapping?["cluster"]?.mapping)
         #expect(decoded(cluster["certificate-authority-data"]) == endpoint.authority)
-        // Base64 is one line each, however long.
+        // Base64 values are never wrapped.
         #expect(text.split(separator: "\n").contains { $0.utf8.count > 800 })
     }
 
-    /// kubectl's own reading of the file.
     @Test(.enabled(if: Tool.exists("kubectl"), "kubectl is not installed"))
-    func kubectlAgrees() async throws {
+    func kubectlReadsGeneratedFile() async throws {
         try await Folder.with { folder in
             func kubectl(_ arguments: String...) async throws -> String {
                 let result = try await Tool.run(["kubectl", "--kubeconfig", "config"] + arguments, in: folder)
@@ -402,13 +401,13 @@ import Yams
             }
             let fresh = try Kubeconfig.adding(entry(demo), to: nil)
             try folder.write(fresh, to: "config")
-            // Byte for byte, but for a key that newer releases no longer write.
+            // The output is identical, except for a key that newer kubectl releases omit.
             let preferences = "preferences: {}\n"
             #expect(try await kubectl("config", "view", "--raw").replacing(preferences, with: "") == fresh.replacing(preferences, with: ""))
             #expect(try await kubectl("config", "current-context") == "demo\n")
 
             let hostile = ClusterIdentity(name: "1e3", uid: "12345678")
-            // An unquoted 1e3 kubectl itself does not take for a token.
+            // kubectl itself rejects an unquoted 1e3 as a token.
             let existing = Self.existing.replacing("token: 1e3", with: "token: \"1e3\"")
             let text = try Kubeconfig.adding(entry(hostile), to: Kubeconfig.adding(entry(demo), to: existing))
             try folder.write(text, to: "config")

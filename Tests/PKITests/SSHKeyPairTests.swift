@@ -5,7 +5,7 @@ import Testing
 @testable import PKI
 
 @Suite struct SSHKeyPairTests {
-    @Test func opensshReadsWhatIsWritten() async throws {
+    @Test func opensshReadsGeneratedKeys() async throws {
         try await Folder.with { folder in
             for index in 0..<3 {
                 let pair = SSHKeyPair()
@@ -24,7 +24,7 @@ import Testing
         }
     }
 
-    /// Not only parsed: OpenSSH signs with the private half and checks with the public one.
+    /// Goes beyond parsing: OpenSSH signs with the private key and verifies with the public key.
     @Test func opensshSignsWithTheKey() async throws {
         let pair = SSHKeyPair()
         try await Folder.with { folder in
@@ -39,7 +39,7 @@ import Testing
         }
     }
 
-    @Test func readsWhatOpenSSHWrites() async throws {
+    @Test func readsKeysFromOpenSSH() async throws {
         try await Folder.with { folder in
             let made = try await Tool.run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "a longer comment", "-f", "key", in: folder)
             #expect(made.status == 0)
@@ -49,7 +49,7 @@ import Testing
         }
     }
 
-    @Test func refusesOtherKeysForTheTrueReason() async throws {
+    @Test func unsupportedKeysAreRejectedWithReason() async throws {
         try await Folder.with { folder in
             for (file, arguments, reason) in [
                 ("locked", ["-t", "ed25519", "-N", "open sesame"], "passphrase"), ("ecdsa", ["-t", "ecdsa", "-N", ""], "not ed25519"),
@@ -71,7 +71,7 @@ import Testing
             [lines[0], Data(bytes).base64EncodedString(), lines[lines.count - 1]].joined(separator: "\n")
         }
         #expect(throws: Never.self) { try SSHKeyPair(privateKeyFile: Secret(file(bytes))) }
-        // Cut anywhere, or with any byte up to the end of the keys changed, it is no key any more.
+        // Truncating the file or changing any byte of the public key makes it invalid.
         for count in 0..<bytes.count - 8 {
             #expect(throws: SlipwayError.self) { try SSHKeyPair(privateKeyFile: Secret(file(Array(bytes.prefix(count))))) }
         }
@@ -88,14 +88,14 @@ import Testing
         #expect(throws: SlipwayError.self) { try SSHKeyPair(privateKeyFile: Secret(lines.joined(separator: "\n"))) }
     }
 
-    @Test func aCommentCannotAddAKey() {
+    @Test func commentCannotInjectKey() {
         let line = SSHKeyPair().authorizedKey(comment: "me\nssh-ed25519 AAAA evil\r\u{0}\u{2028}x ")
         #expect(line.unicodeScalars.allSatisfy { $0.properties.generalCategory != .control && $0 != "\u{2028}" })
         #expect(line.hasSuffix(" messh-ed25519 AAAA evilx"))
         #expect(line.split(separator: " ").first == "ssh-ed25519")
     }
 
-    @Test func theSameKeyGivesTheSameFile() {
+    @Test func privateKeyFileIsDeterministic() {
         let pair = SSHKeyPair()
         #expect(pair.privateKeyFile == pair.privateKeyFile)
         #expect(pair != SSHKeyPair())

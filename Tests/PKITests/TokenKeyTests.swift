@@ -5,8 +5,8 @@ import Testing
 @testable import PKI
 
 @Suite struct TokenKeyTests {
-    /// The expected values are OpenSSL's. The key's x begins with a zero byte, which must stay.
-    @Test func aKeyIsNamedAsKubernetesNamesIt() throws {
+    /// The expected values come from OpenSSL. The key's x coordinate has a leading zero byte, which must be kept.
+    @Test func keyIDMatchesKubernetes() throws {
         let pem = """
             -----BEGIN PUBLIC KEY-----
             MFkwEwYHKoZIzj0CAQYIKoZIzj0DAQcDQgAEAFVDiUrz0A7X10Cr29dclrBod7eH
@@ -19,7 +19,7 @@ import Testing
         #expect(try TokenKey(pem: pem) == expected)
     }
 
-    @Test func aNewKeyIsListedBeforeItSignsAndTheOldOneUntilTheEnd() throws {
+    @Test func bothKeysArePublishedDuringRotation() throws {
         let now = Date(timeIntervalSince1970: 1_800_000_000)
         let before = try ClusterSecrets.generate(clusterName: "demo", now: now)
         let old = try before.tokenKeys().map(\.id)

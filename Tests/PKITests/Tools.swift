@@ -3,14 +3,14 @@ import Foundation
 import Glibc
 import Testing
 
-/// Runs programs of the machine, to see our files through other eyes.
+/// Runs host programs to verify generated files independently.
 enum Tool {
     struct Result: Sendable {
         var status: Int32
         var output: String
     }
 
-    /// Runs a program found in PATH and gives its two outputs together. Waits on a thread of its own.
+    /// Runs a program from PATH and returns its combined stdout and stderr. Doesn't block the calling thread.
     static func run(_ arguments: String..., in folder: Folder) async throws -> Result {
         try await run(arguments, in: folder)
     }
@@ -35,18 +35,18 @@ enum Tool {
         return Result(status: process.terminationStatus, output: try String(contentsOf: log, encoding: .utf8))
     }
 
-    /// Whether PATH has a program of this name.
+    /// Returns whether PATH has a program with this name.
     static func exists(_ name: String) -> Bool {
         (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":")
             .contains { FileManager.default.isExecutableFile(atPath: "\($0)/\(name)") }
     }
 }
 
-/// A folder of one test, mode 700, removed with everything in it.
+/// A test's temporary folder, with mode 700.
 struct Folder: Sendable {
     let url: URL
 
-    /// Makes one for the time of `body`, whatever its end.
+    /// Creates a folder for the duration of `body`, and deletes it even if `body` throws.
     static func with<Value>(_ body: (Folder) async throws -> Value) async throws -> Value {
         let folder = Folder(url: FileManager.default.temporaryDirectory.appending(path: "slipway-pki-\(UUID().uuidString)"))
         try FileManager.default.createDirectory(at: folder.url, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
@@ -56,7 +56,7 @@ struct Folder: Sendable {
 
     func read(_ name: String) throws -> String { try String(contentsOf: url.appending(path: name), encoding: .utf8) }
 
-    /// Writes a file that only its owner may read, as ssh-keygen wants it.
+    /// Writes a file that only its owner can read, as ssh-keygen requires.
     func write(_ text: String, to name: String) throws {
         let path = url.appending(path: name).path
         guard FileManager.default.createFile(atPath: path, contents: Data(text.utf8), attributes: [.posixPermissions: 0o600]) else {
@@ -65,18 +65,18 @@ struct Folder: Sendable {
     }
 }
 
-/// Seconds that this thread has computed so far. However busy the machine is does not count.
+/// This thread's CPU time in seconds, which doesn't depend on the machine's load.
 var computedSeconds: Double {
     var time = timespec()
     clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)
     return Double(time.tv_sec) + Double(time.tv_nsec) / 1e9
 }
 
-/// A moment that is not on a full second.
+/// A fixed date with fractional seconds.
 let someMoment = Date(timeIntervalSince1970: 1_900_000_000.75)
 
 extension Date {
-    /// As openssl prints it.
+    /// The date in openssl's output format.
     var openSSLText: String {
         var calendar = Calendar(identifier: .gregorian)
         calendar.timeZone = .gmt
