@@ -6,7 +6,7 @@ import Testing
 @testable import Addons
 
 struct AWSStorageTests {
-    /// The add-on's objects as JSON.
+    /// Returns the add-on's objects as JSON.
     private func objects(_ change: (inout AWSCloudSpec) -> Void) throws -> String {
         var cluster = Fixtures.cluster()
         var aws = AWSCloudSpec(region: "eu-central-1")

@@ -3,13 +3,13 @@ import Testing
 
 @testable import Addons
 
-/// Who comes and goes before whom.
+/// Tests the order in which add-ons and their objects are installed and removed.
 @Suite struct AddonOrderTests {
     private func reference(_ apiVersion: String, _ kind: String, _ name: String) -> AddonNote.Reference {
         AddonNote.Reference(["apiVersion": .string(apiVersion), "kind": .string(kind), "metadata": ["name": .string(name)]])
     }
 
-    @Test func whoseControllerTidiesUpIsNeeded() {
+    @Test func addonsDependOnControllersThatCleanUpAfterThem() {
         let notes = [
             AddonNote(name: "buckets", digest: "", objects: [reference("example.com/v1", "Bucket", "files")]),
             AddonNote(
@@ -25,12 +25,12 @@ import Testing
         ("v1", false), ("apps/v1", false), ("networking.k8s.io/v1", false), ("snapshot.storage.k8s.io/v1", true),
         ("gateway.networking.k8s.io/v1", true), ("postgresql.cnpg.io/v1", true),
     ])
-    func kindsThatSomebodyDefinedAreTold(apiVersion: String, isCustom: Bool) {
+    func customResourcesAreRecognized(apiVersion: String, isCustom: Bool) {
         #expect(reference(apiVersion, "Thing", "a").isCustom == isCustom)
     }
 
-    /// Pods that are made before the webhook have no proxy, and get none.
-    @Test func aWebhookThatChangesPodsIsThereBeforeThem() throws {
+    /// Pods created before the webhook would never get their proxy injected.
+    @Test func mutatingWebhookIsAppliedBeforeOtherPods() throws {
         func deployment(_ name: String) -> JSONValue {
             [
                 "kind": "Deployment", "metadata": ["name": .string(name), "namespace": "mesh"],

@@ -5,7 +5,7 @@ import Testing
 
 @testable import Addons
 
-/// An add-on, by a name that no other has: clouds have different ones under one name.
+/// An add-on with a unique description. Add-ons of different clouds can share a name.
 struct MadeAddon: CustomStringConvertible, Sendable {
     let addon: Addon
     var description: String { addon.usesCloud ? "aws-\(addon.name)" : addon.name }
@@ -30,7 +30,7 @@ struct MadeAddon: CustomStringConvertible, Sendable {
         return try objects.map { String(decoding: try encoder.encode($0), as: UTF8.self) + "\n" }.joined()
     }
 
-    @Test(arguments: MadeAddon.all, ["1.20.2", "1.36.3"]) func whatIsInstalled(_ name: MadeAddon, _ version: String) throws {
+    @Test(arguments: MadeAddon.all, ["1.20.2", "1.36.3"]) func objectsMatchGoldenFiles(_ name: MadeAddon, _ version: String) throws {
         guard try #require(KubernetesVersion(version)).minor >= name.addon.oldestMinor else { return }
         let objects = try name.addon.objects(try input(version, resolvesOutside: true))
         let rendered = try text(objects)
@@ -38,15 +38,15 @@ struct MadeAddon: CustomStringConvertible, Sendable {
         #expect(Array(rendered.utf8) == Array(wanted.utf8), "differs from Golden/\(name)-\(version).json")
     }
 
-    /// Volumes on local machines are folders of the host that all machines of a cluster share, and on AWS there is no such host.
-    @Test func eachCloudHasItsOwn() {
+    /// Local volumes are folders on the host that all machines of a cluster share. AWS has no such host.
+    @Test func addonsDependOnCloudAndVersion() {
         #expect(Addon.all(on: .local).map(\.name) == ["dns", "metrics", "network-policy-enforcer", "storage", "load-balancer"])
         #expect(Addon.all(on: .aws).map(\.name) == ["dns", "metrics", "network-policy-enforcer", "load-balancer", "storage", "snapshots"])
         #expect(Addon.all(on: .aws, with: KubernetesVersion("1.20.2")).map(\.name) == ["dns", "metrics"])
         #expect(Addon.all(on: .local, with: KubernetesVersion("1.20.2")).map(\.name) == ["dns", "metrics", "storage"])
     }
 
-    /// Whoever applies them in this order never has a pod without its account, rights and settings.
+    /// Applying the objects in this order never starts a pod without its service account, permissions and configuration.
     @Test(arguments: MadeAddon.all) func podsComeLast(_ name: MadeAddon) throws {
         let kinds = try name.addon.objects(input("1.36.3")).compactMap { $0["kind"]?.text }
         let pods = try #require(kinds.firstIndex { ["Deployment", "DaemonSet"].contains($0) })
@@ -55,14 +55,14 @@ struct MadeAddon: CustomStringConvertible, Sendable {
         }
     }
 
-    @Test(arguments: MadeAddon.all) func everythingIsMarked(_ name: MadeAddon) throws {
+    @Test(arguments: MadeAddon.all) func everyObjectHasAddonLabel(_ name: MadeAddon) throws {
         for object in try name.addon.objects(input("1.36.3")) {
             #expect(object["metadata"]?["labels"]?[Addon.label]?.text == name.addon.name)
         }
     }
 
-    /// Every container runs an image that the add-on names, and none is named for nothing: these are brought to nodes.
-    @Test(arguments: MadeAddon.all, ["1.20.2", "1.36.3"]) func runsTheImagesThatItNames(_ name: MadeAddon, _ version: String) throws {
+    /// The declared images are copied to nodes, so the list must include every container's image and no unused ones.
+    @Test(arguments: MadeAddon.all, ["1.20.2", "1.36.3"]) func declaredImagesMatchUsedImages(_ name: MadeAddon, _ version: String) throws {
         let addon = name.addon
         let input = try input(version)
         guard input.version.minor >= addon.oldestMinor else { return }
@@ -71,33 +71,33 @@ struct MadeAddon: CustomStringConvertible, Sendable {
         let used = objects.flatMap { $0["spec"]?["template"]?["spec"]?["containers"]?.elements ?? [] }.compactMap { $0["image"]?.text }
         #expect(!used.isEmpty && named.isSuperset(of: used))
         let rendered = try text(objects)
-        for image in named { #expect(rendered.contains(image), "\(image) is nowhere") }
+        for image in named { #expect(rendered.contains(image), "\(image) is unused") }
     }
 
-    /// A drain asks before it ends a pod that has data of its own.
-    @Test(arguments: MadeAddon.all) func keepsNoNodeFromBeingDrained(_ name: MadeAddon) throws {
-        // Those of a set for each node stay where they are.
+    /// A drain needs confirmation before it evicts a pod with local data.
+    @Test(arguments: MadeAddon.all) func podsDoNotBlockDrain(_ name: MadeAddon) throws {
+        // A drain doesn't evict DaemonSet pods.
         let rendered = try text(name.addon.objects(try input("1.36.3")).filter { $0["kind"] != "DaemonSet" })
         #expect(!rendered.contains("emptyDir"))
     }
 
-    /// Whoever takes the add-on out of the spec keeps the snapshots: with their kinds they would all go, in AWS, too.
-    @Test func kindsThatHoldPeoplesDataStay() {
+    /// Removing the add-on from the spec must keep the snapshots. Deleting their CRDs would delete them all, in AWS too.
+    @Test func addonsWithUserDataKeepItOnRemoval() {
         #expect(Addon.keepsData("snapshots") && Addon.keepsData("a-name-of-the-users-own") && !Addon.keepsData("load-balancer"))
     }
 
-    // MARK: Names
+    // MARK: DNS
 
     private func deployment(workers: Int) throws -> JSONValue {
         try #require(try Addon.dns.objects(try input("1.36.3", workers: workers)).first { $0["kind"] == "Deployment" })
     }
 
-    @Test func aLargeClusterHasMoreServers() throws {
+    @Test func dnsReplicasScaleWithWorkers() throws {
         #expect(try [1, 2, 32, 33, 500].map { try deployment(workers: $0)["spec"]?["replicas"]?.number } == [2, 2, 2, 3, 32])
     }
 
-    /// A node whose budget no other node can satisfy would never be drained.
-    @Test func oneWorkerHasNoBudget() throws {
+    /// With a disruption budget that no other node can satisfy, the only worker could never be drained.
+    @Test func singleWorkerGetsNoDisruptionBudget() throws {
         func hasBudget(_ workers: Int) throws -> Bool {
             try Addon.dns.objects(try input("1.36.3", workers: workers)).contains { $0["kind"] == "PodDisruptionBudget" }
         }
@@ -112,7 +112,7 @@ struct MadeAddon: CustomStringConvertible, Sendable {
         #expect(try tolerates(0) && !tolerates(1))
     }
 
-    @Test func aMirrorsTagsReachEveryPlaceButLoadedImages() throws {
+    @Test func mirrorTagsApplyExceptToLoadedImages() throws {
         var input = try input("1.36.3")
         input.imageTags = ["docker.io/library/busybox": "1.35.0"]
         let rendered = try text(try Addon.storage.objects(input))
@@ -121,8 +121,8 @@ struct MadeAddon: CustomStringConvertible, Sendable {
         #expect(loaded.images(input.version, tags: input.imageTags).map(\.tag) == ["1"])
     }
 
-    /// CoreDNS ends when it is told to forward and knows nobody to forward to.
-    @Test func forwardsOnlyWhereSomebodyAnswers() throws {
+    /// CoreDNS exits if it is configured to forward but has no upstream resolver.
+    @Test func dnsForwardsOnlyWithUpstreamResolver() throws {
         func configuration(_ resolvesOutside: Bool) throws -> String {
             let objects = try Addon.dns.objects(try input("1.36.3", resolvesOutside: resolvesOutside))
             return try #require(objects.first { $0["kind"] == "ConfigMap" }?["data"]?["Corefile"]?.text)
@@ -135,8 +135,8 @@ struct MadeAddon: CustomStringConvertible, Sendable {
 
     // MARK: Load balancers
 
-    /// The machines' range may be chosen after the plan was made, so only what is applied names it.
-    @Test func loadBalancersGetTheEndOfTheMachinesRange() throws {
+    /// The machine range may be chosen after planning, so only the applied objects contain it.
+    @Test func loadBalancersUseEndOfMachineRange() throws {
         func addresses(_ range: String?) throws -> String? {
             var input = try input("1.36.3")
             input.machineRange = range.map { Fixtures.cidr($0) }
@@ -160,9 +160,9 @@ struct MadeAddon: CustomStringConvertible, Sendable {
         #expect(list == "docker.io/library/web:1 abc\ndocker.io/library/db:2 def\n")
     }
 
-    // MARK: The note
+    // MARK: Add-on record
 
-    @Test func aNoteIsReadAsItWasWritten() throws {
+    @Test func addonRecordRoundTrips() throws {
         let cluster = ClusterIdentity(name: "demo", uid: "0011aabb")
         let objects = try Addon.dns.objects(try input("1.36.3")).map(AddonNote.Reference.init)
         let note = AddonNote(name: "dns", digest: "abc", objects: objects)

@@ -7,7 +7,7 @@ import Testing
 @Suite struct PublishedManifestsTests {
     private let network = NetworkSpec(podCIDR: Fixtures.cidr("10.1.0.0/16"), serviceCIDR: SpecDefaults.serviceCIDR)
 
-    /// The lines are the upstreams'.
+    /// The input lines are copied from the upstream manifests.
     @Test(arguments: [
         (
             "calico",
@@ -48,12 +48,12 @@ import Testing
         ),
         ("cert-manager", "kind: Namespace", "kind: Namespace"),
     ])
-    func fitTheCluster(_ name: String, _ published: String, _ ours: String) throws {
+    func manifestsAreAdaptedToCluster(_ name: String, _ published: String, _ ours: String) throws {
         #expect(try PublishedManifests.text(published, of: name, for: network) == ours)
     }
 
-    /// A network with a range that only its upstream knows would be worse than none.
-    @Test func otherFilesAreNotTaken() {
+    /// Installing a network plugin with upstream's default pod range would be worse than installing none.
+    @Test func unexpectedContentIsRejected() {
         #expect(throws: SlipwayError.self) { try PublishedManifests.text("kind: DaemonSet", of: "calico", for: network) }
     }
 }
