@@ -14,13 +14,13 @@ import Testing
         try await body(folder)
     }
 
-    @Test func aFileIsReplacedWhole() async throws {
+    @Test func fileIsReplacedAtomically() async throws {
         try await withFolder { root in
             try files.replace("\(root)/file", Array("old".utf8))
             let reader = try #require(try files.open("\(root)/file", O_RDONLY))
             let writer = try files.replace("\(root)/file", Array("new".utf8)) {
                 let now = try files.text("\(root)/file")
-                #expect(now == "old", "the new one came too early")
+                #expect(now == "old", "the file was replaced too early")
             }
             #expect(try files.readAll(reader) == Array("old".utf8))
             #expect(try !files.isCurrent(reader))
@@ -31,12 +31,11 @@ import Testing
             }
             #expect(try files.createOnce("\(root)/file", []) == false)
             #expect(try files.text("\(root)/file") == "newer")
-            #expect(try files.list(root) == ["file"], "a draft stayed")
+            #expect(try files.list(root) == ["file"], "a temporary file was left behind")
         }
     }
 
-    /// Modes are exact whatever the process' mask is.
-    @Test func modesAreThoseAskedFor() async throws {
+    @Test func modesIgnoreUmask() async throws {
         try await withFolder { root in
             try files.createFolder("\(root)/open/deep", mode: 0o777)
             try files.create("\(root)/open/file", [1], mode: 0o666)
@@ -45,7 +44,7 @@ import Testing
         }
     }
 
-    @Test func whatIsMissingIsNoFailure() async throws {
+    @Test func missingPathIsNotAnError() async throws {
         try await withFolder { root in
             #expect(try files.read("\(root)/none") == nil)
             #expect(try files.list("\(root)/none") == [])
@@ -56,7 +55,7 @@ import Testing
         }
     }
 
-    @Test func newFilesAreForTheirOwnerAlone() async throws {
+    @Test func newFilesAreOwnerOnly() async throws {
         try await withFolder { root in
             let path = "\(root)/deep/er/file"
             try files.createFolder("\(root)/deep/er")
@@ -67,7 +66,7 @@ import Testing
         }
     }
 
-    @Test func lockOfAFolderThatWasRemovedIsNotTaken() async throws {
+    @Test func lockingRemovedFolderFails() async throws {
         try await withFolder { root in
             let folder = "\(root)/locked"
             try files.createFolder(folder)

@@ -6,7 +6,7 @@ import Testing
 @testable import HostFiles
 
 @Suite struct TarArchiveTests {
-    /// What tar itself reads of an archive.
+    /// Returns the system tar's listing of the archive.
     private func list(_ archive: TarArchive) async throws -> [String] {
         let result = try await run(
             .name("tar"), arguments: ["--list", "--verbose", "--full-time", "--utc", "--file", "-"], input: .array(archive.finished),
@@ -15,7 +15,7 @@ import Testing
         return result.standardOutput.split(separator: "\n").map { $0.split(separator: " ").joined(separator: " ") }
     }
 
-    @Test func tarReadsWhatWasWritten() async throws {
+    @Test func systemTarReadsArchive() async throws {
         let deep = String(repeating: "folder/", count: 30) + "file"
         var archive = TarArchive()
         try archive.append(.folder, "etc", mode: 0o755)
@@ -31,7 +31,7 @@ import Testing
             ])
     }
 
-    @Test func whatTheFormatCannotHoldIsRefused() throws {
+    @Test func overlongNamesAreRejected() throws {
         var archive = TarArchive()
         let long = String(repeating: "a", count: 101)
         #expect(throws: SlipwayError.self) { try archive.append(.file, long, mode: 0o644) }
