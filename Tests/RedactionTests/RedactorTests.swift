@@ -63,7 +63,7 @@ import Testing
         #expect(try Redactor().redact("data \(Data(Self.key.utf8).base64EncodedString()) end") == "data [redacted] end")
     }
 
-    @Test func aMentionOfAKeyDoesNotHideTheLinesUpToTheNextKey() throws {
+    @Test func strayKeyHeaderDoesNotHideFollowingLines() throws {
         let redacted = try Redactor().redact("expected \(Self.begin) first\netcd is down\n\(Self.key)")
         #expect(redacted == "expected [redacted] first\netcd is down\n[redacted]")
     }
