@@ -6,13 +6,13 @@ import UnaryRPC
 @Suite struct ProtobufTests {
     private static let sample: ProtobufMessage = [.int(1, -2), .text(2, "nödes"), .message(300, [.int(1, 150)]), .message(300, [])]
 
-    @Test func itWritesWhatTheFormatSays() {
+    @Test func encodingMatchesWireFormat() {
         let message: ProtobufMessage = [.message(3, [.int(1, 150)]), .text(2, "hi"), .int(1, -2)]
         let wanted: [UInt8] = [0x1A, 3, 0x08, 0x96, 0x01, 0x12, 2, 0x68, 0x69, 0x08, 0xFE, 255, 255, 255, 255, 255, 255, 255, 255, 1]
         #expect(message.encoded == wanted)
     }
 
-    @Test func itReadsPastFieldsOfFixedWidth() throws {
+    @Test func decodingSkipsFixedWidthFields() throws {
         let fixed: [UInt8] = [0x39, 1, 2, 3, 4, 5, 6, 7, 8, 0x45, 1, 2, 3, 4]
         let message = try ProtobufMessage(decoding: fixed + Self.sample.encoded)
         let inner: [Int] = try message.messages(300).map { $0.int32(1) }
@@ -27,11 +27,11 @@ import UnaryRPC
         [UInt8](repeating: 0x88, count: 11),
     ]
 
-    @Test func whatIsNoMessageIsAnError() {
+    @Test func malformedMessageIsRejected() {
         for bytes in Self.malformed { #expect(throws: SlipwayError.self, "\(bytes)") { try ProtobufMessage(decoding: bytes) } }
     }
 
-    @Test func damagedBytesAreReadOrRefused() throws {
+    @Test func corruptedBytesDecodeOrThrow() throws {
         var random = SeededGenerator(seed: 1)
         let whole = Self.sample.encoded
         var read = 0
