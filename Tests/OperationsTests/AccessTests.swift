@@ -9,7 +9,7 @@ import Testing
 @testable import Operations
 
 @Suite struct AccessTests {
-    @Test func theKubeconfigIsOfThisClusterAndShortLived() async throws {
+    @Test func kubeconfigIsShortLivedAndBelongsToCluster() async throws {
         try await Bench.withCluster { bench in
             let entry = try await AdminAccess(bench.context).kubeconfig("demo", ttl: .seconds(3600))
             #expect(entry.identity == (try await bench.state().identity))
@@ -23,7 +23,7 @@ import Testing
         }
     }
 
-    @Test func beforeTheClusterIsMadeThereIsNone() async throws {
+    @Test func kubeconfigFailsBeforeClusterIsCreated() async throws {
         try await Bench.with { bench in
             try await expectError(.notFound) { _ = try await AdminAccess(bench.context).kubeconfig("demo", ttl: .seconds(3600)) }
             _ = try await bench.create(yes: false)
@@ -32,7 +32,7 @@ import Testing
         }
     }
 
-    @Test func theLoginHasThePinnedHostKey() async throws {
+    @Test func loginUsesPinnedHostKey() async throws {
         try await Bench.withCluster { bench in
             let way = try await AdminAccess(bench.context).login("demo", machine: Bench.worker)
             let login = try #require(way.last)
@@ -68,7 +68,7 @@ import Testing
         }
     }
 
-    @Test func phasesFollowTheMarks() async throws {
+    @Test func phaseReflectsRecordedProgress() async throws {
         try await Bench.with { bench in
             _ = try await bench.create(yes: false)
             #expect(try await Inspect(bench.context).cluster("demo").phase == "planned")

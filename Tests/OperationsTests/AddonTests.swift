@@ -8,7 +8,7 @@ import Testing
 
 @testable import Operations
 
-/// Add-ons of a cluster, from its spec to its objects.
+/// Add-ons, from the cluster spec to the Kubernetes objects.
 @Suite struct AddonTests {
     private static var named: Cluster {
         var cluster = Fixtures.cluster()
@@ -16,7 +16,7 @@ import Testing
         return cluster
     }
 
-    @Test func whatCouldNotBeReadIsCalledNeitherMissingNorTooMuch() async throws {
+    @Test func unreadableAddonsAreNeitherReportedMissingNorRemoved() async throws {
         try await Bench.with { bench in
             try await bench.create(Self.named)
             let copy = try await BackupCluster(bench.context)("demo")
@@ -33,7 +33,7 @@ import Testing
         return try #require(bench.world.with { $0.networks[uid]?.objects })
     }
 
-    /// A cluster in which somebody has created the namespace `shop`.
+    /// Runs `body` on a cluster in which a user has created the namespace `shop`.
     private func withShop(_ body: (Bench) async throws -> Void) async throws {
         try await Bench.withCluster { bench in
             bench.world.network(try await bench.uid) { $0.objects["Namespace/shop"] = ["kind": "Namespace", "metadata": ["name": "shop"]] }
@@ -50,7 +50,7 @@ import Testing
         return try await objects(bench)["ConfigMap/kube-system/slipway-addon-dns"].flatMap { AddonNote($0, cluster: identity) }
     }
 
-    @Test func aClusterIsMadeWithThem() async throws {
+    @Test func createInstallsAddons() async throws {
         try await Bench.with { bench in
             let created = try await bench.create(Self.named)
             let step = try #require(created.plan.steps.first { $0.action.name == .applyAddon })
@@ -59,13 +59,13 @@ import Testing
             #expect(try await bench.validate() == [:])
             bench.world.changes.clear()
             #expect(try await bench.update().plan.isEmpty && bench.world.changes.all.isEmpty)
-            // Its image is where its pods run, and nowhere else.
+            // The image is loaded only on machines that run the add-on's pods.
             let images = bench.world.with { $0.machines.mapValues { $0.images ?? [] } }
             #expect(images[Bench.controlPlaneNode] == [] && images[Bench.worker]?.count == 1)
         }
     }
 
-    @Test func theyComeAndGoWithTheSpec() async throws {
+    @Test func updateInstallsAndRemovesAddons() async throws {
         try await Bench.withCluster { bench in
             let before = try await objects(bench)
             #expect(try await status(bench) == ["dns": "available", "metrics": "available", "storage": "available"])
@@ -73,7 +73,7 @@ import Testing
             #expect(try await status(bench)["dns"] == "installed")
             #expect(try await bench.validate() == [:])
             #expect(try await note(bench)?.objects.contains { $0.kind == "Service" && $0.name == "kube-dns" } == true)
-            #expect(bench.world.with { $0.machines[Bench.worker]?.images?.isEmpty } == false, "brought to a machine that was there")
+            #expect(bench.world.with { $0.machines[Bench.worker]?.images?.isEmpty } == false, "the image is loaded on the existing machine")
             var without = Self.named
             without.spec.addons = []
             let removed = try await bench.update(without)
@@ -83,7 +83,7 @@ import Testing
         }
     }
 
-    @Test func severalCanComeAtOnce() async throws {
+    @Test func severalAddonsInstallInOneUpdate() async throws {
         try await Bench.withCluster { bench in
             var cluster = Fixtures.cluster()
             cluster.spec.addons = ["dns", "metrics", "storage"].map { AddonSpec(name: $0) }
@@ -94,7 +94,7 @@ import Testing
         }
     }
 
-    @Test func anOldNamespaceGoesFirst() async throws {
+    @Test func installWaitsForTerminatingNamespace() async throws {
         try await Bench.withCluster { bench in
             let (uid, key) = (try await bench.uid, "Namespace/local-path-storage")
             bench.world.network(uid) { network in
@@ -112,11 +112,11 @@ import Testing
             cluster.spec.addons = [AddonSpec(name: "storage")]
             try await bench.update(cluster)
             let made = try #require(try await objects(bench)[key])
-            #expect(made["metadata"]?["deletionTimestamp"] == nil, "it is another one")
+            #expect(made["metadata"]?["deletionTimestamp"] == nil, "the namespace was re-created")
         }
     }
 
-    @Test func whatOthersInstalledIsNotTouched() async throws {
+    @Test func foreignObjectBlocksAddonAndIsLeftAlone() async throws {
         try await Bench.withCluster { bench in
             let uid = try await bench.uid
             let theirs: JSONValue = [
@@ -129,12 +129,12 @@ import Testing
             let failure = try #require(run?.report.errors.first)
             #expect(failure.code == .refused && failure.cause.contains("Service kube-system/kube-dns"), "\(failure)")
             #expect(try await objects(bench)["Service/kube-system/kube-dns"] == theirs)
-            #expect(try await objects(bench)["Deployment/kube-system/coredns"] == nil, "nothing of it was begun")
+            #expect(try await objects(bench)["Deployment/kube-system/coredns"] == nil, "no object of the add-on was applied")
         }
     }
 
-    /// They go as they came, but for what people's data is in, or may be.
-    @Test func theUsersOwnObjectsComeAndGoWithTheSpec() async throws {
+    /// Removal keeps the objects that hold, or may hold, user data.
+    @Test func updateAppliesAndRemovesUserManifests() async throws {
         let shop = """
             {apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: carts.shop.example},
              spec: {group: shop.example, names: {kind: Cart, plural: carts}, versions: [{name: v1, served: true}]}}
@@ -167,7 +167,7 @@ import Testing
             let kept: Set = ["CustomResourceDefinition/carts.shop.example", "Namespace/shop", "PersistentVolumeClaim/shop/data"]
             #expect(left == kept.union(["Cart/shop/first"]))
             #expect(try await bench.validate() == [:])
-            // Data goes by a flag, and is named before.
+            // Deleting data takes a flag, and the plan lists the affected objects.
             cluster.spec.manifests = [ManifestSpec(name: "shop", content: shop.replacing("spec: {}", with: "spec: \(Self.forgetful)"))]
             try await bench.update(cluster)
             cluster.spec.manifests = nil
@@ -180,10 +180,10 @@ import Testing
         }
     }
 
-    /// Its volumes go with it.
+    /// A StatefulSet spec that deletes the volumes together with the StatefulSet.
     private static let forgetful = "{persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete}}"
 
-    @Test func podsThatDoNotServeAreAFault() async throws {
+    @Test func unreadyPodsFailValidation() async throws {
         try await withShop { bench in
             var cluster = try await bench.state().desired
             let web = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: web, namespace: shop}, spec: {replicas: 2}}\n"
@@ -209,7 +209,7 @@ import Testing
         }
     }
 
-    @Test(arguments: [nil, "ErrImagePull: not found"]) func imagesMayComeOverASlowLine(complaint: String?) async throws {
+    @Test(arguments: [nil, "ErrImagePull: not found"]) func applyWaitsForSlowImagePullButNotForFailedOne(complaint: String?) async throws {
         try await withShop { bench in
             let uid = try await bench.uid
             bench.world.network(uid) { network in
@@ -227,7 +227,7 @@ import Testing
                 }
             }
             var cluster = try await bench.state().desired
-            // It stays so until somebody takes the status away.
+            // The Deployment stays unready until the event hook removes this status.
             let web = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: web, namespace: shop}, status: {updatedReplicas: 1}}\n"
             cluster.spec.manifests = [ManifestSpec(name: "shop", content: web)]
             if complaint == nil {
@@ -239,7 +239,7 @@ import Testing
         }
     }
 
-    @Test func listsComeInTheOrderInWhichTheyNeedOneAnother() async throws {
+    @Test func manifestsAreAppliedInDependencyOrder() async throws {
         try await withShop { bench in
             var cluster = try await bench.state().desired
             let definition = """
@@ -255,7 +255,7 @@ import Testing
             let steps = try await bench.update(cluster).plan.steps.filter { $0.action.name == .applyAddon }
             #expect(steps.map(\.address.name) == ["shop", "carts"])
             #expect(steps.last?.after.contains(steps[0].id) == true)
-            // They leave the other way round: a controller that is gone tidies up after nobody.
+            // Removal runs in reverse order, because a deleted controller can't clean up its objects.
             cluster.spec.manifests = nil
             let removals = try await bench.update(cluster).plan.steps.filter { $0.action.name == .removeAddon }
             #expect(removals.map(\.address.name) == ["carts", "shop"])
@@ -263,8 +263,8 @@ import Testing
         }
     }
 
-    /// From one list to another, and from one version of the API to the next.
-    @Test func objectsMayMove() async throws {
+    /// An object moves to a newer API version, then to another manifest.
+    @Test func movedObjectsAreNotDeleted() async throws {
         func scaler(_ version: String) -> String {
             "{apiVersion: autoscaling/\(version), kind: HorizontalPodAutoscaler, metadata: {name: web, namespace: shop}}\n"
         }
@@ -280,7 +280,7 @@ import Testing
             }
             #expect(try await status(bench)["shop"] == nil)
             #expect(try await bench.validate() == [:])
-            // What was handed over by its label is somebody else's.
+            // Once its label is removed, the object no longer belongs to Slipway.
             bench.world.network(try await bench.uid) { network in
                 network.objects["HorizontalPodAutoscaler/shop/web"] = [
                     "kind": "HorizontalPodAutoscaler", "metadata": ["name": "web", "namespace": "shop"],
@@ -292,7 +292,7 @@ import Testing
         }
     }
 
-    @Test func peopleHaveTheirRightsAsLongAsTheSpecNamesThem() async throws {
+    @Test func userRoleBindingsFollowSpec() async throws {
         try await Bench.withCluster { bench in
             var cluster = try await bench.state().desired
             cluster.spec.access.people = [PersonSpec(name: "ana@example.com", role: .edit), PersonSpec(name: "ben", role: .admin)]
@@ -327,8 +327,8 @@ import Testing
         }
     }
 
-    /// Objects that an earlier version had go once the new one serves.
-    @Test func whatIsLeftOfAnEarlierVersionGoes() async throws {
+    /// The old version's objects are deleted once the new version is ready.
+    @Test func objectsOfEarlierAddonVersionAreDeleted() async throws {
         try await Bench.with { bench in
             try await bench.create(Self.named)
             let identity = try await bench.state().identity
@@ -353,7 +353,7 @@ import Testing
     @Test(arguments: [
         (2, "Deployment kube-system/coredns has 0 of 2 pods ready: exceeded quota"), (0, "Deployment kube-system/coredns is scaled to 0"),
     ])
-    func anAddonWithoutPodsIsAFault(replicas: Int, cause: String) async throws {
+    func addonWithoutPodsFailsValidation(replicas: Int, cause: String) async throws {
         try await Bench.with { bench in
             try await bench.create(Self.named)
             bench.world.network(try await bench.uid) { network in
@@ -366,7 +366,7 @@ import Testing
         }
     }
 
-    @Test func aSilentNameServiceIsAFault() async throws {
+    @Test func deletedAddonObjectIsReportedAndRestored() async throws {
         try await Bench.with { bench in
             try await bench.create(Self.named)
             let uid = try await bench.uid
@@ -380,8 +380,8 @@ import Testing
         }
     }
 
-    /// They stay for as long as the spec does.
-    @Test func othersChangesAreNamedBeforeTheyAreOverwritten() async throws {
+    /// Outside changes are kept until the manifest changes.
+    @Test func previewWarnsBeforeOverwritingOutsideChanges() async throws {
         func shop(_ release: Int) -> ManifestSpec {
             ManifestSpec(
                 name: "shop",
@@ -407,7 +407,7 @@ import Testing
             let preview = try await bench.update(cluster, yes: false).plan
             #expect(
                 preview.warnings == [
-                    "shop: what others have changed in ConfigMap shop/web is overwritten: .data (kubectl-edit)",
+                    "shop: outside changes to ConfigMap shop/web will be overwritten: .data (kubectl-edit)",
                     "shop: Job shop/migrate cannot be changed: it is deleted and re-created",
                 ])
             #expect(try await objects(bench)["ConfigMap/shop/web"]?["data"] == theirs, "a preview changes nothing")
@@ -419,23 +419,23 @@ import Testing
         }
     }
 
-    // MARK: What is left to create
+    // MARK: Defaults at creation
 
-    @Test func aSpecThatSaysNothingGetsThoseWhoseImagesThereAre() async throws {
+    @Test func defaultAddonsRequireAvailableImages() async throws {
         for hasImages in [true, false] {
             try await Bench.with(world: SimulatedWorld(isIsolated: !hasImages)) { bench in
                 try await bench.create()
                 #expect(try await bench.state().desired.spec.addons?.map(\.name) == (hasImages ? ["dns", "metrics", "storage"] : nil))
                 let said = bench.events.all.compactMap(\.message)
                 #expect(said.contains { $0.hasPrefix("the cluster gets no dns") } == !hasImages, "\(said)")
-                // Said again, and still no difference.
+                // Repeating the create changes nothing.
                 #expect(try await bench.create().plan.isEmpty)
             }
         }
     }
 
-    /// Nobody has to ask for it. Where it could not work the cluster goes without, and says so; where others may do its work, too.
-    @Test func networkPoliciesHoldUnasked() async throws {
+    /// The enforcer is skipped with a message where it can't work, and silently where something else may enforce the policies.
+    @Test func networkPolicyEnforcerIsInstalledByDefault() async throws {
         func hasThem(_ change: (inout ClusterSpec, SimulatedWorld) -> Void = { _, _ in }) async throws -> (Bool, Bool) {
             let world = SimulatedWorld(versions: [SupportedVersions.example])
             var cluster = Fixtures.cluster()
@@ -459,8 +459,8 @@ import Testing
         #expect(try await hasThem { spec, _ in spec.manifests = [ManifestSpec(name: "mine", content: own)] } == (false, false))
     }
 
-    /// No update brings it to a cluster that was made without. Whoever asks for it where it cannot work hears of it.
-    @Test func aClusterThatIsThereGetsNoEnforcerUnasked() async throws {
+    /// Requesting the enforcer where it can't work produces a warning.
+    @Test func updateDoesNotAddEnforcerByDefault() async throws {
         try await Bench.withCluster { bench in
             let before = try await bench.update().plan
             #expect(before.isEmpty)
@@ -474,8 +474,8 @@ import Testing
         }
     }
 
-    /// A spec that never said anything of them still says nothing when it is used again.
-    @Test func whatWasChosenAtCreateStays() async throws {
+    /// Reapplying a spec that omits add-ons and egress must not reset them.
+    @Test func defaultsChosenAtCreateSurviveUpdate() async throws {
         try await Bench.with(world: SimulatedWorld()) { bench in
             try await bench.create(Fixtures.cluster())
             let spec = try await bench.state().desired.spec
@@ -485,7 +485,7 @@ import Testing
         }
     }
 
-    @Test func anObjectLeavesOneNamespaceAndItsNamesakeStays() async throws {
+    @Test func removedObjectSparesSameNameInOtherNamespace() async throws {
         try await withShop { bench in
             var cluster = try await bench.state().desired
             for (named, left) in [(["shop", ""], ["default", "shop"]), (["default"], ["default"]), (["shop"], ["shop"])] {

@@ -8,7 +8,7 @@ import Testing
 
 @testable import Operations
 
-/// Plans from files that were begun.
+/// Resuming a saved plan that was already started.
 @Suite struct ApplyPlanTests {
     private static var larger: Cluster {
         var cluster = Fixtures.cluster(workers: 3)
@@ -16,8 +16,8 @@ import Testing
         return cluster
     }
 
-    /// Whatever stops it: the same command goes on, and once all is done there is nothing to do.
-    @Test(arguments: [1, 4, 9, 14]) func whatWasInterruptedContinues(stop: Int) async throws {
+    /// The same command resumes wherever the run failed, and does nothing once the plan is complete.
+    @Test(arguments: [1, 4, 9, 14]) func interruptedPlanResumes(stop: Int) async throws {
         try await Bench.withCluster { bench in
             let file = try await ApplyPlan(bench.context).plan("demo", spec: Self.larger)
             let count = Mutex(0)
@@ -37,12 +37,12 @@ import Testing
         }
     }
 
-    /// Nobody has agreed to anything but the plan.
-    @Test func whatThePlanDoesNotSayIsNotDone() async throws {
+    /// The user approved only the steps in the plan.
+    @Test func changesOutsidePlanAreRefused() async throws {
         try await Bench.withCluster { bench in
             let file = try await ApplyPlan(bench.context).plan("demo", spec: Self.larger)
             _ = try await ApplyPlan(bench.context)(file, yes: true) { _ in }
-            // A machine that the plan does not touch.
+            // Stop a machine that the plan doesn't cover.
             bench.world.machine(Bench.worker) { $0.record.status = .stopped }
             let error = try await expectError(.refused) { _ = try await ApplyPlan(bench.context)(file, yes: true) { _ in } }
             #expect(error.hint?.hasSuffix("slipway update cluster demo --yes") == true)

@@ -8,9 +8,9 @@ import Testing
 
 @testable import Operations
 
-/// A cluster whose binaries cannot be had is not begun.
+/// Creation doesn't start if the cluster's binaries are unavailable.
 @Suite struct AssetTests {
-    /// Has every file but one, which is as its error says.
+    /// An asset source that throws `error` for one binary and serves all other files.
     private struct Lacking: AssetSource {
         let name = "/mirror"
         let good: any AssetSource
@@ -31,7 +31,7 @@ import Testing
 
     private func context(_ bench: Bench, lacking: KubernetesBinary, _ code: SlipwayError.Code) -> OperationContext {
         var context = bench.context
-        let error = SlipwayError(code, doing: "getting \(lacking.rawValue)", cause: "it is not what it should be")
+        let error = SlipwayError(code, doing: "getting \(lacking.rawValue)", cause: "the file is missing or damaged")
         context.infrastructure = { [world = bench.world] _ in
             Infrastructure(
                 cloud: world, hosts: world, assets: { _, _ in Lacking(good: world.assets, bad: lacking, error: error) },
@@ -40,9 +40,9 @@ import Testing
         return context
     }
 
-    /// Missing: out of reach. Another checksum: failed.
+    /// `.unreachable` stands for a missing file, `.failed` for a checksum mismatch.
     @Test(arguments: KubernetesBinary.allCases, [SlipwayError.Code.unreachable, .failed])
-    func nothingIsMadeWithoutThem(_ binary: KubernetesBinary, _ code: SlipwayError.Code) async throws {
+    func unavailableBinaryBlocksCreate(_ binary: KubernetesBinary, _ code: SlipwayError.Code) async throws {
         try await Bench.with { bench in
             let context = context(bench, lacking: binary, code)
             let error = try await expectError(code) { _ = try await CreateCluster(context)(Fixtures.cluster(), yes: true) { _ in } }
@@ -51,11 +51,11 @@ import Testing
             #expect(try await bench.store.readSecrets("demo") == nil)
             try await bench.expectUnlocked()
             _ = try await bench.create()
-            #expect(try await bench.validate() == [:], "once they are there the same create goes on")
+            #expect(try await bench.validate() == [:], "the same create succeeds once the binaries are available")
         }
     }
 
-    /// Has nothing and never says so, as a download over a slow line.
+    /// An asset source whose downloads never finish.
     private struct Endless: AssetSource {
         let name = "/mirror"
         let begun: @Sendable () -> Void
@@ -72,7 +72,7 @@ import Testing
         func binary(_ binary: NodeBinary) async throws -> AssetFile { try await wait() }
     }
 
-    @Test(.timeLimit(.minutes(30))) func anInterruptEndsADownload() async throws {
+    @Test(.timeLimit(.minutes(30))) func interruptCancelsDownload() async throws {
         try await Bench.with { bench in
             var context = bench.context
             context.infrastructure = { [world = bench.world, interrupt = bench.interrupt] _ in
@@ -85,7 +85,7 @@ import Testing
         }
     }
 
-    @Test func whatMakesNoMachineAsksForNone() async throws {
+    @Test func updateWithoutNewMachinesNeedsNoBinaries() async throws {
         try await Bench.withCluster { bench in
             let context = context(bench, lacking: .kubelet, .unreachable)
             bench.world.machine(Bench.worker) { $0.services[.proxy] = "inactive" }
@@ -94,13 +94,15 @@ import Testing
         }
     }
 
-    @Test func aPreviewSaysWhatGoesThroughThisHostsLine() async throws {
+    @Test func previewWarnsAboutUploadsFromThisHost() async throws {
         func uploads(_ provider: CloudProvider, _ source: String) async throws -> [String] {
             try await Bench.with(world: SimulatedWorld(provider: provider, isIsolated: true)) { bench in
                 var cluster = Fixtures.cluster()
                 if provider == .aws { cluster.spec.cloud = CloudSpec(provider: .aws, aws: AWSCloudSpec(region: "eu-central-1")) }
                 cluster.spec.assets.source = source
-                return try await bench.create(cluster, yes: false).plan.warnings.filter { $0.contains("MB go from this host") }
+                return try await bench.create(cluster, yes: false).plan.warnings.filter {
+                    $0.contains("MB will be uploaded from this host")
+                }
             }
         }
         #expect(try await uploads(.aws, "/mirror").count == 1)
@@ -108,9 +110,9 @@ import Testing
         #expect(try await uploads(.local, "/mirror").isEmpty, "machines are on this host")
     }
 
-    // MARK: Without the upstreams
+    // MARK: Unreachable upstreams
 
-    /// The release and the source of a spec that names neither, where the upstreams are out of reach and the host has these mirrors.
+    /// Returns the release and source chosen for a spec that names neither, when the upstreams are unreachable and these mirrors exist.
     private func chosen(_ mirrors: [String]) async throws -> (release: KubernetesVersion?, source: String) {
         let known = Dictionary(
             uniqueKeysWithValues: mirrors.compactMap { text in KubernetesVersion(text).map { ($0, "/mirrors/\(text)") } })
@@ -129,18 +131,18 @@ import Testing
             let spec = try await bench.state().desired.spec
             #expect(bench.events.all.contains { $0.message.contains(spec.assets.source) }, "the mirror is named")
             _ = try await CreateCluster(context)(cluster, yes: false) { _ in }
-            #expect(try await bench.state().desired.spec == spec, "the same again is the same create")
+            #expect(try await bench.state().desired.spec == spec, "repeating the create keeps the spec")
             return (spec.kubernetesVersion, spec.assets.source)
         }
     }
 
-    @Test func aMirrorOfTheNewestReleaseServesInTheirPlace() async throws {
+    @Test func mirrorOfNewestReleaseReplacesUpstreams() async throws {
         let newest = "\(SupportedVersions.example)"
         let chosen = try await chosen(["1.20.2", newest])
         #expect(chosen.release == SupportedVersions.example && chosen.source == "/mirrors/\(newest)")
     }
 
-    @Test func anOlderReleaseIsOnlyTakenWhenAskedFor() async throws {
+    @Test func mirrorOfOlderReleaseMustBeRequested() async throws {
         let error = try await expectError(.unreachable) { _ = try await chosen(["1.20.2"]) }
         #expect(error.hint?.hasSuffix("slipway create cluster demo --assets /mirrors/1.20.2") == true)
         #expect(try await expectError(.unreachable) { _ = try await chosen([]) }.hint?.contains("--assets") != true)

@@ -8,7 +8,7 @@ import Testing
 
 @testable import Operations
 
-/// A cluster's objects are copied, and come back.
+/// Backing up and restoring a cluster's objects.
 @Suite struct BackupTests {
     private static let three = CreatedCluster(
         {
@@ -25,15 +25,15 @@ import Testing
         bench.world.with { contents in for machine in machines { contents.machines[machine] = nil } }
     }
 
-    // MARK: Making
+    // MARK: Creating
 
-    @Test func aBackupIsInTheStoreAndOnItsMachine() async throws {
+    @Test func backupIsKeptInStoreAndOnMachine() async throws {
         try await Bench.withCluster { bench in
             let made = try await BackupCluster(bench.context)("demo")
             let listed = try await Inspect(bench.context).backups("demo")
             #expect(listed.map(\.id) == [made.id] && listed[0].places == [bench.store.backups.location, Bench.controlPlaneNode])
             #expect(listed[0].taken != nil && listed[0].size > 0)
-            // Nothing of the copy is in clear.
+            // No file of the backup contains plaintext.
             let files = try await bench.store.backups.list("demo")
             #expect(files.map { $0.split(separator: "/").last } == ["0000.part", "backup.json", "secrets.enc"])
             for file in files {
@@ -43,7 +43,7 @@ import Testing
         }
     }
 
-    @Test func onlySoManyAreKept() async throws {
+    @Test func oldBackupsArePruned() async throws {
         try await Bench.withCluster { bench in
             var made: [String] = []
             for _ in 1...4 {
@@ -52,11 +52,11 @@ import Testing
             }
             let records = try await BackupShelf("demo", in: bench.store).records(uid: nil)
             #expect(records.map(\.id) == made.suffix(2))
-            #expect(try await bench.store.backups.list("demo").count == 6, "nothing is left of the others")
+            #expect(try await bench.store.backups.list("demo").count == 6, "the pruned backups leave no files")
         }
     }
 
-    @Test func whatDoesNotRunIsNotCopied() async throws {
+    @Test func backupFailsWhenControlPlaneIsUnreachable() async throws {
         try await Bench.withCluster { bench in
             bench.world.machine(Bench.controlPlaneNode) { $0.hangs = true }
             let error = try await expectError(.unreachable) { _ = try await BackupCluster(bench.context)("demo") }
@@ -66,7 +66,7 @@ import Testing
 
     // MARK: Restoring
 
-    @Test func aClusterSurvivesTheLossOfItsOnlyControlPlaneNode() async throws {
+    @Test func restoreReplacesOnlyControlPlaneNode() async throws {
         try await Bench.withCluster { bench in
             _ = try await BackupCluster(bench.context)("demo")
             lose([Bench.controlPlaneNode], bench)
@@ -83,21 +83,21 @@ import Testing
         }
     }
 
-    @Test func oneOfThreeControlPlaneNodesIsEnough() async throws {
+    @Test func restoreUsesSurvivingControlPlaneNode() async throws {
         try await Self.three.copy { bench in
             let controlPlane = try await bench.state().machines.keys.filter { $0.contains("control-plane") }.sorted()
             let copy = try await BackupCluster(bench.context)("demo")
             lose(Array(controlPlane.prefix(2)), bench)
             let results = try await restore(bench, copy.id)
-            #expect(results.first?.plan.newMachines.isEmpty == true, "the one that is left has the data first")
+            #expect(results.first?.plan.newMachines.isEmpty == true, "the data is restored on the surviving node first")
             #expect(try await bench.validate() == [:])
             let members = bench.world.with { $0.networks.values.first?.etcd.voters.count }
             #expect(members == 3)
         }
     }
 
-    /// An earlier restore was killed between the cloud's answer and its note.
-    @Test func aControlPlaneNodeThatWasMadeAndNeverNotedIsTakenOver() async throws {
+    /// An earlier restore was killed after the cloud created the machine and before the state recorded it.
+    @Test func restoreAdoptsUnrecordedControlPlaneNode() async throws {
         try await Self.three.copy { bench in
             let controlPlane = try await bench.state().machines.keys.filter { $0.contains("control-plane") }.sorted()
             let copy = try await BackupCluster(bench.context)("demo")
@@ -114,7 +114,7 @@ import Testing
         }
     }
 
-    @Test func whatWasDeletedByMistakeComesBackToAHealthyCluster() async throws {
+    @Test func restoreOfHealthyClusterKeepsItsMachines() async throws {
         try await Self.three.copy { bench in
             _ = try await BackupCluster(bench.context)("demo")
             let before = try await bench.state().machines.keys.sorted()
@@ -124,7 +124,7 @@ import Testing
         }
     }
 
-    @Test func aDeletedClusterIsMadeAgain() async throws {
+    @Test func restoreRecreatesDeletedCluster() async throws {
         try await Bench.withCluster { bench in
             let uid = try await bench.uid
             _ = try await BackupCluster(bench.context)("demo")
@@ -139,12 +139,12 @@ import Testing
         }
     }
 
-    @Test func anotherClusterBeginsWithItsData() async throws {
+    @Test func restoreIntoNewNameCopiesCluster() async throws {
         try await Bench.withCluster { bench in
             func copy(_ name: String, yes: Bool = true) async throws {
                 _ = try await RestoreCluster(bench.context)(name, from: "demo", yes: yes) { _ in }
             }
-            // The clock of this bench counts from the beginning, and would give the first cluster's uid once more.
+            // This harness's random sequence starts over, so skip past the first cluster's uid.
             while bench.clock.context.randomHex(8) != (try await bench.uid) {}
             let none = try await expectError(.notFound) { try await copy("copy") }
             #expect(none.hint == "create one in the store first: slipway backup cluster demo")
@@ -153,20 +153,20 @@ import Testing
             #expect(asked.cause.hasPrefix("a copy of demo would be created from backup "))
             try await expectError(.usage) { try await copy("No Name") }
 
-            // The second time as after a kill: it continues with the same cluster.
+            // The second run stands for a retry after a kill, and must continue with the same cluster.
             for _ in 1...2 { try await copy("copy") }
             let made = try #require(try await bench.store.readState("copy"))
             #expect(made.machines.keys.sorted() == ["copy-control-plane-a-1", "copy-nodes-a-1"])
             #expect(made.uid != (try await bench.uid))
             #expect(try await bench.validate("copy") == [:])
-            #expect(try await bench.validate() == [:], "the first one is as it was")
+            #expect(try await bench.validate() == [:], "the original is unaffected")
 
-            // It reads what the other's key has written, and nobody gets in with the other's certificates.
+            // The copy can decrypt the original's data, but doesn't accept the original's certificates.
             let secrets = try await [bench.store.readSecrets("demo"), bench.store.readSecrets("copy")].map {
                 try ClusterSecrets(decoding: try #require($0))
             }
             #expect(secrets[0].encryptionKey != secrets[1].encryptionKey && secrets[1].reads(dataOf: secrets[0]))
-            #expect(secrets[0].serviceAccountKey == secrets[1].serviceAccountKey, "pods of this release have tokens without an end")
+            #expect(secrets[0].serviceAccountKey == secrets[1].serviceAccountKey, "pods of this release have tokens that never expire")
             #expect(secrets[0].authority(.kubernetes).certificatePEM != secrets[1].authority(.kubernetes).certificatePEM)
 
             var other = Fixtures.cluster()
@@ -177,8 +177,8 @@ import Testing
         }
     }
 
-    /// It would lead to two clusters.
-    @Test func aCopyLeavesItsOriginalTheNameOfTheAPI() async throws {
+    /// Otherwise the name would point to two clusters.
+    @Test func copyDoesNotTakeOriginalsDNSName() async throws {
         try await Bench.with(world: SimulatedWorld(provider: .aws, isIsolated: true)) { bench in
             var cluster = Fixtures.cluster(zones: ["eu-central-1a"])
             cluster.spec.controlPlane.zones = ["eu-central-1a"]
@@ -196,8 +196,8 @@ import Testing
         }
     }
 
-    /// Whoever administers a copy can sign tokens with its key.
-    @Test func aCopySignsAndEncryptsWithKeysOfItsOwn() async throws {
+    /// With a shared key, the copy's administrator could sign tokens for the original.
+    @Test func copyGetsOwnSigningAndEncryptionKeys() async throws {
         let version = KubernetesVersion(major: 1, minor: 36, patch: 3)
         try await Bench.with(world: SimulatedWorld(isIsolated: true, versions: [version])) { bench in
             var cluster = Fixtures.cluster()
@@ -218,7 +218,7 @@ import Testing
         }
     }
 
-    @Test func aDeleteTakesThemAlongWhenAsked() async throws {
+    @Test func deleteRemovesBackupsOnRequest() async throws {
         try await Bench.withCluster { bench in
             _ = try await BackupCluster(bench.context)("demo")
             _ = try await DeleteCluster(bench.context)("demo", lostAt: CloudPlace(.local), yes: true, deletingBackups: true) { _ in }
@@ -226,7 +226,7 @@ import Testing
         }
     }
 
-    @Test func aFileOfEtcdctlServesToo() async throws {
+    @Test func restoreAcceptsEtcdctlSnapshotFile() async throws {
         try await Bench.withCluster { bench in
             let file = "\(bench.folder)/etcd.db"
             try Data("a snapshot".utf8).write(to: URL(filePath: file))
@@ -238,7 +238,7 @@ import Testing
 
     // MARK: Refusing
 
-    @Test func aDamagedBackupStopsNothing() async throws {
+    @Test func damagedBackupFailsBeforeAnyChange() async throws {
         try await Bench.withCluster { bench in
             let made = try await BackupCluster(bench.context)("demo")
             bench.world.machine(Bench.controlPlaneNode) { machine in
@@ -250,13 +250,13 @@ import Testing
             try await bench.store.backups.write(part, bytes)
             bench.world.changes.clear()
             let error = try await expectError(.failed) { _ = try await restore(bench, made.id) }
-            #expect(error.cause.contains("does not open"))
+            #expect(error.cause.contains("cannot be decrypted"))
             #expect(bench.world.changes.all.isEmpty)
             #expect(try await bench.validate() == [:])
         }
     }
 
-    @Test func withoutABackupItSaysWhatWouldServe() async throws {
+    @Test func missingBackupErrorNamesAlternatives() async throws {
         try await Bench.withCluster { bench in
             let none = try await expectError(.notFound) { _ = try await restore(bench) }
             #expect(none.hint?.contains("--backup FILE") == true)
@@ -265,15 +265,15 @@ import Testing
         }
     }
 
-    /// It may still serve what the restore replaces.
-    @Test func aControlPlaneNodeThatRunsAndDoesNotAnswerIsInTheWay() async throws {
+    /// The node may still be serving the data that the restore replaces.
+    @Test func unreachableRunningControlPlaneNodeBlocksRestore() async throws {
         try await Self.three.copy { bench in
             _ = try await BackupCluster(bench.context)("demo")
             let silent = try #require(try await bench.state().machines.keys.sorted().first { $0.contains("control-plane") })
             bench.world.machine(silent) { $0.hangs = true }
             let error = try await expectError(.unreachable) { _ = try await restore(bench) }
             #expect(error.address == Address(.machine, silent))
-            // Stopped in its cloud it serves nobody, and the restore starts it.
+            // Once stopped through the cloud, the node serves nothing, and the restore starts it.
             bench.world.machine(silent) { machine in
                 (machine.hangs, machine.record.status) = (false, .stopped)
                 for service in machine.services.keys { machine.services[service] = "inactive" }

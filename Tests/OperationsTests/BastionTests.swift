@@ -11,7 +11,7 @@ import Testing
 
 @testable import Operations
 
-/// Clusters whose machines nobody outside reaches but through a bastion.
+/// Clusters whose machines are reachable from outside only through a bastion.
 @Suite struct BastionTests {
     private static func spec(workers: Int = 1, bastion: String? = "t3.micro") -> Cluster {
         var cluster = Fixtures.cluster(workers: workers)
@@ -33,7 +33,7 @@ import Testing
         try await Self.made.copy(movesTags: true, body)
     }
 
-    @Test func everyLoginLeadsThroughItAndASecondUpdateChangesNothing() async throws {
+    @Test func loginsUseBastionAndSecondUpdateIsEmpty() async throws {
         try await withCluster { bench in
             #expect(try await bench.validate() == [:])
             bench.world.changes.clear()
@@ -52,18 +52,18 @@ import Testing
         }
     }
 
-    @Test func oneThatIsGoneIsReplacedBeforeAnythingElseIsPlanned() async throws {
+    @Test func lostBastionIsReplacedBeforeOtherChangesArePlanned() async throws {
         try await withCluster { bench in
             try await bench.world.deleteMachine(try await bench.state().identity, name: Self.bastion)
             bench.world.machine(Bench.worker) { $0.services[.kubelet] = "inactive" }
             let shown = Shown()
             _ = try await UpdateCluster(bench.context)("demo", yes: false) { shown.add($0) }
-            #expect(shown.plans.count == 1, "what is planned then nobody can know yet")
+            #expect(shown.plans.count == 1, "the second plan can't be known yet")
             _ = try await UpdateCluster(bench.context)("demo", yes: true) { shown.add($0) }
             let plans = shown.plans.dropFirst()
             #expect(plans.count == 2 && plans.first?.isDeferred == true && plans.last?.isDeferred == false)
             #expect(Set(plans.first?.steps.map(\.address.name) ?? []) == [Self.bastion, "demo-bastion-a-2"])
-            #expect(plans.first?.warnings.contains { $0.contains("planned once it is there") } == true)
+            #expect(plans.first?.warnings.contains { $0.contains("planned once it is up") } == true)
             #expect(plans.last.map { Set($0.steps.map(\.address.name)) }?.isSubset(of: ["\(Bench.worker)/node", Bench.worker]) == true)
             #expect(try await bench.state().machines[Self.bastion] == nil)
             #expect(try await bench.validate() == [:])
@@ -71,7 +71,7 @@ import Testing
         }
     }
 
-    @Test func reconcileDoesBothInOne() async throws {
+    @Test func reconcileReplacesBastionAndRepairsWorker() async throws {
         try await withCluster { bench in
             try await bench.world.deleteMachine(try await bench.state().identity, name: Self.bastion)
             bench.world.machine(Bench.worker) { $0.services[.kubelet] = "inactive" }
@@ -80,7 +80,7 @@ import Testing
         }
     }
 
-    @Test func anotherTypeRollsItWithTheOldOneLast() async throws {
+    @Test func typeChangeDeletesOldBastionLast() async throws {
         try await withCluster { bench in
             var cluster = Self.spec()
             cluster.spec.cloud.aws?.bastionType = "t3.small"
@@ -97,10 +97,10 @@ import Testing
         }
     }
 
-    @Test func itIsRolledByName() async throws {
+    @Test func bastionCanBeRolledByName() async throws {
         try await withCluster { bench in
             let options = RollCluster.Options(selection: .pool("bastion"))
-            #expect(try await RollCluster(bench.context)("demo", options: options, yes: true) { _ in }.plan.isEmpty, "it does not differ")
+            #expect(try await RollCluster(bench.context)("demo", options: options, yes: true) { _ in }.plan.isEmpty, "it is up to date")
             let one = RollCluster.Options(selection: .machine(Self.bastion))
             _ = try await RollCluster(bench.context)("demo", options: one, yes: true) { _ in }
             #expect(try await bench.state().machines.keys.filter { $0.contains("bastion") } == ["demo-bastion-a-2"])
@@ -108,7 +108,7 @@ import Testing
         }
     }
 
-    @Test func oneThatHangsIsReplacedByName() async throws {
+    @Test func hungBastionCanBeReplacedByName() async throws {
         try await withCluster { bench in
             bench.world.machine(Self.bastion) { $0.hangs = true }
             let one = RollCluster.Options(selection: .machine(Self.bastion))
@@ -119,8 +119,8 @@ import Testing
         }
     }
 
-    /// A run that was interrupted between the two.
-    @Test func ofTwoTheOlderOneServesUntilAllElseIsDone() async throws {
+    /// A roll failed between creating the new bastion and deleting the old one.
+    @Test func olderOfTwoBastionsIsDeletedLast() async throws {
         try await withCluster { bench in
             let options = RollCluster.Options(selection: .machine(Self.bastion))
             bench.world.fail { what, _ in
@@ -136,7 +136,7 @@ import Testing
         }
     }
 
-    @Test func itIsStoppedLastAndStartedFirst() async throws {
+    @Test func bastionIsStoppedLastAndStartedFirst() async throws {
         try await withCluster { bench in
             bench.world.changes.clear()
             _ = try await StopCluster(bench.context)("demo", yes: true) { _ in }
@@ -147,13 +147,13 @@ import Testing
         }
     }
 
-    @Test func aLostStateIsRebuiltThroughIt() async throws {
+    @Test func lostStateIsRebuiltThroughBastion() async throws {
         try await withCluster { bench in
             let before = try await bench.state()
             for file in ["state.json", "journal.jsonl"] { try FileManager.default.removeItem(atPath: "\(bench.store.root)/demo/\(file)") }
             var context = bench.context
             context.recovery = RecoveryRequest(places: [CloudPlace(.aws)])
-            // A tag says the fingerprint of its key only: the key itself is read once more.
+            // The tag holds only the fingerprint, so the bastion's host key is read again.
             #expect(try await UpdateCluster(context)("demo", yes: true) { _ in }.plan.steps.map(\.address.name) == [Self.bastion])
             #expect(
                 try await bench.state().machines.mapValues(\.self)
@@ -167,9 +167,9 @@ import Testing
         }
     }
 
-    @Test func withoutOneTheMachinesAreReachedFromWithinTheirNetworkOnly() async throws {
+    @Test func removedBastionIsNoLongerUsedForLogins() async throws {
         try await withCluster { bench in
-            // The simulated network has no such place: what is tried is that nothing leads through the bastion any more.
+            // The simulator can't connect from inside the network, so this only checks that no login uses the bastion.
             let cluster = Self.spec(bastion: nil)
             let error = await #expect(throws: (any Error).self) { _ = try await bench.update(cluster) }
             #expect(error != nil)
@@ -179,7 +179,7 @@ import Testing
         }
     }
 
-    @Test func whereMachinesAreCannotBeChanged() async throws {
+    @Test func networkLayoutIsImmutable() async throws {
         try await withCluster { bench in
             let changes: [(String, (inout AWSCloudSpec) -> Void)] = [
                 ("topology", { ($0.topology, $0.bastionType) = (nil, nil) }), ("natGateways", { $0.natGateways = .one }),
@@ -197,7 +197,7 @@ import Testing
         }
     }
 
-    @Test func itLetsInWhomTheNodesLetIn() async throws {
+    @Test func bastionAuthorizesSameKeysAsNodes() async throws {
         try await withCluster { bench in
             func keys() -> Set<String> {
                 Set(bench.world.with { $0.machines.values.map { $0.files["/root/.ssh/authorized_keys"]?.text ?? "" } })
@@ -214,14 +214,14 @@ import Testing
         }
     }
 
-    @Test func aDeleteTakesItAway() async throws {
+    @Test func deleteRemovesBastion() async throws {
         try await withCluster { bench in
             _ = try await bench.delete()
             #expect(bench.world.with { $0.machines.isEmpty && $0.networks.isEmpty })
         }
     }
 
-    @Test func anUpgradeFindsClientsOfRemovedAPIsBehindIt() async throws {
+    @Test func upgradeFindsRemovedAPIClientsThroughBastion() async throws {
         try await withCluster { bench in
             bench.world.network(try await bench.uid) {
                 $0.metrics = #"apiserver_requested_deprecated_apis{group="",removed_release="1.20",resource="flows",version="v1"} 1"#

@@ -10,12 +10,12 @@ import Testing
 
 @testable import Operations
 
-/// The operator's clock is two days ahead, and is then put right.
+/// The operator's clock is two days ahead, and is then corrected.
 @Suite struct ClockTests {
     private static let lead = 2 * 86_400.0
     private static let version = KubernetesVersion(major: 1, minor: 36, patch: 3)
 
-    /// Simulated machines that also report their time, and whether their API server's certificate is valid by it.
+    /// Simulated machines that also report their time, and whether their API server's certificate is valid at that time.
     private struct MachinesWithClocks: HostAccess {
         let world: SimulatedWorld
         let clock: TestClock
@@ -126,7 +126,7 @@ import Testing
         }
     }
 
-    /// As when the machines shared the wrong clock.
+    /// Covers a cluster whose machines had the same wrong clock.
     @Test(arguments: [1, 3]) func rotateReplacesFutureAuthoritiesInUse(controlPlane: Int) async throws {
         try await withBench { bench in
             var ahead = bench.context

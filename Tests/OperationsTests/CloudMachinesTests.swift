@@ -11,8 +11,7 @@ import Testing
 
 @testable import Operations
 
-/// Clusters on a cloud that has an endpoint for the API, other addresses for people than for machines, and user data that others
-/// can read.
+/// Clusters on a cloud with an API endpoint, separate external addresses for users, and user data that others can read.
 @Suite struct CloudMachinesTests {
     private static func spec(controlPlane: Int = 3, workers: Int = 1) -> Cluster {
         var cluster = Fixtures.cluster(workers: workers)
@@ -34,7 +33,7 @@ import Testing
 
     private static let controlPlane = ["demo-control-plane-a-1", "demo-control-plane-a-2", "demo-control-plane-a-3"]
 
-    @Test func itIsMadeAndHealthyAndASecondUpdateChangesNothing() async throws {
+    @Test func createdClusterIsHealthyAndSecondUpdateIsEmpty() async throws {
         try await withCluster { bench in
             #expect(try await endpoint(bench) == Self.controlPlane)
             #expect(try await bench.validate() == [:])
@@ -54,7 +53,7 @@ import Testing
         }
     }
 
-    @Test func peopleGetTheAddressForThem() async throws {
+    @Test func usersGetExternalAPIAddress() async throws {
         try await withCluster { bench in
             let network = try #require(try await bench.state().network)
             let access = try #require(network.accessAddress)
@@ -64,7 +63,7 @@ import Testing
         }
     }
 
-    @Test func aNameThatTheSpecChoosesComesIntoCertificatesAndKubeconfig() async throws {
+    @Test func customDNSNameReachesCertificatesAndKubeconfig() async throws {
         try await withCluster { bench in
             var spec = Self.spec()
             spec.spec.kubernetesVersion = try await bench.state().desired.spec.kubernetesVersion
@@ -85,7 +84,7 @@ import Testing
 
     // MARK: Addresses that change
 
-    @Test func aMachineThatOthersStoppedAndStartedIsReachedWhereItIsNow() async throws {
+    @Test func externallyRestartedMachineIsReachedAtNewAddress() async throws {
         try await withCluster { bench in
             let identity = try await bench.state().identity
             for name in [Bench.worker, Bench.controlPlaneNode] {
@@ -94,12 +93,12 @@ import Testing
                 let now = try #require(try await bench.world.startMachine(identity, name: name).accessAddress)
                 #expect(now != before)
                 #expect(try await bench.validate() == [:])
-                #expect(try await bench.update().plan.isEmpty, "it is no reason to do anything")
+                #expect(try await bench.update().plan.isEmpty, "a new address alone needs no change")
                 let shown = try await Inspect(bench.context).machines("demo").first { $0.name == name }
                 #expect(shown?.accessAddress == "\(now)")
                 #expect(try await AdminAccess(bench.context).login("demo", machine: name).last?.endpoint.address == now)
                 #expect(try await bench.state().machines[name]?.accessAddress == before, "nothing was done, and nothing is written")
-                // As soon as anything is done, it is noted, too, and used.
+                // The next run that has work to do records and uses the new address.
                 bench.world.machine(name) { $0.services[.kubelet] = "inactive" }
                 #expect(!(try await bench.update().plan.isEmpty))
                 #expect(try await bench.state().machines[name]?.accessAddress == now)
@@ -108,12 +107,12 @@ import Testing
         }
     }
 
-    @Test func afterAStopAndAStartEverythingIsAsBefore() async throws {
+    @Test func stopAndStartChangeOnlyExternalAddresses() async throws {
         try await withCluster { bench in
             let before = try await bench.state()
             bench.world.changes.clear()
             _ = try await StopCluster(bench.context)("demo", yes: true) { _ in }
-            #expect(bench.world.changes.all("leaveEndpoint").isEmpty, "nobody takes their place, and to leave takes minutes")
+            #expect(bench.world.changes.all("leaveEndpoint").isEmpty, "no node takes over, and deregistering takes minutes")
             _ = try await StartCluster(bench.context)("demo", yes: true) { _ in }
             #expect(try await endpoint(bench) == Self.controlPlane)
             #expect(try await bench.validate() == [:])
@@ -127,8 +126,8 @@ import Testing
 
     // MARK: The endpoint
 
-    /// There is nobody to lead to in its place, and to leave takes minutes.
-    @Test func theOnlyControlPlaneNodeStaysBehindTheEndpointWhileItIsChanged() async throws {
+    /// No other node could take the traffic, and deregistering takes minutes.
+    @Test func onlyControlPlaneNodeStaysInEndpointDuringResize() async throws {
         try await withCluster { bench in
             var spec = Self.spec(controlPlane: 1)
             _ = try await bench.update(spec)
@@ -141,7 +140,7 @@ import Testing
         }
     }
 
-    @Test func aControlPlaneNodeThatTheEndpointForgotIsBroughtBack() async throws {
+    @Test func deregisteredControlPlaneNodesRejoinEndpoint() async throws {
         try await withCluster { bench in
             let uid = try await bench.uid
             bench.world.network(uid) { $0.endpointMachines = [Self.controlPlane[0]] }
@@ -163,7 +162,7 @@ import Testing
         }
     }
 
-    @Test func withoutAnyControlPlaneNodeBehindItTheAPIIsUnreachable() async throws {
+    @Test func emptyEndpointMakesAPIUnreachable() async throws {
         try await withCluster { bench in
             bench.world.network(try await bench.uid) { $0.endpointMachines = [] }
             #expect(try await bench.validate()["api"]?.first?.contains("the API is not reachable") == true)
@@ -172,7 +171,7 @@ import Testing
         }
     }
 
-    @Test func aControlPlaneNodeThatGoesLeavesTheEndpointFirst() async throws {
+    @Test func controlPlaneNodeLeavesEndpointBeforeDeletion() async throws {
         try await withCluster { bench in
             bench.world.changes.clear()
             _ = try await bench.update(Self.spec(controlPlane: 1))
@@ -188,14 +187,14 @@ import Testing
 
     // MARK: Restarts of API servers
 
-    /// With further flags for API servers.
+    /// Returns a spec with extra API server flags, which force a restart.
     private static func restarting(controlPlane: Int = 3) -> Cluster {
         var cluster = spec(controlPlane: controlPlane)
         cluster.spec.access.oidc = OIDCSpec(issuer: "https://login.example.com", clientID: "slipway")
         return cluster
     }
 
-    /// Who has left the endpoint, restarted services and joined it, in that order.
+    /// Returns the endpoint leaves, service restarts and endpoint joins in the order they happened.
     private func turns(_ bench: Bench) -> [String] {
         bench.world.changes.all.compactMap { change -> String? in
             if change.contains("try-restart") { return String(change.prefix { $0 != ":" }) }
@@ -212,7 +211,7 @@ import Testing
         }
     }
 
-    @Test func theOnlyAPIServerRestartsWhereItIs() async throws {
+    @Test func onlyAPIServerRestartsInsideEndpoint() async throws {
         try await withCluster { bench in
             try await bench.update(Self.spec(controlPlane: 1))
             bench.world.changes.clear()
@@ -222,13 +221,13 @@ import Testing
         }
     }
 
-    /// A run that cannot join any more leaves what a kill does: before the restart, or after it.
+    /// A failing join leaves the same state as a kill just before or after the restart.
     @Test(arguments: [["try-restart"], ["try-restart", "joinEndpoint"], ["joinEndpoint"]])
-    func aRestartThatBreaksOffIsFinishedByTheNextUpdate(_ failing: [String]) async throws {
+    func nextUpdateFinishesInterruptedRestart(_ failing: [String]) async throws {
         try await withCluster { bench in
             bench.world.fail { change, _ in
                 guard failing.contains(where: { change.contains($0) }) else { return nil }
-                return SlipwayError(.failed, doing: "testing", cause: "it broke off")
+                return SlipwayError(.failed, doing: "testing", cause: "interrupted")
             }
             await #expect(throws: RunFailure.self) { try await bench.update(Self.restarting()) }
             let left: [String] = failing.contains("joinEndpoint") ? Array(Self.controlPlane.dropFirst()) : Self.controlPlane
@@ -240,11 +239,11 @@ import Testing
         }
     }
 
-    @Test func noOtherAPIServerLeavesWhileOneCouldNotComeBack() async throws {
+    @Test func failedRejoinKeepsOtherAPIServersInEndpoint() async throws {
         try await withCluster { bench in
             bench.world.fail { change, _ in
                 guard change.contains("try-restart") || change.hasPrefix("joinEndpoint") else { return nil }
-                return SlipwayError(.failed, doing: "testing", cause: "the line is down", retry: .transient)
+                return SlipwayError(.failed, doing: "testing", cause: "the connection is down", retry: .transient)
             }
             await #expect(throws: RunFailure.self) { try await bench.update(Self.restarting()) }
             let inside = try await endpoint(bench)
@@ -252,9 +251,9 @@ import Testing
         }
     }
 
-    // MARK: A lost state
+    // MARK: Lost state
 
-    @Test func aLostStateIsRebuiltAndTheHostKeyIsAskedFor() async throws {
+    @Test func lostStateIsRebuiltAndHostKeysAreFetchedAtLogin() async throws {
         try await withCluster { bench in
             let before = try await bench.state()
             for file in ["state.json", "journal.jsonl"] { try FileManager.default.removeItem(atPath: "\(bench.store.root)/demo/\(file)") }
@@ -266,7 +265,7 @@ import Testing
             for (name, entry) in before.machines {
                 let rebuilt = try #require(after.machines[name])
                 #expect(rebuilt.accessAddress == entry.accessAddress && rebuilt.hostKeyFingerprint == entry.hostKeyFingerprint)
-                #expect(rebuilt.hostKey == nil, "a tag says the fingerprint only")
+                #expect(rebuilt.hostKey == nil, "the tag holds only the fingerprint")
                 let login = try await AdminAccess(bench.context).login("demo", machine: name)
                 #expect(login.last?.line == "\(try #require(entry.accessAddress)) \(try #require(entry.hostKey))")
             }
@@ -274,8 +273,8 @@ import Testing
         }
     }
 
-    /// By the spec's own words: what a pattern stands for may be another image tomorrow, and replaces nothing by itself.
-    @Test func machinesAreReplacedWhenTheirImageChangesAndTheirTagsSayWhatTheyAreMadeFrom() async throws {
+    /// Only a change to the spec's text counts. A pattern that later resolves to a newer image replaces no machine.
+    @Test func imageChangeReplacesMachinesAndIsTagged() async throws {
         try await withCluster { bench in
             let before = try await bench.state().machines
             #expect(before.values.allSatisfy { $0.make == MachineMake(image: nil, volumeSize: SpecDefaults.volumeSize) })
@@ -295,15 +294,15 @@ import Testing
         }
     }
 
-    /// A run that was killed between the machine and its record may have been of another spec.
-    @Test func aMachineThatWasMadeFromSomethingElseBeforeItWasRecordedIsKnownByItsTags() throws {
+    /// A run that was killed between creating and recording a machine may have used a different spec.
+    @Test func machineTemplateRoundTripsThroughTags() throws {
         let make = MachineMake(image: "ssm:/aws/service/debian", volumeSize: 30)
         #expect(MachineMake(tags: make.tags) == make)
         #expect(MachineMake(tags: MachineMake(image: nil, volumeSize: 8).tags) == MachineMake(image: nil, volumeSize: 8))
         #expect(MachineMake(tags: [:]) == nil)
     }
 
-    @Test func lostSecretsAreReadFromControlPlaneNodesWithKeysOfTheirOwn() async throws {
+    @Test func lostSecretsAreRecoveredFromNodesWithOwnHostKeys() async throws {
         let key = SSHKeyPair()
         try await Bench.with(world: SimulatedWorld(provider: .aws, isIsolated: true)) { bench in
             var cluster = Self.spec(controlPlane: 1)

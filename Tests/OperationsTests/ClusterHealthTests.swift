@@ -19,7 +19,7 @@ import Testing
         (SimulatedWorld.HiddenFault.frozenScheduler, Bench.controlPlaneNode, "controllers"), (.unreachablePods, Bench.worker, "traffic"),
         (.noServiceRules, Bench.worker, "traffic"), (.closedKubeletPort, Bench.worker, "traffic"),
     ])
-    func aHiddenFaultIsFoundWithoutAChange(fault: SimulatedWorld.HiddenFault, machine: String, condition: String) async throws {
+    func hiddenFaultIsFoundWithoutChangingAnything(fault: SimulatedWorld.HiddenFault, machine: String, condition: String) async throws {
         try await Bench.withCluster { bench in
             bench.world.machine(machine) { $0.faults = [fault] }
             bench.world.changes.clear()
@@ -80,7 +80,7 @@ import Testing
         }
     }
 
-    @Test func anInterruptedRotationIsReportedUntilItEnds() async throws {
+    @Test func interruptedRotationIsReportedUntilFinished() async throws {
         try await Bench.withCluster { bench in
             bench.events.watch { if $0.kind == .runFinished { bench.interrupt.request() } }
             _ = try? await RotateCluster(bench.context)("demo", [.encryptionKey], yes: true) { _ in }
@@ -92,7 +92,7 @@ import Testing
         }
     }
 
-    @Test func aBudgetThatAllowsNothingNamesWhereTheRollStops() async throws {
+    @Test func blockingBudgetWarningNamesAffectedMachine() async throws {
         try await Bench.withCluster { bench in
             bench.world.network(try await bench.uid) { network in
                 network.deploy("database", replicas: 1, minAvailable: 1)
@@ -105,7 +105,7 @@ import Testing
         }
     }
 
-    @Test func aPolicyAndAPendingLoadBalancerAreOnlyWarnings() async throws {
+    @Test func admissionPolicyAndPendingLoadBalancerAreWarnings() async throws {
         try await Bench.withCluster { bench in
             bench.world.network(try await bench.uid) { network in
                 network.podRefusal = #"admission webhook "labels" denied the request: team is missing"#
@@ -115,7 +115,7 @@ import Testing
         }
     }
 
-    @Test func anOldBackupIsAWarning() async throws {
+    @Test func oldBackupIsAWarning() async throws {
         try await Bench.withCluster { bench in
             let state = try await bench.state()
             func names(ageInDays: Double) -> [String] {
@@ -131,7 +131,7 @@ import Testing
         }
     }
 
-    @Test func whileACommandRunsTheAdviceIsToWait() async throws {
+    @Test func remedyIsToWaitWhileCommandRuns() async throws {
         try await Bench.withCluster { bench in
             bench.world.network(try await bench.uid) { $0.nodes[1].unschedulable = true }
             let report = try await bench.context.locked("demo", "rolling-update") { _ in try await ValidateCluster(bench.context)("demo") }
@@ -142,7 +142,7 @@ import Testing
 
     // MARK: Rounds
 
-    @Test func aFailureRestartsTheCount() async throws {
+    @Test func failureResetsPassCount() async throws {
         try await Bench.withCluster { bench in
             let log = CallLog()
             let report = try await ValidateCluster(bench.context).waiting(
@@ -166,7 +166,7 @@ import Testing
     }
 
     @Test(arguments: [("Delete", true), ("Retain", false)])
-    func aDeepCheckDeletesItsObjectsAndLeavesNoVolume(policy: String, claims: Bool) async throws {
+    func deepCheckDeletesItsObjectsAndLeavesNoVolume(policy: String, claims: Bool) async throws {
         try await Bench.withCluster { bench in
             bench.world.network(try await bench.uid) {
                 $0.objects["StorageClass/fast"] = [
@@ -180,7 +180,7 @@ import Testing
         }
     }
 
-    @Test func aDeepCheckFindsAPoolThatStartsNoPod() async throws {
+    @Test func deepCheckFindsPoolThatStartsNoPod() async throws {
         try await Bench.withCluster { bench in
             let state = try await bench.state()
             bench.world.network(state.uid) { $0.nodes[1].unschedulable = true }
@@ -207,7 +207,7 @@ import Testing
         #expect(pods.contains { $0.node == machine && $0.isReady })
     }
 
-    @Test(arguments: [true, false]) func aRollEvictsNoPodThatCouldNotComeBack(isSchedulerFrozen: Bool) async throws {
+    @Test(arguments: [true, false]) func rollEvictsNoPodThatCannotBeRescheduled(isSchedulerFrozen: Bool) async throws {
         try await Bench.withCluster { bench in
             if isSchedulerFrozen {
                 bench.world.machine(Bench.controlPlaneNode) { $0.faults = [.frozenScheduler] }
@@ -233,9 +233,9 @@ import Testing
 
     private static let two = CreatedCluster(Fixtures.cluster(workers: 2))
 
-    /// The second successor isn't the one that the plan validates first.
+    /// The plan validates only the first replacement, so the fault goes on the second one.
     @Test(arguments: [SimulatedWorld.HiddenFault.unreachablePods, .noServiceRules, .closedKubeletPort])
-    func aRollKeepsAMachineWhoseSuccessorDoesNotWork(fault: SimulatedWorld.HiddenFault) async throws {
+    func rollKeepsMachineWhoseReplacementIsBroken(fault: SimulatedWorld.HiddenFault) async throws {
         try await Self.two.copy { bench in
             let successor = "demo-nodes-a-4"
             bench.events.watch { _ in bench.world.with { $0.machines[successor]?.faults = [fault] } }
@@ -243,7 +243,7 @@ import Testing
         }
     }
 
-    @Test func aRollWaitsForADaemonSetThatWorksOnTheOldMachine() async throws {
+    @Test func rollWaitsForDaemonSetThatWasReadyOnOldMachine() async throws {
         try await Bench.withCluster { bench in
             func pod(on node: String, isReady: Bool) -> PodObservation {
                 PodObservation(

@@ -54,7 +54,7 @@ import Testing
 
     // MARK: Pins
 
-    @Test func anUpdateInstallsAPinnedVersion() async throws {
+    @Test func updateInstallsPinnedVersion() async throws {
         try await withCluster { bench in
             let plan = try await bench.update(pinning(etcd: "3.6.99")).plan
             #expect(plan.steps.first { $0.action.name == .installBinaries }?.reason.new == "etcd 3.6.99")
@@ -63,7 +63,7 @@ import Testing
         }
     }
 
-    @Test(arguments: ["3.5.35", "3.8.0", "4.0.0"]) func etcdNeitherGoesBackNorSkipsAMinorRelease(version: String) async throws {
+    @Test(arguments: ["3.5.35", "3.8.0", "4.0.0"]) func etcdDowngradeAndMinorSkipAreRefused(version: String) async throws {
         try await withCluster { bench in
             bench.world.changes.clear()
             let error = try await expectError(.refused) { try await bench.update(pinning(etcd: version)) }
@@ -72,7 +72,7 @@ import Testing
     }
 
     /// The planner can't see the version on a stopped machine.
-    @Test func aStoppedMachineKeepsItsNewerEtcd() async throws {
+    @Test func stoppedMachineKeepsItsNewerEtcd() async throws {
         try await withCluster { bench in
             try await bench.world.stopMachine(try await bench.state().identity, name: Bench.controlPlaneNode)
             await #expect(throws: RunFailure.self) { try await bench.update(pinning(etcd: "3.5.35")) }
@@ -89,7 +89,7 @@ import Testing
 
     // MARK: Mirrors
 
-    @Test func aClusterRunsWhatItsMirrorListsAndKeepsThatWhileTheMirrorIsAway() async throws {
+    @Test func mirrorVersionsAreUsedAndKeptWhileMirrorIsUnreachable() async throws {
         try await withCluster { bench in
             var listed = MirrorVersions(images: ["registry.k8s.io/coredns/coredns": "v1.8.4"])
             listed.containerd = ComponentVersion("2.1.9")
@@ -110,7 +110,7 @@ import Testing
         }
     }
 
-    @Test func aMirrorMustMeetTheMinimumVersions() async throws {
+    @Test func mirrorMustMeetMinimumVersions() async throws {
         try await withCluster { bench in
             var listed = MirrorVersions()
             listed.runc = ComponentVersion("1.0.0")
@@ -121,7 +121,7 @@ import Testing
     }
 
     /// A pin is removed after the mirror has caught up with it. The upgrade must not go back to what the mirror listed before.
-    @Test func anUpgradeLeavesTheComponentsThatAnUpdateWouldLeave() async throws {
+    @Test func upgradeDoesNotRevertToOlderMirrorVersions() async throws {
         try await withCluster { bench in
             var pinned = pinning(etcd: "3.6.99")
             pinned.spec.assets.source = "/mirror"
@@ -141,7 +141,7 @@ import Testing
 
     // MARK: Newer releases
 
-    @Test func theDefaultIsTheNewestTestedRelease() async throws {
+    @Test func defaultIsNewestTestedRelease() async throws {
         try await Bench.with(world: SimulatedWorld(isIsolated: true, versions: [Self.tested, Self.checked, Self.unknown])) { bench in
             try await bench.create(Self.cluster { $0.kubernetesVersion = nil }, yes: false)
             #expect(try await bench.state().desired.spec.kubernetesVersion == Self.tested)
@@ -152,7 +152,7 @@ import Testing
         }
     }
 
-    @Test func aCheckedReleaseMustBeNamedAndAnUnknownOneAllowed() async throws {
+    @Test func untestedReleasesRequireOptIn() async throws {
         try await withCluster { bench in
             #expect(try await upgrade(bench).isEmpty)
             #expect(bench.events.all.contains { $0.message.hasSuffix("add --to 1.37.0") })
@@ -171,7 +171,7 @@ import Testing
     }
 
     @Test(arguments: providers, ["kube-apiserver", "kubelet"])
-    func aRejectedFlagStopsNothingAndTheAdviceLeadsBack(provider: CloudProvider, binary: String) async throws {
+    func rejectedFlagStopsNoServiceAndHintRevertsVersion(provider: CloudProvider, binary: String) async throws {
         try await withCluster(on: provider) { bench in
             let before = bench.world.with { $0.machines.mapValues(\.services) }
             bench.world.with { $0.incompatibleBinaries = ["\(Self.checked)/\(binary)"] }

@@ -10,7 +10,7 @@ import Testing
 @testable import Operations
 
 @Suite struct CreateTests {
-    @Test func aPreviewStoresTheStateAndTouchesNothing() async throws {
+    @Test func previewStoresStateAndCreatesNothing() async throws {
         try await Bench.with { bench in
             var spec = Fixtures.cluster()
             spec.spec.kubernetesVersion = nil
@@ -19,29 +19,29 @@ import Testing
             #expect(result.report == nil && shown.withLock { $0 } == result.plan && !result.plan.isEmpty)
             #expect(bench.world.isEmpty && bench.world.changes.all.isEmpty && bench.world.scripts.all.isEmpty)
             let state = try await bench.state()
-            #expect(state.desired.spec.kubernetesVersion == Fixtures.version, "resolved once and written down")
+            #expect(state.desired.spec.kubernetesVersion == Fixtures.version, "the version is resolved once and stored")
             #expect(state.machines.isEmpty && state.network == nil && state.etcd == .none)
             #expect(try await bench.store.readSecrets("demo") == nil)
             #expect(!FileManager.default.fileExists(atPath: "\(bench.folder)/key"))
             #expect(try await bench.store.runs("demo").isEmpty)
             let uid = state.uid
-            #expect(try await bench.create(spec, yes: false).plan == result.plan, "the same again")
+            #expect(try await bench.create(spec, yes: false).plan == result.plan, "a second preview has the same plan")
             #expect(try await bench.uid == uid)
         }
     }
 
-    @Test func whatCannotBeMadeHereIsNotStored() async throws {
+    @Test func failedPreflightStoresNothing() async throws {
         try await Bench.with { bench in
             var context = bench.context
             let cloud = FakeCloud { answers in
-                answers.preflight = { _ in throw SlipwayError(.refused, doing: "checking the host", cause: "no rights") }
+                answers.preflight = { _ in throw SlipwayError(.refused, doing: "checking the host", cause: "permission denied") }
             }
             context.infrastructure = { [world = bench.world] _ in
                 Infrastructure(cloud: cloud, hosts: world, assets: { _, _ in world.assets }, connect: { world.connect($0) })
             }
             do {
                 _ = try await CreateCluster(context)(Fixtures.cluster(), yes: true) { _ in }
-                Issue.record("it was made")
+                Issue.record("the cluster was created")
             } catch let error as SlipwayError {
                 #expect(error.code == .refused)
             }
@@ -50,7 +50,7 @@ import Testing
         }
     }
 
-    @Test func whatTheCloudRemarksIsInThePreviewOfNewMachines() async throws {
+    @Test func previewShowsCloudWarnings() async throws {
         try await Bench.with { bench in
             var context = bench.context
             let cloud = FakeCloud { answers in
@@ -65,7 +65,7 @@ import Testing
         }
     }
 
-    @Test func aClusterIsMadeAndThenThereIsNothingToDo() async throws {
+    @Test func createIsIdempotent() async throws {
         try await Bench.with { bench in
             let result = try await bench.create()
             let report = try #require(result.report)
@@ -93,7 +93,7 @@ import Testing
         }
     }
 
-    @Test func anotherSpecIsShownAndChangesNothing() async throws {
+    @Test func differentSpecIsRefusedWithDiff() async throws {
         try await Bench.withCluster { bench in
             let before = try await bench.state()
             let error = try await expectError(.exists) { _ = try await bench.create(Fixtures.cluster(workers: 3)) }
@@ -103,7 +103,7 @@ import Testing
         }
     }
 
-    @Test func whoEditsTheFileAfterAPreviewGetsWhatItSaysNow() async throws {
+    @Test func editedSpecReplacesPreviewedOne() async throws {
         try await Bench.with { bench in
             for workers in [1, 3, 2] {
                 let plan = try await bench.create(Fixtures.cluster(workers: workers), yes: false).plan
@@ -117,8 +117,8 @@ import Testing
         }
     }
 
-    /// What somebody has stored on purpose, and what a run may have begun to make.
-    @Test(arguments: ["edited", "begun"]) func moreThanAPreviewIsNotReplaced(by what: String) async throws {
+    /// Covers a spec that a user stored on purpose, and one for which a run may have started creating resources.
+    @Test(arguments: ["edited", "begun"]) func editedOrStartedClusterIsNotReplaced(by what: String) async throws {
         try await Bench.with { bench in
             _ = try await bench.create(yes: false)
             if what == "edited" {
@@ -135,7 +135,7 @@ import Testing
         }
     }
 
-    @Test func aVersionLeftOpenIsNoOtherSpec() async throws {
+    @Test func omittedVersionMatchesStoredSpec() async throws {
         try await Bench.with { bench in
             _ = try await bench.create(yes: false)
             var open = Fixtures.cluster()
@@ -144,7 +144,7 @@ import Testing
         }
     }
 
-    @Test func aSourceWithoutVersionsLeavesNoState() async throws {
+    @Test func sourceWithoutVersionsLeavesNoState() async throws {
         try await Bench.with(world: SimulatedWorld(isIsolated: true, versions: [])) { bench in
             var spec = Fixtures.cluster()
             spec.spec.kubernetesVersion = nil
@@ -154,7 +154,7 @@ import Testing
         }
     }
 
-    @Test func theKeyIsMadeOnceAndThePersonIsTold() async throws {
+    @Test func keyCreationIsReportedOnce() async throws {
         try await Bench.with { bench in
             _ = try await bench.create()
             let told = bench.events.all.filter { $0.kind == .message && $0.message.contains("\(bench.folder)/key") }
@@ -162,12 +162,12 @@ import Testing
         }
     }
 
-    @Test func noSecretLeavesTheStoreInAPlanScriptEventOrLog() async throws {
+    @Test func secretsDoNotLeakIntoPlansScriptsEventsOrLogs() async throws {
         try await Bench.with { bench in
             let result = try await bench.create()
             let stored = try #require(try await bench.store.readSecrets("demo"))
             let secrets = stored.values.map { $0.revealText() }
-                // What is public about them may be anywhere.
+                // Certificates and other public parts may appear anywhere.
                 .filter { $0.contains("PRIVATE KEY") || !$0.contains("-----") }
             #expect(secrets.count >= 4)
             let run = try #require(try await bench.store.runs("demo").first)
@@ -190,7 +190,7 @@ import Testing
         }
     }
 
-    @Test func theRunIsWrittenDown() async throws {
+    @Test func runIsLogged() async throws {
         try await Bench.with { bench in
             let result = try await bench.create()
             let runs = try await bench.store.runs("demo")
@@ -202,7 +202,7 @@ import Testing
         }
     }
 
-    @Test func whatIsRemovedFromTheFileAfterAPreviewIsNotCreated() async throws {
+    @Test func addonRemovedAfterPreviewIsNotCreated() async throws {
         try await Bench.with { bench in
             var first = Fixtures.cluster()
             first.spec.addons = [AddonSpec(name: "metrics")]
@@ -212,7 +212,7 @@ import Testing
         }
     }
 
-    @Test func anotherPodNetworkInheritsNoEnforcerOfPolicies() {
+    @Test func otherPodNetworkDoesNotInheritPolicyEnforcer() {
         var (stored, other) = (Fixtures.cluster(), Fixtures.cluster())
         stored.spec.addons = [AddonSpec.dns, AddonSpec.networkPolicies].map { AddonSpec(name: $0) }
         #expect(other.resolved(as: stored) == stored)

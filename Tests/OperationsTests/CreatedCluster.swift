@@ -3,13 +3,13 @@ import SimulatedCloud
 import StateStore
 import TestSupport
 
-/// A cluster that is made once, when it is first asked for, and of which each test has a copy.
+/// A cluster that is created once, on first use, and copied for each test.
 struct CreatedCluster: Sendable {
     private let made: Task<(world: SimulatedWorld, files: FolderCopy), any Error>
 
     /// - Parameters:
-    ///   - versions: releases that the asset source has.
-    ///   - change: what is done once it is there.
+    ///   - versions: The releases that the asset source offers.
+    ///   - change: Extra setup that runs after the cluster is created.
     init(
         _ cluster: Cluster = Fixtures.cluster(), provider: CloudProvider = .local, versions: [KubernetesVersion] = [Fixtures.version],
         then change: @escaping @Sendable (Bench) async throws -> Void = { _ in }
@@ -24,12 +24,13 @@ struct CreatedCluster: Sendable {
         }
     }
 
-    /// As it was when it had been made.
+    /// The simulator as it was right after the cluster was created.
     var world: SimulatedWorld {
         get async throws { try await made.value.world }
     }
 
-    /// - Parameter movesTags: the copy's store, which is another one, stands in the tags of the network.
+    /// Runs `body` on a copy of the cluster.
+    /// - Parameter movesTags: Whether to point the network's store tag at the copy's own store.
     func copy<Result>(movesTags: Bool = false, _ body: (Bench) async throws -> Result) async throws -> Result {
         let made = try await made.value
         return try await Bench.with(world: SimulatedWorld(copying: made.world)) { bench in

@@ -9,7 +9,7 @@ import Testing
 @testable import Operations
 
 @Suite struct DeleteTests {
-    @Test func everythingGoesAndASecondDeleteFindsNothing() async throws {
+    @Test func deleteRemovesEverythingAndSecondDeleteFindsNothing() async throws {
         try await Bench.withCluster { bench in
             let preview = try await bench.delete(yes: false)
             #expect(preview.report == nil && !bench.world.isEmpty)
@@ -23,7 +23,7 @@ import Testing
         }
     }
 
-    @Test func aClusterThatWasOnlyPlannedIsForgotten() async throws {
+    @Test func previewedClusterIsOnlyRemovedFromStore() async throws {
         try await Bench.with { bench in
             _ = try await bench.create(yes: false)
             let result = try await bench.delete()
@@ -32,7 +32,7 @@ import Testing
         }
     }
 
-    @Test func machinesThatTheStateDoesNotKnowGoToo() async throws {
+    @Test func machinesMissingFromStateAreDeleted() async throws {
         try await Bench.withCluster { bench in
             let uid = try await bench.uid
             let stray = MachineRequest(
@@ -45,7 +45,7 @@ import Testing
         }
     }
 
-    @Test func whatAnotherClusterOwnsIsLeftAlone() async throws {
+    @Test func foreignMachineIsLeftAlone() async throws {
         try await Bench.withCluster { bench in
             bench.world.machine(Bench.worker) { $0.record.tags[Tag.clusterUID] = "someone" }
             do {
@@ -56,7 +56,7 @@ import Testing
                 #expect(failure.report.errors[0].address == Address(.machine, Bench.worker))
             }
             #expect(bench.world.with { Set($0.machines.keys) } == [Bench.worker])
-            #expect(try await bench.state().deleting, "nothing is forgotten while something is left")
+            #expect(try await bench.state().deleting, "the state is kept while resources remain")
         }
     }
 
@@ -66,7 +66,7 @@ import Testing
         try FileManager.default.removeItem(atPath: "\(bench.store.root)/demo")
     }
 
-    @Test func aLostStatesClusterIsFoundByItsTags() async throws {
+    @Test func clusterWithLostStateIsFoundByTags() async throws {
         try await Bench.with { bench in
             _ = try await bench.create()
             try loseState(bench)
@@ -77,13 +77,13 @@ import Testing
         }
     }
 
-    /// Two clusters of one name from two stores on one cloud: each delete removes its own.
-    @Test func onlyThisStoresClusterIsTaken() async throws {
+    /// Two stores each have a cluster of the same name on one cloud.
+    @Test func deleteRemovesOnlyThisStoresCluster() async throws {
         try await Bench.with { bench in
             let other = bench.other(store: "theirs")
             _ = try await bench.create()
             let ours = try await bench.uid
-            // The world tells machines apart by name, so the other cluster has only its network so far.
+            // The simulator identifies machines by name, so the other cluster gets only a network.
             _ = try await bench.world.ensureNetwork(
                 NetworkRequest(
                     cluster: ClusterIdentity(name: "demo", uid: "ffff0000"), cidr: nil, podCIDR: Fixtures.podCIDR,
@@ -94,13 +94,13 @@ import Testing
             #expect(bench.world.with { Array($0.networks.keys) } == ["ffff0000"])
 
             let error = try await expectError(.notFound) { _ = try await bench.delete() }
-            #expect(error.hint?.contains(other.store.location) == true, "where to look is said")
+            #expect(error.hint?.contains(other.store.location) == true, "the hint names the other store")
             _ = try await other.deleteLost()
             #expect(bench.world.isEmpty)
         }
     }
 
-    @Test func twoOfThisStoreAreAmbiguousAndBothStay() async throws {
+    @Test func ambiguousClustersAreBothKept() async throws {
         try await Bench.with { bench in
             for uid in ["aaaa0000", "bbbb0000"] {
                 _ = try await bench.world.ensureNetwork(
@@ -114,7 +114,7 @@ import Testing
         }
     }
 
-    @Test func aDeleteWithoutStateContinuesAfterAFailure() async throws {
+    @Test func deleteWithoutStateResumesAfterFailure() async throws {
         try await Bench.with { bench in
             _ = try await bench.create()
             try loseState(bench)
@@ -126,16 +126,16 @@ import Testing
         }
     }
 
-    /// Two people on one cloud, each with a store at the same path: a shared account, two laptops.
-    @Test func aStoreAtTheSamePathIsKnownByItsID() async throws {
+    /// Two users share a cloud account, and each has a store at the same path on their own laptop.
+    @Test func storesAtSamePathAreDistinguishedByID() async throws {
         try await Bench.with { bench in
             _ = try await bench.create()
             let uid = try await bench.uid
             try FileManager.default.moveItem(atPath: bench.store.root, toPath: "\(bench.folder)/hers")
             let create = try await expectError(.refused) { _ = try await bench.create() }
-            #expect(create.cause.contains("may be this one") && create.hint?.contains("if it is somebody else's") == true, "\(create)")
+            #expect(create.cause.contains("may be this one") && create.hint?.contains("if it belongs to another user") == true, "\(create)")
             try await expectError(.refused) { _ = try await bench.delete() }
-            // Wherever her folder is by now, the cluster is known to be of it.
+            // The store's id identifies her cluster even after her folder has moved.
             let hers = bench.other(store: "hers")
             try FileManager.default.removeItem(atPath: "\(hers.store.root)/demo")
             let error = try await expectError(.refused) { _ = try await hers.create() }
@@ -145,7 +145,7 @@ import Testing
         }
     }
 
-    @Test func protectionOutlivesTheState() async throws {
+    @Test func deletionProtectionSurvivesLostState() async throws {
         try await Bench.withCluster { bench in
             var spec = Fixtures.cluster()
             spec.spec.deletionProtection = true

@@ -10,7 +10,7 @@ import Testing
 
 @testable import Operations
 
-/// `aws.pullFromECR` is switched for a cluster that runs.
+/// Toggling `aws.pullFromECR` on a running cluster.
 @Suite struct ECRTests {
     private static let program: String = ReleaseTable.ecrCredentialProvider.path
     private static let configuration = "/etc/kubernetes/credential-providers.yaml"
@@ -29,7 +29,7 @@ import Testing
         bench.world.with { $0.machines[Bench.worker]?.files[path] != nil }
     }
 
-    @Test func kubeletHearsOfItsProgramOnlyOnceThatIsThere() async throws {
+    @Test func kubeletIsConfiguredOnlyAfterProviderIsInstalled() async throws {
         try await Self.made.copy(movesTags: true) { (bench: Bench) async throws -> Void in
             #expect(!workerHas(Self.program, bench))
             let upload = "upload to \(Bench.worker): \(Self.program)"
@@ -52,7 +52,7 @@ import Testing
         }
     }
 
-    /// A mirror that was made without `--ecr`.
+    /// A mirror that was created without `--ecr`.
     private struct WithoutECR: AssetSource {
         let name = "/mirror"
         let base: SimulatedAssets
@@ -64,12 +64,12 @@ import Testing
             try await base.pauseImage(named: name, for: version)
         }
         func binary(_ binary: NodeBinary) async throws -> AssetFile {
-            guard binary.upstream != .ecrCredentialProvider else { throw SlipwayError(.failed, doing: "reading", cause: "it is not there") }
+            guard binary.upstream != .ecrCredentialProvider else { throw SlipwayError(.failed, doing: "reading", cause: "no such file") }
             return try await base.binary(binary)
         }
     }
 
-    @Test func aMirrorWithoutTheProgramIsFoundBeforeAnythingChanges() async throws {
+    @Test func mirrorWithoutProviderFailsBeforeAnyChange() async throws {
         try await Self.made.copy(movesTags: true) { (bench: Bench) async throws -> Void in
             let world = bench.world
             let source = WithoutECR(base: world.assets)
@@ -82,7 +82,7 @@ import Testing
             let error = try await expectError(.failed) { [context] in
                 _ = try await UpdateCluster(context)("demo", spec: Self.cluster(ecr: true), yes: true) { _ in }
             }
-            #expect(error.cause == "it is not there")
+            #expect(error.cause == "no such file")
             #expect(world.changes.all.isEmpty)
         }
     }

@@ -8,7 +8,7 @@ import Testing
 
 @testable import Operations
 
-/// A session whose lock is lost when a test says so.
+/// A session that loses its lock when the test calls `lose()`.
 private final class LeasedSession: StateSession {
     let cluster = "demo"
     let owner = LockInfo.current(operation: "test", version: "0")
@@ -47,7 +47,7 @@ private final class LeasedSession: StateSession {
 @Suite struct FenceTests {
     private static let cluster = ClusterIdentity(name: "demo", uid: "0a1b2c3d")
 
-    /// Every call that changes something, by its name.
+    /// Returns every mutating call, with its name.
     private static func changes() throws -> [(String, @Sendable (Infrastructure) async throws -> Void)] {
         let cidr = try #require(IPv4CIDR("10.0.0.0/24"))
         let host = HostEndpoint(
@@ -89,16 +89,16 @@ private final class LeasedSession: StateSession {
             connect: { _ in FakeClusterAccess(log: log) })
     }
 
-    @Test func withoutTheLockNothingIsChanged() async throws {
+    @Test func mutatingCallsRequireLock() async throws {
         for (name, change) in try Self.changes() {
             let log = CallLog()
             let session = LeasedSession(lease: .seconds(90))
             let interrupt = Interrupt()
             let infrastructure = infrastructure(log).behind(Fence(session, interrupt: interrupt))
-            // With it the call goes through: to a fake that expects none.
+            // While the lock is held, the call reaches the fake, which throws because it expects no calls.
             await #expect(throws: UnexpectedCall.self, "\(name)") { try await change(infrastructure) }
             #expect(log.all.count == 1, "\(name)")
-            #expect(session.asked.first.map { $0 >= .seconds(30) } == true, "\(name): for as long as the call may take")
+            #expect(session.asked.first.map { $0 >= .seconds(30) } == true, "\(name): the lease must cover the call")
             session.lose()
             let error = await #expect(throws: SlipwayError.self, "\(name)") { try await change(infrastructure) }
             #expect(error?.code == .tryAgain)
@@ -107,7 +107,7 @@ private final class LeasedSession: StateSession {
         }
     }
 
-    @Test func looksNeedNoLock() async throws {
+    @Test func readsNeedNoLock() async throws {
         let log = CallLog()
         let session = LeasedSession(lease: .seconds(90))
         session.lose()
@@ -120,25 +120,25 @@ private final class LeasedSession: StateSession {
         #expect(log.all.count == 3 && session.asked.isEmpty)
     }
 
-    /// As an upload of minutes, while a renewal fails.
-    @Test func aLongCallEndsWithTheLock() async throws {
+    /// For example, a lease renewal fails during an upload that takes minutes.
+    @Test func lostLockCancelsLongCall() async throws {
         let session = LeasedSession(lease: .seconds(2))
         let fence = try #require(Fence(session, interrupt: Interrupt()))
         let log = CallLog()
         let error = await #expect(throws: SlipwayError.self) {
             try await fence.acting(for: .seconds(600)) {
                 session.lose()
-                // Longer than all tests together may take.
+                // Longer than the time limit of the whole test run.
                 try await Task.sleep(for: .seconds(1200))
-                log.add("the call came to its end")
+                log.add("the call finished")
             }
         }
         #expect(error?.code == .tryAgain)
         #expect(log.all.isEmpty)
     }
 
-    /// The kernel's lock is not asked for anything.
-    @Test func aLockThatCannotBeLostNeedsNoFence() throws {
+    /// A kernel file lock has no lease to check.
+    @Test func lockWithoutLeaseNeedsNoFence() throws {
         #expect(Fence(LeasedSession(lease: nil), interrupt: Interrupt()) == nil)
     }
 }

@@ -5,7 +5,7 @@ import Testing
 
 @testable import Operations
 
-/// What cannot be done in a pod range that is full is said before anything is stored.
+/// Operations that don't fit in a full pod range fail before anything is stored.
 @Suite struct FullRangeTests {
     private static let old = KubernetesVersion(major: 1, minor: 35, patch: 6)
     private static let new = KubernetesVersion(major: 1, minor: 36, patch: 3)
@@ -17,12 +17,12 @@ import Testing
         return CreatedCluster(cluster, versions: [old, new])
     }()
 
-    @Test func anUpgradeThatHasNoRoomStoresNoRelease() async throws {
+    @Test func upgradeInFullRangeKeepsStoredVersion() async throws {
         try await Self.made.copy { bench in
             let error = try await expectError(.invalidSpec) { _ = try await UpgradeCluster(bench.context)("demo", yes: true) { _ in } }
             #expect(error.cause == "10.244.0.0/22 has no free /24 left")
             #expect(try await bench.state().desired.spec.kubernetesVersion == Self.old)
-            // With one worker less it has.
+            // Removing one worker frees a range.
             var wanted = try await bench.state().desired
             wanted.spec.pools[0].count = 2
             try await bench.update(wanted)
@@ -32,7 +32,7 @@ import Testing
         }
     }
 
-    @Test func anUpdateThatHasNoRoomStoresNoSpec() async throws {
+    @Test func updateInFullRangeKeepsStoredSpec() async throws {
         try await Self.made.copy { bench in
             let stored = try await bench.state().desired
             var wanted = stored

@@ -8,19 +8,19 @@ import Testing
 
 @testable import Operations
 
-/// Ctrl-C while a run only waits: it ends at once, nothing has failed, and the same command goes on.
+/// Ctrl-C during a wait stops the run at once without a failure, and the same command resumes it.
 @Suite(.timeLimit(.minutes(20))) struct InterruptTests {
-    /// A wait that would not end by itself.
+    /// A wait that would never finish without an interrupt.
     struct Wait: Sendable, CustomTestStringConvertible {
         var testDescription: String
         var action: Action.Name
-        /// What the step says while it waits.
+        /// The progress message of the waiting step.
         var says: String
         var provider = CloudProvider.local
         var addons: [AddonSpec]?
-        /// Hears of each change once it was made.
+        /// Called after each change, to cause the wait.
         var damage: @Sendable (SimulatedWorld, _ change: String) -> Void
-        /// As time would.
+        /// Undoes the damage, as the passing of time would.
         var fix: @Sendable (SimulatedWorld) -> Void = { _ in }
     }
 
@@ -71,7 +71,7 @@ import Testing
             }),
     ]
 
-    @Test(arguments: waits) func aWaitEndsAtOnceAndTheSameCommandContinues(_ wait: Wait) async throws {
+    @Test(arguments: waits) func interruptStopsWaitAndSameCommandResumes(_ wait: Wait) async throws {
         try await Bench.with(world: SimulatedWorld(provider: wait.provider, isIsolated: true)) { bench in
             var cluster = Fixtures.cluster()
             if wait.provider == .aws { cluster.spec.cloud = CloudSpec(provider: .aws, aws: AWSCloudSpec(region: "eu-central-1")) }
@@ -97,7 +97,7 @@ import Testing
         }
     }
 
-    @Test func theWaitForALockEndsAtOnce() async throws {
+    @Test func interruptCancelsWaitForLock() async throws {
         try await Bench.withCluster { bench in
             let other = try await bench.store.lock(
                 "demo", as: .current(operation: "update cluster demo", version: "0"), timeout: .zero, waiting: { _ in })
@@ -116,7 +116,7 @@ import Testing
         }
     }
 
-    /// Machines that take a call and never answer it.
+    /// Machines that accept a call and never respond.
     private struct Silent: HostAccess {
         let asked: @Sendable () -> Void
 
@@ -132,7 +132,7 @@ import Testing
         func close() async {}
     }
 
-    @Test func aLookAtSilentMachinesEndsAtOnce() async throws {
+    @Test func interruptCancelsObservationOfHungMachines() async throws {
         try await Bench.withCluster { bench in
             var context = bench.context
             context.infrastructure = { [world = bench.world, interrupt = bench.interrupt] _ in
@@ -152,7 +152,7 @@ import Testing
         try await Task.sleep(for: .seconds(3600))
     }
 
-    @Test(arguments: ["create", "preview", "delete", "get"]) func aLookAtASilentCloudEndsAtOnce(verb: String) async throws {
+    @Test(arguments: ["create", "preview", "delete", "get"]) func interruptCancelsCallsToHungCloud(verb: String) async throws {
         try await Bench.withCluster { bench in
             let (world, interrupt) = (bench.world, bench.interrupt)
             let cloud = FakeCloud { answers in
@@ -190,7 +190,7 @@ import Testing
         }
     }
 
-    @Test func aLookOfAStepComesToItsEnd() async throws {
+    @Test func interruptDoesNotCancelReadInsideStep() async throws {
         let interrupt = Interrupt()
         interrupt.request()
         let cloud = GuardedCloud(base: FakeCloud { answers in answers.clusters = { [] } })
@@ -204,7 +204,7 @@ import Testing
 }
 
 extension Bench {
-    /// For what follows an interrupt.
+    /// A context with a fresh interrupt, for commands that follow an interrupted one.
     var uninterrupted: OperationContext {
         var context = context
         context.interrupt = Interrupt()

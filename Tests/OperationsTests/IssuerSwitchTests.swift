@@ -7,7 +7,7 @@ import Testing
 
 @testable import Operations
 
-/// A control plane of three gets another issuer while it serves.
+/// Changing the token issuer of a running three-node control plane.
 @Suite struct IssuerSwitchTests {
     private static let version = KubernetesVersion(major: 1, minor: 36, patch: 3)
     private static let made = CreatedCluster(cluster(nil), versions: [version])
@@ -22,7 +22,7 @@ import Testing
         return cluster
     }
 
-    /// Of each API server, the values of a flag in their order.
+    /// Returns the values of a flag, in order, for each API server.
     private static func values(of flag: String, in world: SimulatedWorld) -> [[String]] {
         let units: [String] = world.with { contents in
             contents.machines.values.compactMap { $0.files["/etc/systemd/system/kube-apiserver.service"]?.text }
@@ -34,19 +34,19 @@ import Testing
 
     private static func issuers(in world: SimulatedWorld) -> [[String]] { values(of: "service-account-issuer", in: world) }
 
-    /// Whether each server accepts what any of them signs, and what was signed before.
+    /// Returns whether every server accepts the tokens that any of them signs, and those of the original issuer.
     private static func agree(_ servers: [[String]]) -> Bool {
         let signed = Set(servers.compactMap(\.first) + [TokenIssuer.inCluster])
         return servers.count == 3 && servers.allSatisfy { signed.isSubset(of: $0) }
     }
 
-    @Test func onToAnotherAndOffNoServerRefusesAToken() async throws {
+    @Test func tokensStayValidWhileIssuerIsEnabledChangedAndDisabled() async throws {
         try await Self.made.copy { bench in
             let uid = try await bench.uid
             let (own, one, two) = (TokenIssuer.inCluster, "https://one.example.com/\(uid)", "https://two.example.com/\(uid)")
             #expect(Self.values(of: "api-audiences", in: bench.world) == [[], [], []])
             let world = bench.world
-            // The hook runs outside of the test's task, so a mark in the world tells of a failure.
+            // The hook runs outside the test's task, so it reports a failure through a network tag.
             bench.events.watch { event in
                 guard event.kind == .stepDone, !Self.agree(Self.issuers(in: world)) else { return }
                 world.network(uid) { $0.tags["disagreed"] = "true" }
@@ -65,7 +65,7 @@ import Testing
         }
     }
 
-    @Test func anOlderCopyOfTheStoreDropsNoIssuer() async throws {
+    @Test func olderStoreCopyDropsNoIssuer() async throws {
         try await Self.made.copy { bench in
             let copy = try FolderCopy(of: bench.store.root)
             try await bench.update(Self.cluster("https://one.example.com"))
@@ -84,7 +84,7 @@ import Testing
         }
     }
 
-    /// - Returns: what the next run finds.
+    /// Enables the issuer in a run that the failpoints may kill, and returns a harness for the next run.
     private func switchOn(_ bench: Bench, through failpoints: Failpoints) async throws -> Bench {
         let world = SimulatedWorld(copying: bench.world, failpoints: failpoints)
         var context = Bench(folder: bench.folder, world: world, store: "state", clock: bench.clock).context
@@ -97,7 +97,7 @@ import Testing
         return Bench(folder: bench.folder, world: SimulatedWorld(copying: world), store: "state", clock: bench.clock)
     }
 
-    @Test func afterAKillItGoesOnOrBack() async throws {
+    @Test func killedSwitchCanBeResumedOrReverted() async throws {
         let all = Failpoints()
         _ = try await Self.made.copy { bench in try await switchOn(bench, through: all) }
         let parts = Length.isLong ? 40 : 3

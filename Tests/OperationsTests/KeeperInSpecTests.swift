@@ -8,7 +8,7 @@ import Testing
 
 @testable import Operations
 
-/// `spec.keeper`. The simulated machines get its files, and run no keeper.
+/// `spec.keeper`. The simulated machines receive the keeper's files but don't run it.
 @Suite struct KeeperInSpecTests {
     private static let unit = "/etc/systemd/system/slipway-keeper.service"
 
@@ -18,7 +18,7 @@ import Testing
         return cluster
     }
 
-    @Test(arguments: [true, false]) func onlyAKeeperThatWentWithTheFieldMayStaySilent(_ isOfSpec: Bool) async throws {
+    @Test(arguments: [true, false]) func silentKeeperIsIgnoredOnlyIfRemovedFromSpec(_ isOfSpec: Bool) async throws {
         try await Bench.withCluster { (bench: Bench) async throws -> Void in
             let uid: String = try await bench.state().uid
             let then: Date = bench.context.run.now().addingTimeInterval(-3600)
@@ -31,7 +31,7 @@ import Testing
         }
     }
 
-    @Test func aDeleteRemovesWhatItsKeeperLeft() async throws {
+    @Test func deleteRemovesKeeperFiles() async throws {
         try await Bench.withCluster { (bench: Bench) async throws -> Void in
             let uid: String = try await bench.state().uid
             let keeper = LockInfo.current(operation: "serve", version: "0")
@@ -46,7 +46,7 @@ import Testing
         }
     }
 
-    @Test func anotherStoreIsRefusedBeforeAnythingIsStored() async throws {
+    @Test func mismatchedKeeperStoreIsRefusedBeforeSaving() async throws {
         let wanted = cluster(store: "s3://all")
         try await Bench.with { (bench: Bench) async throws -> Void in
             _ = try await expectError(.invalidSpec) { _ = try await bench.create(wanted) }
@@ -60,11 +60,11 @@ import Testing
     }
 
     @Test(.enabled(if: S3Server.python != nil, "$SLIPWAY_TEST_S3_PYTHON names a Python with the server"))
-    func theControlPlaneGetsItAndValidateMissesIt() async throws {
+    func keeperIsInstalledOnControlPlaneAndValidated() async throws {
         let server = try S3Server.shared
         try await Bench.with { (bench: Bench) async throws -> Void in
             var environment = server.environment
-            // The lock must not end by itself, however busy the host is.
+            // The lease must not expire, however busy the host is.
             environment["SLIPWAY_S3_LEASE"] = "3600"
             let key = SecretsKey(keyFile: KeyFile(path: "\(bench.folder)/key"))
             let store = try S3StateStore(bucket: server.bucket, prefix: UUID().uuidString.lowercased(), key: key, environment: environment)

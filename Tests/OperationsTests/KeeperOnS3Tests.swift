@@ -7,11 +7,11 @@ import Testing
 @testable import Operations
 
 @Suite(.enabled(if: S3Server.python != nil, "$SLIPWAY_TEST_S3_PYTHON names a Python with the server")) struct KeeperOnS3Tests {
-    /// The test plays the keeper's side: `KeeperTests` has the pass that gives way.
-    @Test func aCommandAsksForTheKeepersLockAndGetsIt() async throws {
+    /// The test acts as the keeper. `KeeperTests` covers a real keeper that yields the lock.
+    @Test func commandRequestsAndGetsKeepersLock() async throws {
         let server = try S3Server.shared
         var environment = server.environment
-        // The lock must not end by itself, however busy the host is.
+        // The lease must not expire, however busy the host is.
         environment["SLIPWAY_S3_LEASE"] = "3600"
         let store = try S3StateStore(bucket: server.bucket, prefix: UUID().uuidString.lowercased(), environment: environment)
         let files = KeeperFiles("demo", in: store)

@@ -8,8 +8,8 @@ import Testing
 @testable import Operations
 
 @Suite struct KeeperStatusReadTests {
-    /// On S3, one read after the other costs a round trip more. The limit only ends a test that would wait for ever.
-    @Test(.timeLimit(.minutes(30))) func theStatusIsReadBesideTheStateAndIsOfThatCluster() async throws {
+    /// On S3, sequential reads cost an extra round trip. The time limit only stops a test that would otherwise hang.
+    @Test(.timeLimit(.minutes(30))) func statusIsReadConcurrentlyAndMustMatchCluster() async throws {
         try await Bench.withCluster { bench throws in
             func context() -> OperationContext {
                 var made = bench.context
@@ -31,7 +31,7 @@ import Testing
     }
 }
 
-/// Answers for a state only once somebody has asked for the keepers' files.
+/// A store whose `readState` blocks until the keepers' files have been requested.
 private struct StateAfterStatus: StateStore {
     let base: any StateStore
     let asked = Interrupt()

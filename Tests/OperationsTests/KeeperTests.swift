@@ -9,20 +9,20 @@ import Testing
 
 @testable import Operations
 
-/// The keeper's loop, turned by hand on the test's clock.
+/// The keeper's loop, run one round at a time on the test clock.
 @Suite struct KeeperTests {
     private static let created = CreatedCluster(Fixtures.cluster(workers: 3))
     private static let successor = "demo-nodes-a-4"
 
     private func withCluster(_ body: (Bench) async throws -> Void) async throws {
         try await Self.created.copy { bench in
-            // Later runs sort after the create.
+            // Advance the clock so that later runs sort after the create.
             try await bench.pass(3600)
             try await body(bench)
         }
     }
 
-    @Test func aGoneWorkerIsReplacedAtTheSecondLook() async throws {
+    @Test func lostWorkerIsReplacedInSecondRound() async throws {
         try await withCluster { bench throws in
             let keeper = bench.keeper()
             #expect(try await Inspect(bench.context).cluster("demo").keeper == nil)
@@ -40,7 +40,7 @@ import Testing
         }
     }
 
-    @Test func withoutYesItOnlySays() async throws {
+    @Test func keeperOnlyReportsWithoutYes() async throws {
         try await withCluster { bench throws in
             let keeper = bench.keeper(acts: false)
             bench.remove(Bench.worker)
@@ -51,7 +51,7 @@ import Testing
         }
     }
 
-    @Test func aStoppedWorkerIsStarted() async throws {
+    @Test func stoppedWorkerIsStarted() async throws {
         try await withCluster { bench throws in
             let keeper = bench.keeper()
             try await bench.halt(Bench.worker)
@@ -61,7 +61,7 @@ import Testing
         }
     }
 
-    @Test func aFrozenWorkerIsReplacedAfterTenMinutes() async throws {
+    @Test func frozenWorkerIsReplacedAfterTenMinutes() async throws {
         try await withCluster { bench throws in
             let keeper = bench.keeper()
             bench.freeze(Bench.worker)
@@ -74,7 +74,7 @@ import Testing
         }
     }
 
-    @Test func aHungWorkerThatComesBackStays() async throws {
+    @Test func hungWorkerThatRecoversIsKept() async throws {
         try await withCluster { bench throws in
             let keeper = bench.keeper()
             bench.freeze(Bench.worker)
@@ -92,7 +92,7 @@ import Testing
         }
     }
 
-    @Test func aHungWorkerThatComesBackDuringThePassIsDrained() async throws {
+    @Test func hungWorkerThatRecoversDuringRepairIsDrained() async throws {
         try await withCluster { bench throws in
             let keeper = bench.keeper()
             bench.world.network(try await bench.uid) { $0.deploy("web", replicas: 1) }
@@ -109,8 +109,8 @@ import Testing
         }
     }
 
-    /// A whole update would log in to the other one and rewrite its file.
-    @Test func aRepairTouchesNoOtherMachine() async throws {
+    /// A full update would log in to the other machine and rewrite its damaged file.
+    @Test func repairTouchesNoOtherMachine() async throws {
         try await withCluster { bench throws in
             bench.world.machine("demo-nodes-a-2") { $0.damagedFiles = ["/etc/kubernetes/kubelet.yaml"] }
             bench.remove(Bench.worker)
@@ -121,7 +121,7 @@ import Testing
         }
     }
 
-    @Test func aHungWorkerGetsItsOwnSuccessorBesideOneThatIsGone() async throws {
+    @Test func hungAndLostWorkersEachGetOwnReplacement() async throws {
         try await withCluster { bench throws in
             try await bench.update(Fixtures.cluster(workers: 4))
             let keeper = bench.keeper()
@@ -139,7 +139,7 @@ import Testing
         case storm, noAPI, noLogin, stopped, stopInterrupted, paused, specStored, rollBegun
     }
 
-    @Test(arguments: Cause.allCases) func itTouchesNothing(_ cause: Cause) async throws {
+    @Test(arguments: Cause.allCases) func keeperChangesNothingWhenRepairIsBlocked(_ cause: Cause) async throws {
         try await withCluster { bench throws in
             let wanted: KeeperStatus.Phase
             switch cause {
@@ -179,7 +179,7 @@ import Testing
         }
     }
 
-    @Test func itReplacesNothingBesideFilesOfANewerProgram() async throws {
+    @Test func filesFromNewerSlipwayBlockRepair() async throws {
         try await withCluster { bench throws in
             bench.world.machine(Bench.controlPlaneNode) { $0.release = "9.1.0" }
             let keeper = bench.keeper()
@@ -190,8 +190,8 @@ import Testing
         }
     }
 
-    /// As after an update of the package that writes other files.
-    @Test func itRepairsBesideFilesOfAnOlderProgram() async throws {
+    /// This happens after a package update that renders different files.
+    @Test func filesFromOlderSlipwayDoNotBlockRepair() async throws {
         try await withCluster { bench throws in
             bench.world.machine(Bench.controlPlaneNode) { $0.specDigest = "0123abcd" }
             let keeper = bench.keeper()
@@ -203,7 +203,7 @@ import Testing
         }
     }
 
-    @Test func aPauseEndsByResumeAndByItself() async throws {
+    @Test func pauseEndsOnResumeOrExpiry() async throws {
         try await withCluster { bench throws in
             let (keeper, pause) = (bench.keeper(), PauseKeeper(bench.context))
             _ = try await pause("demo", for: Seconds(100))
@@ -215,7 +215,7 @@ import Testing
         }
     }
 
-    @Test func ofTwoOneWorksAndTheOtherFollowsWithItsLimits() async throws {
+    @Test func standbyKeeperTakesOverAndInheritsLimits() async throws {
         try await withCluster { bench throws in
             let (first, second) = (bench.keeper(), bench.keeper())
             for _ in 1...3 {
@@ -236,7 +236,7 @@ import Testing
         }
     }
 
-    @Test func anOperatorGetsTheLockAndTheRepairContinues() async throws {
+    @Test func keeperYieldsLockToOperatorAndRepairResumes() async throws {
         try await withCluster { bench throws in
             let (made, signal) = AsyncStream<Void>.makeStream()
             bench.world.fail { [world = bench.world] what, isAfter in
@@ -245,7 +245,7 @@ import Testing
                 signal.yield()
                 return nil
             }
-            // The pass waits for its new machine until somebody interrupts it.
+            // The repair waits for its new machine until it is interrupted.
             let keeper = bench.keeper { context in
                 context.run.sleep = { [interrupt = context.interrupt, sleep = context.run.sleep] time in
                     await interrupt.wait()
@@ -271,7 +271,7 @@ import Testing
         }
     }
 
-    @Test func oneThatIsCutOffMakesWay() async throws {
+    @Test func disconnectedKeeperYieldsToAnother() async throws {
         try await withCluster { bench throws in
             let first = bench.keeper { context in
                 context.infrastructure = { _ in throw SlipwayError(.unreachable, doing: "asking the cloud", cause: "no route") }
@@ -283,7 +283,7 @@ import Testing
         }
     }
 
-    @Test func aWordFromTheFutureFallsSilent() async throws {
+    @Test func statusWithFutureTimestampExpires() async throws {
         try await withCluster { bench throws in
             let word = KeeperStatus(
                 uid: try await bench.uid, keeper: LockInfo.current(operation: "serve", version: "0"),
@@ -295,7 +295,7 @@ import Testing
         }
     }
 
-    @Test func itWaitsForAnOperator() async throws {
+    @Test func keeperWaitsForOperatorsLock() async throws {
         try await withCluster { bench throws in
             let keeper = bench.keeper()
             bench.remove(Bench.worker)
@@ -304,8 +304,8 @@ import Testing
         }
     }
 
-    /// At length, at every failpoint.
-    @Test(arguments: [false, true]) func afterAKillTheNextKeeperFinishes(hangs: Bool) async throws {
+    /// In long mode, this kills the keeper at every failpoint.
+    @Test(arguments: [false, true]) func nextKeeperFinishesKilledRepair(hangs: Bool) async throws {
         var point = Length.isLong ? 1 : 14
         while true {
             let failpoints = Failpoints(last: point)
@@ -330,7 +330,7 @@ import Testing
         }
     }
 
-    @Test func servingEndsWhenAskedAndSignsOff() async throws {
+    @Test func serveStopsOnRequestAndSignsOff() async throws {
         try await withCluster { bench throws in
             let keeper = bench.server()
             try await expectError(.notFound) { try await keeper.serve(["other"]) }
@@ -365,8 +365,8 @@ import Testing
         }
     }
 
-    /// The process's memory says nothing beside other tests, so it counts what rounds leave behind.
-    @Test(.enabled(if: Length.isLong)) func tenThousandRoundsLeaveNothingBehind() async throws {
+    /// Process memory is meaningless while other tests run, so this counts the objects that rounds leave alive.
+    @Test(.enabled(if: Length.isLong)) func tenThousandRoundsLeakNothing() async throws {
         try await withCluster { bench throws in
             let census = Census()
             let keeper = bench.keeper { context in
@@ -408,7 +408,7 @@ extension Bench {
     ) -> Keeper {
         let used: any StateStore = other ?? store
         var run = clock.context
-        // The store is listed once: that loop would drive the clock forward while a pass runs.
+        // Block the loop that lists the store after its first pass, or it would advance the clock during a repair.
         run.sleep = { [sleep = run.sleep] time in
             if time >= .seconds(60) { await Interrupt().wait() }
             try await sleep(time)
@@ -432,7 +432,7 @@ extension Bench {
 
     fileprivate func pass(_ seconds: Int) async throws { try await clock.context.sleep(.seconds(seconds)) }
 
-    /// Rounds, each after so many seconds.
+    /// Runs `times` rounds, advancing the clock by `seconds` before each, and returns the final phase.
     @discardableResult
     func turn(_ keeper: KeptCluster, times: Int = 1, after seconds: Int = 15) async throws -> KeeperStatus.Phase {
         for _ in 0..<times {

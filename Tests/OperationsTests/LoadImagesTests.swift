@@ -7,7 +7,7 @@ import Testing
 
 @testable import Operations
 
-/// Images come to a cluster without a registry, and stay.
+/// Loading images into a cluster without a registry.
 @Suite struct LoadImagesTests {
     private func archive(_ text: String, _ names: String..., in bench: Bench) throws -> (file: AssetFile, images: [ContainerImage]) {
         let bytes = Data(text.utf8)
@@ -23,7 +23,7 @@ import Testing
         try await LoadImages(bench.context)("demo", archives, yes: yes) { _ in }
     }
 
-    @Test func theStoreKeepsThemAndTheSpecNamesThem() async throws {
+    @Test func loadedImagesAreStoredAndListedInSpec() async throws {
         try await Bench.withCluster { bench in
             let web = try archive(String(repeating: "web", count: 4_000_000), "web:1", "web:latest", in: bench)
             let preview = try await load([web], bench, yes: false)
@@ -34,35 +34,35 @@ import Testing
             _ = try await load([web], bench)
             #expect(
                 try await bench.state().desired.spec.images?.map(\.name) == ["docker.io/library/web:1", "docker.io/library/web:latest"])
-            #expect(try await bench.store.images.list("demo").count == 3, "two parts and the end")
+            #expect(try await bench.store.images.list("demo").count == 3, "two parts and the end marker")
             let (file, size) = try #require(try await ImageShelf("demo", in: bench.store).open(web.file.sha256))
             #expect(size == 12_000_000 && FileManager.default.contents(atPath: file.path)?.count == size)
-            #expect(try await load([web], bench).plan.isEmpty, "it is there")
+            #expect(try await load([web], bench).plan.isEmpty, "it is already loaded")
             #expect(try await bench.update().plan.isEmpty)
             #expect(try await bench.validate() == [:])
-            // A file of the user's own says nothing of images.
+            // A user's spec file that omits images keeps them.
             #expect(try await bench.update(Fixtures.cluster()).plan.isEmpty)
 
             // A new build under the same name.
             let newer = try archive("newer", "web:1", "web:latest", in: bench)
             #expect(try await !load([newer], bench).plan.isEmpty)
-            #expect(try await bench.store.images.list("demo").allSatisfy { $0.contains(newer.file.sha256) }, "nobody needs the older one")
+            #expect(try await bench.store.images.list("demo").allSatisfy { $0.contains(newer.file.sha256) }, "the old archive is deleted")
             try await bench.delete()
             #expect(try await bench.store.images.list("demo").isEmpty)
-            #expect(!FileManager.default.fileExists(atPath: "\(bench.folder)/state/.images/demo"), "nor is its folder left")
+            #expect(!FileManager.default.fileExists(atPath: "\(bench.folder)/state/.images/demo"), "the folder is deleted too")
         }
     }
 
-    @Test func aClusterFromABackupHasThoseThatTheStoreHas() async throws {
+    @Test func restoredClusterKeepsImagesThatStoreStillHas() async throws {
         try await Bench.withCluster { bench in
-            // The clock of this bench counts from the beginning, and would give the first cluster's uid once more.
+            // This harness's random sequence starts over, so skip past the first cluster's uid.
             while bench.clock.context.randomHex(8) != (try await bench.uid) {}
             _ = try await load([try archive("web", "web:1", in: bench)], bench)
             _ = try await BackupCluster(bench.context)("demo")
             _ = try await RestoreCluster(bench.context)("copy", from: "demo", yes: true) { _ in }
             #expect(try await bench.validate("copy") == [:])
             #expect(try await bench.store.readState("copy")?.desired.spec.images?.count == 1)
-            // They stay with the backup, unless somebody takes them away.
+            // The images outlive the cluster along with its backup, unless they are removed explicitly.
             for count in [1, 0] {
                 try await bench.delete()
                 if count == 0 { try await ImageShelf("demo", in: bench.store).removeAll() }
@@ -74,7 +74,7 @@ import Testing
         }
     }
 
-    @Test func theyMoveWithTheState() async throws {
+    @Test func imagesMoveWithState() async throws {
         try await Bench.withCluster { bench in
             let web = try archive("web", "web:1", in: bench)
             _ = try await load([web], bench)
@@ -85,8 +85,8 @@ import Testing
         }
     }
 
-    /// A part that was lost or changed is found before any machine is made.
-    @Test func anArchiveThatIsNotWholeIsTold() async throws {
+    /// A lost or altered part is detected before any machine is created.
+    @Test func damagedArchiveIsReported() async throws {
         try await Bench.withCluster { bench in
             _ = try await load([try archive("web", "web:1", in: bench)], bench)
             let part = try #require(try await bench.store.images.list("demo").first)
@@ -94,17 +94,17 @@ import Testing
             var more = try await bench.state().desired
             more.spec.pools[0].count += 1
             let error = try await expectError(.notFound) { _ = try await bench.update(more) }
-            #expect(error.cause.contains("has not its archive") && error.hint?.contains("slipway load image demo") == true)
+            #expect(error.cause.contains("does not have its archive") && error.hint?.contains("slipway load image demo") == true)
             #expect(try await bench.state().machines.count == 2)
-            // What the hint says helps.
+            // Following the hint fixes the error.
             _ = try await load([try archive("web", "web:1", in: bench)], bench)
             _ = try await bench.update(more)
             #expect(try await bench.validate() == [:])
         }
     }
 
-    /// The file of yesterday names an archive that a newer one has replaced.
-    @Test func aSpecWhoseImagesNobodyHasIsNotStored() async throws {
+    /// An older spec file names an archive that has since been replaced.
+    @Test func specWithMissingArchiveIsNotStored() async throws {
         try await Bench.withCluster { bench in
             _ = try await load([try archive("web", "web:1", in: bench)], bench)
             let old = try await bench.state().desired
@@ -116,7 +116,7 @@ import Testing
             }
             try await expectError(.notFound) { _ = try await ReplaceSpec(bench.context)(old) }
             #expect(try await bench.state().desired == stored)
-            // What the hint says helps.
+            // Following the hint fixes the error.
             var without = old
             without.spec.images = nil
             #expect(try await bench.update(without).plan.isEmpty)
@@ -124,8 +124,8 @@ import Testing
         }
     }
 
-    /// What a kill leaves: parts without an end, and a file that was being written.
-    @Test func afterAKillTheSameArchiveIsLoadedWhole() async throws {
+    /// A kill leaves parts without an end marker, and temporary files.
+    @Test func loadAfterKillStoresCompleteArchive() async throws {
         try await Bench.withCluster { bench in
             let web = try archive("web", "web:1", in: bench)
             let folder = "\(bench.store.images.location)/demo"
@@ -138,13 +138,13 @@ import Testing
             #expect(try await bench.store.images.list("demo").isEmpty)
             _ = try await load([web], bench)
             #expect(try await ImageShelf("demo", in: bench.store).open(web.file.sha256) != nil)
-            #expect(try FileManager.default.subpathsOfDirectory(atPath: folder).count == 3, "a folder, the part and the end")
+            #expect(try FileManager.default.subpathsOfDirectory(atPath: folder).count == 3, "a folder, the part and the end marker")
             _ = try await bench.update(Fixtures.cluster(workers: 2))
             #expect(try await bench.validate() == [:])
         }
     }
 
-    @Test func aFileThatChangesMeanwhileIsNotNamed() async throws {
+    @Test func archiveChangedWhileReadingIsRejected() async throws {
         try await Bench.withCluster { bench in
             var web = try archive("web", "web:1", in: bench)
             _ = try await load([web], bench)

@@ -7,7 +7,7 @@ import Testing
 
 @testable import Operations
 
-/// A cluster's state in another store: its tags go with it.
+/// Moving a cluster's state to another store, which also updates its tags.
 @Suite struct MoveTests {
     private func move(_ bench: Bench, to other: Bench, _ failpoints: Failpoints? = nil, world: SimulatedWorld? = nil) async throws {
         func behind(_ store: FileStateStore) -> any StateStore { failpoints.map { FailpointStore(store, failpoints: $0) } ?? store }
@@ -21,7 +21,7 @@ import Testing
         _ = try await MoveState(context, to: behind(other.store))("demo")
     }
 
-    /// The stores that the tags name, of the network and of all machines.
+    /// Returns the stores named in the tags of the network and of all machines.
     private func stores(_ world: SimulatedWorld) -> Set<String?> {
         world.with { contents in
             Set(contents.networks.values.map { $0.tags[Tag.store] } + contents.machines.values.map { $0.record.tags[Tag.store] })
@@ -30,7 +30,7 @@ import Testing
 
     private func loseState(_ bench: Bench) throws { try FileManager.default.removeItem(atPath: "\(bench.store.root)/demo") }
 
-    @Test func theTagsNameTheStoreThatHasTheState() async throws {
+    @Test func moveUpdatesStoreTags() async throws {
         try await Bench.with { bench in
             let other = bench.other(store: "elsewhere")
             try await bench.create()
@@ -38,9 +38,9 @@ import Testing
             try await move(bench, to: other)
             #expect(stores(bench.world) == [other.store.location])
             let plan = try await other.update().plan
-            #expect(plan.isEmpty, "the planner takes no notice: \(plan.steps.map(\.id))")
+            #expect(plan.isEmpty, "the move needs no update: \(plan.steps.map(\.id))")
 
-            // The state is lost: the old store does not take the cluster, and says whose it is; the new one does.
+            // With the state lost, only the new store can delete the cluster. The old store's error names the new one.
             try loseState(other)
             let error = try await expectError(.notFound) { _ = try await bench.delete() }
             #expect(error.hint?.contains(other.store.location) == true, "\(error)")
@@ -49,10 +49,10 @@ import Testing
         }
     }
 
-    @Test func backupsGoWithIt() async throws {
+    @Test func backupsMoveWithState() async throws {
         try await Bench.withCluster { bench in
             let made = try await BackupCluster(bench.context)("demo")
-            // A backup that was interrupted is none.
+            // An incomplete backup is not moved.
             try await bench.store.backups.write("demo/20260101T000000Z-1/0000.part", [1])
             let other = bench.other(store: "elsewhere")
             try await move(bench, to: other)
@@ -63,8 +63,8 @@ import Testing
         }
     }
 
-    /// It ended before the state followed, as where the new store has no room.
-    @Test func aMoveThatIsTakenBackLeavesNoCopies() async throws {
+    /// The move stopped before the state was copied, for example because the new store was full.
+    @Test func undoneMoveLeavesNoCopies() async throws {
         try await Bench.withCluster { bench in
             _ = try await BackupCluster(bench.context)("demo")
             let files = try await bench.store.backups.list("demo")
@@ -82,8 +82,8 @@ import Testing
         }
     }
 
-    /// There and back again at once, on a cloud that is behind.
-    @Test func aCloudThatIsBehindKeepsNoTagBack() async throws {
+    /// The state moves and immediately moves back, while the cloud still returns stale tags.
+    @Test func staleCloudReadsDoNotSkipTagUpdates() async throws {
         try await Bench.with { bench in
             let other = bench.other(store: "elsewhere")
             try await bench.create()
@@ -95,8 +95,8 @@ import Testing
         }
     }
 
-    /// Killed around every record in either store and around the change of the tags.
-    @Test func whereverItIsKilledTheSameMoveEndsIt() async throws {
+    /// The move is killed before and after every record in either store, and around the tag change.
+    @Test func killedMoveResumesFromEveryFailpoint() async throws {
         let created = try await Bench.with { bench in
             try await bench.create()
             return (world: SimulatedWorld(copying: bench.world), files: try FolderCopy(of: bench.folder))
@@ -107,7 +107,7 @@ import Testing
             let isOver = try await Bench.with(world: SimulatedWorld(copying: created.world)) { bench in
                 try created.files.write(to: bench.folder)
                 let other = bench.other(store: "elsewhere")
-                // The copy is of another folder.
+                // The tags still name the folder that was copied.
                 bench.world.with { contents in
                     for uid in contents.networks.keys { contents.networks[uid]?.tags[Tag.store] = bench.store.location }
                     for name in contents.machines.keys { contents.machines[name]?.record.tags[Tag.store] = bench.store.location }
@@ -121,14 +121,14 @@ import Testing
                 guard failpoints.isDead else { return true }
                 let world = SimulatedWorld(copying: dying)
                 let place = "killed at \(last), \(failpoints.names.last ?? "")"
-                // Whichever store a tag names has the state, at every moment.
+                // A store that is named in a tag must have the state at all times.
                 for named in [bench.store, other.store] where stores(world).contains(named.location) {
                     #expect(try await named.readState("demo") != nil, "\(place)")
                 }
                 do {
                     try await move(bench, to: other, world: world)
                 } catch let error as SlipwayError where error.code == .notFound {
-                    // It was over.
+                    // The move had already finished.
                 }
                 #expect(stores(world) == [other.store.location], "\(place)")
                 #expect(try await bench.store.readState("demo") == nil, "\(place)")
@@ -140,10 +140,10 @@ import Testing
             tried = last
         }
         #expect(tried > 8, "\(tried) points")
-        print("move: killed at \(tried) points, each ended by the same command")
+        print("move: killed at \(tried) points, each finished by the same command")
     }
 
-    @Test func withoutTheCloudBothStoresKeepIt() async throws {
+    @Test func unreachableCloudLeavesStateInBothStores() async throws {
         try await Bench.with { bench in
             let other = bench.other(store: "elsewhere")
             try await bench.create()
@@ -160,13 +160,13 @@ import Testing
         }
     }
 
-    /// Local machines of another host, and a cluster of which nothing was made.
-    @Test func whatTheCloudDoesNotShowIsSaid() async throws {
+    /// Covers local machines on another host, and a cluster that was only previewed.
+    @Test func moveSucceedsWhenClusterIsNotFoundInCloud() async throws {
         try await Bench.with { bench in
             let other = bench.other(store: "elsewhere")
             try await bench.create()
             try await move(bench, to: other, world: SimulatedWorld(isIsolated: true))
-            #expect(bench.events.all.contains { $0.message.contains("the cloud shows nothing of cluster demo from here") })
+            #expect(bench.events.all.contains { $0.message.contains("cluster demo was not found in the cloud from here") })
             #expect(try await other.state().movingTo == nil)
         }
         try await Bench.with { bench in

@@ -10,7 +10,7 @@ import Testing
 
 @testable import Operations
 
-/// A store is put back from an older copy: it takes nothing back that the cluster has by now.
+/// Restoring the store from an older copy must not roll the cluster back.
 @Suite struct OlderStateTests {
     private static let version = KubernetesVersion(major: 1, minor: 36, patch: 3)
     private static let operatorKey = SSHKeyPair()
@@ -31,7 +31,7 @@ import Testing
         try ClusterSecrets(decoding: try #require(try await bench.store.readSecrets("demo")))
     }
 
-    /// Every command that changes the cluster names the way out and touches nothing; the way leads out.
+    /// Expects mutating commands to refuse with a `--recover` hint and change nothing, and expects recovery to succeed.
     private func expectRefusedAndTakenIn(
         _ bench: Bench, _ cause: String, sourceLocation: SourceLocation = #_sourceLocation
     ) async throws {
@@ -62,7 +62,7 @@ import Testing
 
     // MARK: Machines
 
-    @Test func machinesThatWereMadeSinceAreTakenIn() async throws {
+    @Test func recoveryAdoptsMachinesCreatedAfterCopy() async throws {
         try await Bench.withCluster { bench in
             let copy = try FolderCopy(of: bench.store.root)
             _ = try await bench.update(Fixtures.cluster(workers: 2))
@@ -75,8 +75,8 @@ import Testing
         }
     }
 
-    /// The cloud of the file has no machine of the cluster, and the state would be rebuilt without any.
-    @Test func theClusterIsLookedForWhereTheCopySaysWhateverFileIsGiven() async throws {
+    /// The file's cloud has none of the cluster's machines, so searching there would rebuild an empty state.
+    @Test func recoverySearchesStoredCloudInsteadOfFilesCloud() async throws {
         try await Bench.withCluster { bench in
             let copy = try FolderCopy(of: bench.store.root)
             _ = try await bench.update(Fixtures.cluster(workers: 2))
@@ -93,8 +93,8 @@ import Testing
         }
     }
 
-    /// After a resize by an earlier release, nothing shows that the copy is older. The cloud's sizes count.
-    @Test(arguments: [false, true]) func aMachineThatWasResizedSinceKeepsItsSize(isStopped: Bool) async throws {
+    /// After a resize by an earlier release, nothing shows that the copy is older, so the cloud's instance types win.
+    @Test(arguments: [false, true]) func machineResizedAfterCopyKeepsItsSize(isStopped: Bool) async throws {
         try await Bench.withCluster { bench in
             let copy = try FolderCopy(of: bench.store.root)
             var larger = Fixtures.cluster()
@@ -113,8 +113,8 @@ import Testing
         }
     }
 
-    /// Nothing would be taken in any more.
-    @Test func aDeleteThatWasInterruptedIsToBeEndedFromAnOlderCopyToo() async throws {
+    /// Recovery would adopt nothing at this point, so the hint is to finish the delete.
+    @Test func interruptedDeleteMustBeFinishedFromOlderCopy() async throws {
         try await Bench.withCluster { bench in
             let copy = try FolderCopy(of: bench.store.root)
             _ = try await bench.update(Fixtures.cluster(workers: 2))
@@ -134,8 +134,8 @@ import Testing
         }
     }
 
-    /// The older copy knows a machine that is gone, whose range another one has by now.
-    @Test func whatIsLeftOfAMachineTakesNoLivingOnesRoute() async throws {
+    /// The older copy lists a deleted machine whose pod range now belongs to another one.
+    @Test func staleMachineDoesNotTakeLiveMachinesRoute() async throws {
         try await Bench.withCluster { bench in
             _ = try await bench.update(Fixtures.cluster(workers: 2))
             let copy = try FolderCopy(of: bench.store.root)
@@ -150,8 +150,8 @@ import Testing
         }
     }
 
-    /// None of the machines that the copy knows is left: it is no lost quorum.
-    @Test func aClusterThatWasRolledSinceIsTakenIn() async throws {
+    /// Every machine in the copy has been replaced, which must not be mistaken for a lost quorum.
+    @Test func recoveryAdoptsClusterRolledAfterCopy() async throws {
         try await Self.three.copy { bench in
             let copy = try FolderCopy(of: bench.store.root)
             _ = try await RollCluster(bench.context)("demo", options: .init(selection: .all), yes: true) { _ in }
@@ -166,7 +166,7 @@ import Testing
 
     // MARK: Keys and authorities
 
-    @Test(arguments: [true, false]) func aRotationIsNotTakenBack(isWholeStore: Bool) async throws {
+    @Test(arguments: [true, false]) func rotationIsNotRolledBack(isWholeStore: Bool) async throws {
         try await Self.three.copy { bench in
             let copy = try FolderCopy(of: bench.store.root)
             let old = try Data(contentsOf: URL(filePath: "\(bench.store.root)/demo/secrets.enc"))
@@ -184,7 +184,7 @@ import Testing
         }
     }
 
-    @Test func everyAuthorityAndEveryMachineWasExchanged() async throws {
+    @Test func recoveryWorksAfterAuthoritiesAndMachinesWereReplaced() async throws {
         try await Self.three.copy { bench in
             let copy = try FolderCopy(of: bench.store.root)
             let kinds = Set(KeyRotation.Kind.allCases).subtracting([.loginKey])
@@ -196,8 +196,8 @@ import Testing
         }
     }
 
-    /// No machine can say so, as none lets the copy's key in any more.
-    @Test func anOlderLoginKeyOpensNothingAndAPersonsOwnLeadsOut() async throws {
+    /// No machine can report the rotation, because none accepts the copy's key any more.
+    @Test func rotatedLoginKeyRequiresOperatorsKeyToRecover() async throws {
         try await Self.three.copy { bench in
             let copy = try FolderCopy(of: bench.store.root)
             _ = try await RotateCluster(bench.context)("demo", [.loginKey], yes: true) { _ in }
@@ -218,8 +218,8 @@ import Testing
         }
     }
 
-    /// Some Secrets are written with the new key, and the copy is from before.
-    @Test func aRotationThatWasInterruptedContinues() async throws {
+    /// Some Secrets are already encrypted with the new key, which the copy doesn't have.
+    @Test func interruptedRotationResumesAfterRecovery() async throws {
         try await Self.three.copy { bench in
             let copy = try FolderCopy(of: bench.store.root)
             bench.world.network(try await bench.uid) {
@@ -243,14 +243,14 @@ import Testing
         }
     }
 
-    /// Nobody could look at them when it was planned.
-    @Test func machinesThatWereOffKeepTheirsToo() async throws {
+    /// The machines can't be observed at planning time.
+    @Test func stoppedMachinesKeepNewerSecrets() async throws {
         try await Self.three.copy { bench in
             let copy = try FolderCopy(of: bench.store.root)
             _ = try await RotateCluster(bench.context)("demo", [.encryptionKey], yes: true) { _ in }
             let kits = bench.world.with { $0.machines.mapValues(\.recoveryKit) }
             try bench.putBack(copy)
-            // Earlier releases of Slipway note nothing there.
+            // Earlier releases of Slipway don't set this tag.
             bench.world.network(try await bench.uid) { $0.tags[Tag.secrets] = nil }
             try await bench.forgetAppliedSerial()
             bench.world.reboot()
@@ -266,8 +266,8 @@ import Testing
         }
     }
 
-    /// Whoever kept the latest keys is gone with the data that they encrypted.
-    @Test func withoutAControlPlaneThoseOfTheStoreCount() async throws {
+    /// The latest keys were lost with the control plane, and so was the data that they encrypted.
+    @Test func storesKeysAreUsedWhenControlPlaneIsLost() async throws {
         try await Self.three.copy { bench in
             let made = try await BackupCluster(bench.context)("demo")
             let copy = try FolderCopy(of: bench.store.root)
@@ -285,18 +285,18 @@ import Testing
         }
     }
 
-    // MARK: The program
+    // MARK: Slipway versions
 
-    @Test func anOlderReleaseTakesNoFilesBack() async throws {
+    @Test func olderSlipwayDoesNotOverwriteNewerFiles() async throws {
         try await Bench.withCluster { bench in
             bench.world.machine(Bench.worker) { $0.release = "9.1.0" }
-            #expect(try await bench.update().plan.isEmpty, "there is nothing that it would take back")
+            #expect(try await bench.update().plan.isEmpty, "an empty plan overwrites nothing")
             bench.world.changes.clear()
             let error = try await expectError(.refused) { _ = try await bench.update(Fixtures.cluster(workers: 2)) }
             #expect(error.cause.contains("the machine has files from Slipway 9.1.0, and this is Slipway \(SlipwayVersion.text)"))
             #expect(error.hint == "install Slipway 9.1.0 or a later release")
             #expect(bench.world.changes.all.isEmpty)
-            // A build of one's own is no later release.
+            // A custom build doesn't count as a later release.
             for own in ["\(SlipwayVersion.text)-12-gabcdef0", "mine"] {
                 bench.world.machine(Bench.worker) { $0.release = own }
                 _ = try await bench.update(Fixtures.cluster(workers: 2))

@@ -8,9 +8,9 @@ import Testing
 
 @testable import Operations
 
-/// What must hold whichever verb applies a plan.
+/// Guarantees that hold for every command that applies a plan.
 @Suite struct PlanRunTests {
-    /// Three workers, and pods on each of them whose data would be lost in a drain.
+    /// Three workers, each running pods whose data a drain would lose.
     private static let busy = CreatedCluster(Fixtures.cluster(workers: 3)) { bench in
         bench.world.network(try await bench.uid) { $0.deploy("cache", replicas: 9, usesEmptyDir: true) }
     }
@@ -28,7 +28,7 @@ import Testing
         }
     }
 
-    @Test(arguments: Verb.allCases) func aDrainThatWouldLosePodsIsRefusedBeforeAnythingIsTouched(_ verb: Verb) async throws {
+    @Test(arguments: Verb.allCases) func drainThatLosesDataIsRefusedBeforeAnyChange(_ verb: Verb) async throws {
         try await Self.busy.copy { bench in
             let spec = Fixtures.cluster(workers: 2)
             _ = try await ReplaceSpec(bench.context)(spec)
@@ -39,14 +39,14 @@ import Testing
             #expect(hint.hasSuffix("--delete-emptydir-data"))
             switch verb {
             case .create: #expect(hint.contains("slipway update cluster demo --yes"), "create has no such flag")
-            case .apply: #expect(hint.contains("slipway plan cluster demo --out FILE"), "the plan says what may be lost")
+            case .apply: #expect(hint.contains("slipway plan cluster demo --out FILE"), "the flag belongs in the saved plan")
             case .update, .rollingUpdate, .reconcile: #expect(!hint.contains("slipway"))
             }
             #expect(bench.world.changes.all.isEmpty)
         }
     }
 
-    @Test func aPlanSaysWhatItsDrainsMayLose() async throws {
+    @Test func savedPlanCarriesDrainOverrides() async throws {
         try await Self.busy.copy { bench in
             _ = try await ReplaceSpec(bench.context)(Fixtures.cluster(workers: 2))
             let apply = ApplyPlan(bench.context)
@@ -56,7 +56,7 @@ import Testing
         }
     }
 
-    // MARK: Open to everybody
+    // MARK: Open to the internet
 
     private static func cloudSpec(_ access: [String]) -> Cluster {
         var cluster = Fixtures.cluster()
@@ -65,7 +65,7 @@ import Testing
         return cluster
     }
 
-    /// A cluster that is stored with `access`, and was not made yet.
+    /// Runs `body` on a cluster that is stored with `access` but not created yet.
     private func withPlanned(_ access: [String], _ body: (Bench) async throws -> Void) async throws {
         try await Bench.with(world: SimulatedWorld(provider: .aws, isIsolated: true)) { bench in
             _ = try await bench.create(Self.cloudSpec(access), yes: false)
@@ -73,7 +73,7 @@ import Testing
         }
     }
 
-    /// All that take a spec, without and with the person's word for it.
+    /// Every command that takes a spec. The `Bool` stands for `--open-to-world`.
     private static let takers: [(String, @Sendable (OperationContext, Cluster, Bool) async throws -> Void)] = [
         ("update", { _ = try await UpdateCluster($0)("demo", spec: $1, opensToWorld: $2, yes: false) { _ in } }),
         ("rolling-update", { _ = try await RollCluster($0)("demo", spec: $1, opensToWorld: $2, yes: false) { _ in } }),
@@ -87,7 +87,7 @@ import Testing
         ("replace", { _ = try await ReplaceSpec($0)($1, opensToWorld: $2) }),
     ]
 
-    @Test func anOpenAPIDoesNotAllowOpeningSSH() async throws {
+    @Test func openAPIDoesNotAllowOpeningSSH() async throws {
         try await withPlanned(["0.0.0.0/0"]) { bench in
             var wider = Self.cloudSpec(["0.0.0.0/0"])
             wider.spec.access.ssh = wider.spec.access.api
@@ -96,7 +96,7 @@ import Testing
         }
     }
 
-    @Test func aSpecThatLetsEverybodyInNeedsAWordForIt() async throws {
+    @Test func openingToWorldRequiresFlag() async throws {
         let open = Self.cloudSpec(["0.0.0.0/0"])
         for (verb, take) in Self.takers {
             try await withPlanned(["10.0.0.0/8"]) { bench in
@@ -108,7 +108,7 @@ import Testing
         }
     }
 
-    @Test func aClusterThatIsOpenStaysSo() async throws {
+    @Test func alreadyOpenClusterNeedsNoFlag() async throws {
         for (_, take) in Self.takers {
             try await withPlanned(["0.0.0.0/0"]) { try await take($0.context, Self.cloudSpec(["0.0.0.0/0"]), false) }
         }

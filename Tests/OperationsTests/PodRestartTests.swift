@@ -7,7 +7,7 @@ import Testing
 
 @testable import Operations
 
-/// Pods of a machine that stays are started again.
+/// Restarting the pods of a machine that is not replaced.
 @Suite struct PodRestartTests {
     private func pod(_ name: String, controller: String?) -> PodObservation {
         PodObservation(
@@ -15,8 +15,8 @@ import Testing
             controller: controller.map { .init(kind: "ReplicaSet", name: $0) })
     }
 
-    /// Also where somebody would give it up for a machine that goes.
-    @Test func whatNothingMakesAgainStaysAndIsNotWaitedFor() async throws {
+    /// This holds even with the override that lets a drain delete unmanaged pods.
+    @Test func unmanagedPodIsKeptAndNotWaitedFor() async throws {
         let evicted = Mutex<[String]>([])
         let api = FakeClusterAccess { answers in
             answers.podsOnNode = { _ in [pod("bare", controller: nil), pod("web-1", controller: "web")] }

@@ -8,9 +8,9 @@ import Testing
 
 @testable import Operations
 
-/// A cluster is stopped and started again.
+/// Stopping and starting a cluster.
 @Suite struct PowerTests {
-    @Test func aPreviewStopsNothing() async throws {
+    @Test func previewStopsNothing() async throws {
         try await Bench.withCluster { bench in
             bench.world.changes.clear()
             let preview = try await StopCluster(bench.context)("demo", yes: false) { _ in }
@@ -19,7 +19,7 @@ import Testing
         }
     }
 
-    @Test func workersStopFirstAndEtcdEndsLast() async throws {
+    @Test func workersStopFirstAndEtcdLast() async throws {
         try await Bench.withCluster { bench in
             let before = try await bench.state()
             let result = try await StopCluster(bench.context)("demo", yes: true) { _ in }
@@ -30,7 +30,7 @@ import Testing
                 ])
             #expect(result.plan.steps[1].after == [result.plan.steps[0].id])
             #expect(result.plan.steps[2].after == [result.plan.steps[0].id, result.plan.steps[1].id])
-            #expect(try await bench.state().machines == before.machines, "what was made is remembered")
+            #expect(try await bench.state().machines == before.machines, "the state keeps the machines")
             let problems = try await bench.validate()
             #expect(problems["machines"] == ["cluster/demo: the cluster is stopped: none of its 2 machines is running"])
             #expect(problems["network"] == nil, "the network stays")
@@ -40,7 +40,7 @@ import Testing
         }
     }
 
-    @Test func aControlPlaneNodeThatDoesNotAnswerIsStoppedAllTheSame() async throws {
+    @Test func unreachableControlPlaneNodeIsStillStopped() async throws {
         try await Bench.withCluster { bench in
             bench.world.machine(Bench.controlPlaneNode) { $0.hangs = true }
             let result = try await StopCluster(bench.context)("demo", yes: true) { _ in }
@@ -48,10 +48,10 @@ import Testing
         }
     }
 
-    @Test func startBringsBackWhatIsThereAndMakesNothing() async throws {
+    @Test func startCreatesNoMachines() async throws {
         try await Bench.withCluster { bench in
             _ = try await StopCluster(bench.context)("demo", yes: true) { _ in }
-            // More is wanted meanwhile; that is for an update.
+            // The spec grows while the cluster is stopped. Only an update applies that.
             _ = try await ReplaceSpec(bench.context)(Fixtures.cluster(workers: 3))
             let result = try await StartCluster(bench.context)("demo", yes: true) { _ in }
             #expect(result.plan.intent == .start && result.report != nil)
@@ -65,8 +65,8 @@ import Testing
         }
     }
 
-    /// The stored spec has another pool by now. Its machines come, and the old ones go, with an update.
-    @Test func startLeavesMachinesOfAPoolThatIsNoMore() async throws {
+    /// The pool was renamed in the stored spec. Only an update replaces its machines.
+    @Test func startKeepsMachinesOfRemovedPool() async throws {
         try await Bench.withCluster { bench in
             let before = try await bench.state().machines
             _ = try await StopCluster(bench.context)("demo", yes: true) { _ in }
@@ -84,8 +84,8 @@ import Testing
         }
     }
 
-    /// What is on its disk shows only when it runs: it is started, drained, and removed, by one command.
-    @Test func aStoppedMachineThatIsTooManyIsDrainedFirst() async throws {
+    /// The contents of its disk are only known while it runs, so one command starts, drains and deletes it.
+    @Test func stoppedSurplusMachineIsDrainedBeforeDeletion() async throws {
         try await Bench.withCluster { bench in
             _ = try await bench.update(Fixtures.cluster(workers: 2))
             _ = try await StopCluster(bench.context)("demo", yes: true) { _ in }
@@ -99,7 +99,7 @@ import Testing
         }
     }
 
-    @Test func whatWasNeverMadeCannotBeStarted() async throws {
+    @Test func previewedClusterCannotBeStarted() async throws {
         try await Bench.with { bench in
             _ = try await bench.create(yes: false)
             let error = try await expectError(.failed) { _ = try await StartCluster(bench.context)("demo", yes: true) { _ in } }

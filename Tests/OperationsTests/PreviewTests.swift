@@ -6,7 +6,7 @@ import Testing
 
 @testable import Operations
 
-/// What a cloud has to say before anything is done.
+/// The cloud's checks and warnings during a preview.
 @Suite struct PreviewTests {
     private func context(_ bench: Bench, on cloud: FakeCloud) -> OperationContext {
         var context = bench.context
@@ -23,7 +23,7 @@ import Testing
         }
     }
 
-    @Test func thePreviewOfACreateIsRefusedAndStoresNothing() async throws {
+    @Test func failedPreflightRefusesCreatePreviewAndStoresNothing() async throws {
         try await Bench.with { bench in
             let create = CreateCluster(context(bench, on: refusingCloud()))
             let error = try await expectError(.refused) { _ = try await create(Fixtures.cluster(), yes: false) { _ in } }
@@ -32,26 +32,26 @@ import Testing
         }
     }
 
-    @Test func rightsAreCheckedBeforeACreateAndNotBeforeAnUpdate() async throws {
+    @Test func permissionsAreCheckedForCreateButNotUpdate() async throws {
         func cloud(_ world: SimulatedWorld) -> FakeCloud {
             FakeCloud { answers in
                 answers.observe = { try await world.observe($0) }
                 answers.instanceTypes = { try await world.instanceTypes() }
                 answers.remarks = { _ in [] }
-                answers.checkRights = { _ in throw SlipwayError(.refused, doing: "checking rights", cause: "no right") }
+                answers.checkRights = { _ in throw SlipwayError(.refused, doing: "checking permissions", cause: "access denied") }
             }
         }
         try await Bench.with { bench in
             let create = CreateCluster(context(bench, on: cloud(bench.world)))
             let error = try await expectError(.refused) { _ = try await create(Fixtures.cluster(), yes: false) { _ in } }
-            #expect(error.cause == "no right")
+            #expect(error.cause == "access denied")
         }
         try await Bench.withCluster { bench in
             _ = try await UpdateCluster(context(bench, on: cloud(bench.world)))("demo", yes: false) { _ in }
         }
     }
 
-    @Test func thePreviewOfAnUpdateIsRefused() async throws {
+    @Test func failedPreflightRefusesUpdatePreview() async throws {
         try await Bench.withCluster { bench in
             let update = UpdateCluster(context(bench, on: refusingCloud()))
             let error = try await expectError(.refused) { _ = try await update("demo", yes: false) { _ in } }
@@ -59,15 +59,15 @@ import Testing
         }
     }
 
-    @Test func thePreviewOfADeleteNamesWhatElseGoes() async throws {
+    @Test func deletePreviewShowsCloudWarnings() async throws {
         try await Bench.withCluster { bench in
             let world = bench.world
             let cloud = FakeCloud { answers in
                 answers.observe = { try await world.observe($0) }
-                answers.remarksOnDeleting = ["a load balancer goes"]
+                answers.remarksOnDeleting = ["a load balancer will be deleted"]
             }
             let result = try await DeleteCluster(context(bench, on: cloud))("demo", lostAt: CloudPlace(.local), yes: false) { _ in }
-            #expect(result.plan.warnings == ["a load balancer goes"])
+            #expect(result.plan.warnings == ["a load balancer will be deleted"])
         }
     }
 }

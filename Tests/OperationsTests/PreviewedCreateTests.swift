@@ -7,7 +7,7 @@ import Testing
 
 @Suite struct PreviewedCreateTests {
     /// A later update builds what the preview stores.
-    @Test func anUnreachableAssetSourceDropsNoAddOn() async throws {
+    @Test func unreachableAssetSourceDropsNoAddOn() async throws {
         try await Bench.with(world: SimulatedWorld()) { bench in
             let context = OperationContext(
                 run: bench.clock.context, store: bench.store,

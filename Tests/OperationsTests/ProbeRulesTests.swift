@@ -7,14 +7,14 @@ import Testing
 @testable import Operations
 @testable import Planning
 
-/// From the output of the machines' probes to the problems that are reported.
+/// The rules that turn the machines' probe output into reported problems.
 @Suite struct ProbeRulesTests {
     private static let created = CreatedCluster(Fixtures.cluster(workers: 3))
     private static let machines = ["cp": Bench.controlPlaneNode, "w1": "demo-nodes-a-1", "w2": "demo-nodes-a-2", "w3": "demo-nodes-a-3"]
 
     private static func expand(_ text: String) -> String { machines.reduce(text) { $0.replacing($1.key, with: $1.value) } }
 
-    /// - Parameter outputs: by machine. The probes run at time 1000.
+    /// Returns the problems found in `outputs`, which is keyed by short machine name. The probes run at time 1000.
     private func problems(_ outputs: [String: String], leaseAge: Double = 1) async throws -> [String] {
         try await Self.created.copy { bench in
             var state = try await bench.state()
@@ -65,7 +65,7 @@ import Testing
         if let expected { #expect(found.first?.hasPrefix(Self.expand(expected)) == true, "\(found)") }
     }
 
-    @Test func anExpiredLeaseIsAProblemUnlessTheComponentHasJustStarted() async throws {
+    @Test func expiredLeaseIsAProblemUnlessComponentJustStarted() async throws {
         #expect(try await problems(["cp": "unit kube-scheduler ok 0 500"], leaseAge: 40).first?.contains("has no leader") == true)
         #expect(try await problems(["cp": "unit kube-scheduler ok 0 10"], leaseAge: 4000) == [])
     }

@@ -7,7 +7,7 @@ import Testing
 @testable import Operations
 @testable import SimulatedCloud
 
-/// etcd's members are asked just before one of three control plane nodes behind a load balancer stops.
+/// The etcd quorum check that runs just before one of three load-balanced control plane nodes stops.
 @Suite struct QuorumTests {
     private static var spec: Cluster {
         var cluster = Fixtures.cluster()
@@ -18,7 +18,7 @@ import Testing
 
     private static let three = CreatedCluster(spec, provider: .aws)
 
-    @Test func aMemberThatIsLostDuringADrainStopsAChangeInPlace() async throws {
+    @Test func memberLostDuringDrainStopsInPlaceChange() async throws {
         try await Self.three.copy { bench in
             var larger = Self.spec
             larger.spec.controlPlane.instanceType = "local.medium"
@@ -35,14 +35,14 @@ import Testing
         }
     }
 
-    /// A new machine is validated by what this leaves. A bucket that does not answer must stop no roll half way.
-    @Test func lateBackupsSayNothingOfHowAMachineServes() {
+    /// New machines are validated against this filtered observation, so an unreachable backup bucket can't stop a roll halfway.
+    @Test func lateBackupsAreIgnoredWhenValidatingMachines() {
         let late = HostFacts(specDigest: "a", services: [.etcd: "active"], backupAge: Seconds(90_000), unsentBackupAge: Seconds(90_000))
         let seen = Observation(cloud: CloudObservation(network: nil), hosts: [Bench.controlPlaneNode: .reached(late)])
         #expect(seen.ofServing.hosts[Bench.controlPlaneNode]?.facts == HostFacts(specDigest: "a", services: [.etcd: "active"]))
     }
 
-    @Test func aNodeWithoutSSHIsResizedInPlace() async throws {
+    @Test func nodeWithoutSSHIsResizedInPlace() async throws {
         try await Self.three.copy { bench in
             var larger = Self.spec
             larger.spec.controlPlane.instanceType = "local.medium"
@@ -57,7 +57,7 @@ import Testing
         }
     }
 
-    @Test func aNodeWithoutSSHIsReplaced() async throws {
+    @Test func nodeWithoutSSHIsReplaced() async throws {
         try await Self.three.copy { bench in
             bench.world.machine(Bench.controlPlaneNode) { $0.hangs = true }
             let options = RollCluster.Options(selection: .machine(Bench.controlPlaneNode))
@@ -67,12 +67,12 @@ import Testing
         }
     }
 
-    @Test func oneSilentMemberHoldsUpNoRollOfWorkers() async throws {
+    @Test func unreachableMemberDoesNotBlockWorkerRoll() async throws {
         try await Self.three.copy { bench in
             bench.world.machine(Bench.controlPlaneNode) { $0.hangs = true }
             var larger = Self.spec
             larger.spec.pools[0].instanceType = "local.medium"
-            // Its own login fails.
+            // The run still fails, on the login to the unreachable node.
             await #expect(throws: RunFailure.self) {
                 _ = try await RollCluster(bench.context)("demo", spec: larger, yes: true) { _ in }
             }
@@ -81,7 +81,7 @@ import Testing
         }
     }
 
-    @Test func oneSilentMemberHidesNothingOfTheOthers() async throws {
+    @Test func unreachableMemberHidesNoOtherEtcdProblem() async throws {
         try await Self.three.copy { bench in
             bench.world.machine(Bench.controlPlaneNode) { $0.hangs = true }
             bench.world.network(try await bench.uid) { _ = $0.etcd.adopt("stranger", url: "https://192.0.2.1:2380") }

@@ -19,21 +19,21 @@ import Testing
 
     private var old: ClusterState { ClusterState(lineage: "lineage", uid: "0011aabb", desired: cluster(on: "192.0.2.1")) }
 
-    @Test func aFileOfHostsCountsBeforeAnOlderCopy() {
+    @Test func specFilesHostsOverrideOlderCopy() {
         let place = RecoveryPlace(old, given: cluster(on: "192.0.2.2"))
         #expect(hosts(place.first) == ["192.0.2.2"])
         #expect(hosts(place.widened(by: cluster(on: "192.0.2.3"))) == ["192.0.2.2", "192.0.2.3"])
         #expect(hosts(place.strict) == ["192.0.2.2"])
     }
 
-    @Test func aFileOfAnotherCloudCountsInNoLook() {
+    @Test func specFileForAnotherCloudIsIgnored() {
         let place = RecoveryPlace(old, given: Fixtures.cluster())
         for look in [place.first, place.widened(by: old.desired), place.strict] as [CloudPlace?] {
             #expect(hosts(look) == ["192.0.2.1"])
         }
     }
 
-    @Test func onlyTheStrictLookNeedsEveryAnswerAndNoneGivesAHostUp() {
+    @Test func onlyStrictSearchRequiresAllHostsAndNoneIsForgotten() {
         let place = RecoveryPlace(cluster(on: "192.0.2.1"))
         #expect(place.first.inventory?.needsEveryAnswer == false)
         #expect(place.first.inventory?.forgetsSilentHosts == false)

@@ -11,9 +11,9 @@ import Testing
 
 @testable import Operations
 
-/// The store is lost, or a part of it, and the cluster lives.
+/// Recovering a running cluster after all or part of its store is lost.
 @Suite struct RecoveryTests {
-    /// A key that an operator has beside Slipway's own.
+    /// An operator's own SSH key, authorized in addition to Slipway's.
     private static let operatorKey = SSHKeyPair()
 
     private static func spec(workers: Int = 2, controlPlane: Int = 3) -> Cluster {
@@ -37,7 +37,7 @@ import Testing
         return context
     }
 
-    /// As `slipway update cluster demo --recover [--ssh-key FILE] [--yes]`.
+    /// Runs the equivalent of `slipway update cluster demo --recover [--ssh-key FILE] [--yes]`.
     @discardableResult
     private func recover(
         _ bench: Bench, key: SSHKeyPair? = nil, spec: Cluster? = nil, yes: Bool = false
@@ -54,7 +54,7 @@ import Testing
         try FileManager.default.removeItem(atPath: bench.store.key.keyFile.path)
     }
 
-    /// It is the same state but for serials, it works as before, and ends as any cluster.
+    /// Expects the state to match `before` except for its serial, and the cluster to validate, grow and be deleted normally.
     private func expectWhole(_ bench: Bench, like before: ClusterState, sourceLocation: SourceLocation = #_sourceLocation) async throws {
         var after = try await bench.state()
         #expect(after.serial > before.serial, sourceLocation: sourceLocation)
@@ -73,7 +73,7 @@ import Testing
 
     // MARK: The state document is lost
 
-    @Test func aLostStateIsRebuiltFromTagsAndWhatControlPlaneNodesKeep() async throws {
+    @Test func lostStateIsRebuiltFromTagsAndRecoveryBundles() async throws {
         try await withCluster { bench in
             let before = try await bench.state()
             let secrets = try await bench.store.readSecrets("demo")
@@ -94,7 +94,7 @@ import Testing
         }
     }
 
-    @Test func thereIsNothingToDoForAClusterThatIsWhole() async throws {
+    @Test func recoveryOfIntactStoreDoesNothing() async throws {
         try await withCluster { bench in
             let before = try await bench.state()
             _ = try await recover(bench)
@@ -103,7 +103,7 @@ import Testing
         }
     }
 
-    @Test func everyCommandTakesIt() async throws {
+    @Test func everyCommandSupportsRecovery() async throws {
         let commands: [(String, @Sendable (OperationContext) async throws -> Bool)] = [
             ("validate", { try await ValidateCluster($0)("demo").isHealthy }),
             ("get", { try await Inspect($0).machines("demo").count == 5 }),
@@ -120,7 +120,7 @@ import Testing
         }
     }
 
-    @Test func lostMachinesAreKnownByTheirNodesAndMembers() async throws {
+    @Test func lostMachinesAreFoundThroughNodesAndEtcdMembers() async throws {
         try await withCluster { bench in
             bench.world.with { $0.machines["demo-nodes-a-2"] = nil }
             bench.world.with { $0.machines["demo-control-plane-a-2"] = nil }
@@ -136,8 +136,8 @@ import Testing
         }
     }
 
-    /// Made before control plane nodes kept anything, or the kits are damaged: then the spec is needed.
-    @Test func withoutKitsTheSpecIsGiven() async throws {
+    /// Bundles are missing if they were damaged, or if an earlier release created the cluster.
+    @Test func recoveryWithoutBundlesRequiresSpec() async throws {
         try await withCluster { bench in
             let before = try await bench.state()
             bench.world.with { contents in for name in contents.machines.keys { contents.machines[name]?.recoveryKit.value = nil } }
@@ -145,7 +145,7 @@ import Testing
             try lose(bench, "state.json")
             let error = try await expectError(.refused) { try await recover(bench) }
             #expect(error.hint == "give the spec with -f FILE: the secrets are here, and the rest is in tags")
-            #expect(error.cause.contains("the machine keeps no recovery kit"))
+            #expect(error.cause.contains("the machine has no recovery bundle"))
             let plan = try await recover(bench, spec: Self.spec()).plan
             #expect(plan.steps.allSatisfy { $0.action.name == .keepRecoveryKit }, "\(plan.steps.map(\.id))")
             _ = try await bench.update()
@@ -155,7 +155,7 @@ import Testing
         }
     }
 
-    @Test func aCreateThatWasCutContinuesWithoutItsState() async throws {
+    @Test func interruptedCreateResumesWithoutState() async throws {
         try await Bench.with { bench in
             bench.world.fail { what, _ in
                 what.hasPrefix("run on demo-control-plane-a-1") ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil
@@ -172,19 +172,19 @@ import Testing
 
     // MARK: The whole store is lost
 
-    @Test func aLostStoreIsRebuiltWithAKeyThatTheOperatorBrought() async throws {
+    @Test func lostStoreIsRebuiltWithOperatorsKey() async throws {
         try await withCluster { bench in
             let before = try await bench.state()
             let secrets = try #require(try await bench.store.readSecrets("demo"))
             try loseStore(bench)
             _ = try await recover(bench, key: Self.operatorKey)
             #expect(bench.events.all.contains { $0.message.hasPrefix("created the key \(bench.store.key.keyFile.path)") == true })
-            #expect(try await bench.store.readSecrets("demo") == secrets, "none of them was made anew")
+            #expect(try await bench.store.readSecrets("demo") == secrets, "no secret was regenerated")
             try await expectWhole(bench, like: before)
         }
     }
 
-    @Test func aKeyThatIsNotLetInIsRefused() async throws {
+    @Test func unauthorizedKeyIsRefused() async throws {
         try await withCluster { bench in
             try loseStore(bench)
             let error = try await expectError(.refused) { try await recover(bench, key: SSHKeyPair()) }
@@ -193,8 +193,8 @@ import Testing
         }
     }
 
-    /// The newest of several kits counts, and one that somebody put there does not.
-    @Test func kitsThatAreOldOrForeignDoNotCount() async throws {
+    /// The newest of the cluster's own bundles wins.
+    @Test func oldAndForeignBundlesAreIgnored() async throws {
         try await withCluster { bench in
             let old = bench.world.with { $0.machines["demo-control-plane-a-1"]?.recoveryKit }
             bench.world.machine("demo-control-plane-a-2") { $0.hangs = true }
@@ -206,7 +206,7 @@ import Testing
                 machine.hangs = false
                 machine.recoveryKit = old ?? machine.recoveryKit
             }
-            // Another cluster's kit, with its own secrets and the highest serial.
+            // Another cluster's bundle, with its own secrets and the highest serial.
             let foreign = try ClusterSecrets.generate(clusterName: "demo", now: bench.clock.now)
             let kit = RecoveryKit(
                 cluster: before.identity, lineage: before.lineage, serial: 9999, desired: Fixtures.cluster(), secrets: foreign.encoded())
@@ -217,18 +217,18 @@ import Testing
         }
     }
 
-    @Test func aMachineWithAnotherHostKeyIsToldNothing() async throws {
+    @Test func machinesWithoutHostKeyTagAreNotLoggedInTo() async throws {
         try await withCluster { bench in
-            // As if somebody answered at their addresses: the tag says what to expect.
+            // Without the tag, Slipway can't tell these machines from an impostor at their addresses.
             let names = ["demo-control-plane-a-1", "demo-control-plane-a-2", "demo-control-plane-a-3"]
             for name in names { bench.world.machine(name) { $0.record.tags[Tag.hostKey] = nil } }
             try loseStore(bench)
             let error = try await expectError(.refused) { try await recover(bench, key: Self.operatorKey) }
-            #expect(error.cause.contains("no tag names its host key"))
+            #expect(error.cause.contains("no tag has its host key"))
         }
     }
 
-    @Test func lostSecretsAloneComeBack() async throws {
+    @Test func lostSecretsAreRecovered() async throws {
         try await withCluster { bench in
             let before = try await bench.state()
             try lose(bench, "secrets.enc")
@@ -241,9 +241,9 @@ import Testing
         }
     }
 
-    /// Each is kept with the secrets that open it.
+    /// Each backup is stored with the secrets that decrypt it.
     @Test(arguments: [["secrets.enc"], ["secrets.enc", "state.json", "journal.jsonl"]])
-    func theSecretsOfABackupOpenTheMachines(_ files: [String]) async throws {
+    func secretsAreRecoveredFromBackup(_ files: [String]) async throws {
         try await withCluster { bench in
             let secrets = try await bench.store.readSecrets("demo")
             _ = try await BackupCluster(bench.context)("demo")
@@ -254,9 +254,9 @@ import Testing
         }
     }
 
-    // MARK: Neither
+    // MARK: No secrets and no key
 
-    @Test func withNeitherSecretsNorKeyOnlyDeleteIsLeft() async throws {
+    @Test func deleteIsOnlyOptionWithoutSecretsOrKey() async throws {
         try await withCluster { bench in
             try loseStore(bench)
             let error = try await expectError(.refused) { try await recover(bench) }
@@ -268,8 +268,8 @@ import Testing
         }
     }
 
-    /// What is left of a lost state goes with the cluster, so that another of its name can be made.
-    @Test func aDeleteWithoutStateForgetsTheSecretsToo() async throws {
+    /// The rest of the lost state is deleted too, so that the name can be reused.
+    @Test func deleteWithoutStateRemovesSecrets() async throws {
         try await withCluster { bench in
             try lose(bench, "state.json")
             _ = try await bench.deleteLost()
@@ -280,9 +280,9 @@ import Testing
         }
     }
 
-    // MARK: Never begun again
+    // MARK: No second initialisation
 
-    @Test func anInitialisedClusterWithoutReachableMemberIsNeverBegunAgain() async throws {
+    @Test func unreachableClusterIsNeverReinitialised() async throws {
         for key in [nil, Self.operatorKey] {
             try await withCluster { bench in
                 for number in 1...3 { bench.world.machine("demo-control-plane-a-\(number)") { $0.hangs = true } }
@@ -290,11 +290,11 @@ import Testing
                 bench.world.changes.clear()
                 for spec in [nil, Self.spec()] {
                     let error = try await expectError(.refused) { try await recover(bench, key: key, spec: spec, yes: true) }
-                    #expect(error.cause.contains("no machine of its control plane can be asked"))
+                    #expect(error.cause.contains("no control plane machine is reachable"))
                     #expect(error.cause.contains("it was initialised once, and is never initialised again"))
                 }
                 #expect(bench.world.changes.all.isEmpty)
-                // And not by a create beside it either.
+                // A create is refused too.
                 let create = try await expectError(.refused) { _ = try await bench.create(Self.spec()) }
                 #expect(
                     create.cause.contains(
@@ -304,17 +304,17 @@ import Testing
         }
     }
 
-    /// The only control plane node is gone with its data: tags alone bring nothing back.
-    @Test func aClusterWithoutControlPlaneNodesIsRefused() async throws {
+    /// The control plane is lost with its data, and tags alone aren't enough to recover.
+    @Test func clusterWithoutControlPlaneNodesIsRefused() async throws {
         try await withCluster { bench in
             bench.world.with { contents in for number in 1...3 { contents.machines["demo-control-plane-a-\(number)"] = nil } }
             try loseStore(bench)
             let error = try await expectError(.refused) { try await recover(bench, key: Self.operatorKey) }
-            #expect(error.cause.contains("can be asked: it has none"))
+            #expect(error.cause.contains("is reachable: it has none"))
         }
     }
 
-    /// After a reboot of their host all machines are stopped: with --yes those that keep the kit are started to be asked.
+    /// A host reboot stops all machines. With --yes the control plane is started so that its bundles can be read.
     @Test func stoppedControlPlaneNodesAreStartedOnlyWithYes() async throws {
         try await withCluster { bench in
             let before = try await bench.state()
@@ -322,14 +322,14 @@ import Testing
             bench.world.reboot()
             bench.world.changes.clear()
             let error = try await expectError(.refused) { try await recover(bench, key: Self.operatorKey) }
-            #expect(error.hint == "with --yes the network is brought up and the control plane started, to be asked")
+            #expect(error.hint == "add --yes to bring up the network and start the control plane, so that it can be read")
             #expect(bench.world.changes.all.isEmpty)
             _ = try await recover(bench, key: Self.operatorKey, yes: true)
             try await expectWhole(bench, like: before)
         }
     }
 
-    @Test func aSecondClusterOfTheNameIsNotMadeBesideALostOne() async throws {
+    @Test func createRefusesNameOfLostCluster() async throws {
         try await withCluster { bench in
             try loseStore(bench)
             bench.world.changes.clear()
@@ -339,16 +339,16 @@ import Testing
             }
             #expect(bench.world.changes.all.isEmpty)
             #expect(try await bench.store.clusters().isEmpty)
-            // Another store may have one of its name.
+            // Another store may use the same name.
             let other = bench.other(store: "other")
             for _ in 0..<5 { _ = other.context.run.randomHex(8) }
             _ = try await other.create(yes: false)
         }
     }
 
-    // MARK: Keys of the spec
+    // MARK: SSH keys in the spec
 
-    @Test func anotherKeyOfTheSpecReachesMachinesThatAreThere() async throws {
+    @Test func newSSHKeyReachesExistingMachines() async throws {
         try await withCluster { bench in
             let new = SSHKeyPair()
             var spec = Self.spec()
@@ -367,7 +367,7 @@ import Testing
             }
             #expect(try await bench.validate() == [:])
             #expect(try await bench.update().plan.isEmpty)
-            // The key that is no longer in the spec opens nothing any more.
+            // The key that was removed from the spec no longer works.
             try loseStore(bench)
             try await expectError(.refused) { try await recover(bench, key: Self.operatorKey) }
             _ = try await recover(bench, key: new)
@@ -375,7 +375,7 @@ import Testing
         }
     }
 
-    @Test func aCloudThatCannotBeAskedIsNotTakenToBeEmpty() async throws {
+    @Test func unreachableCloudIsNotTreatedAsEmpty() async throws {
         try await Bench.with { bench in
             var context = OperationContext(
                 run: bench.clock.context, store: bench.store,

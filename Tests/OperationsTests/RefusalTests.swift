@@ -8,11 +8,11 @@ import Testing
 
 @testable import Operations
 
-/// What cannot be done yet, or ever, is refused before anything is touched or stored.
+/// Unsupported changes are refused before anything is modified or stored.
 @Suite struct RefusalTests {
     private struct Change: Sendable, CustomTestStringConvertible {
         var testDescription: String
-        /// What the error says.
+        /// Text that the error's cause must contain.
         var cause: String
         var make: @Sendable (inout ClusterSpec) -> Void
     }
@@ -32,7 +32,7 @@ import Testing
         },
     ]
 
-    @Test(arguments: changes) private func aChangeThatCannotBeMadeIsRefused(_ change: Change) async throws {
+    @Test(arguments: changes) private func unsupportedChangeIsRefused(_ change: Change) async throws {
         try await Bench.withCluster { bench in
             var spec = Fixtures.cluster()
             change.make(&spec.spec)
@@ -49,7 +49,7 @@ import Testing
         }
     }
 
-    @Test func whileNothingWasMadeEverythingMayChange() async throws {
+    @Test func anyChangeIsAllowedBeforeCreation() async throws {
         for change in RefusalTests.changes {
             try await Bench.with { bench in
                 _ = try await bench.create(yes: false)
@@ -61,20 +61,20 @@ import Testing
         }
     }
 
-    /// New secrets would lock out every machine, and make the old etcd unreadable.
-    @Test func lostSecretsAreNotMadeAgain() async throws {
+    /// New secrets would lock Slipway out of every machine and make the existing etcd data unreadable.
+    @Test func lostSecretsAreNotRegenerated() async throws {
         try await Bench.withCluster { bench in
             try FileManager.default.removeItem(atPath: "\(bench.store.root)/demo/secrets.enc")
             bench.world.changes.clear()
             let error = try await expectError(.refused) { _ = try await bench.update() }
-            #expect(error.cause.contains("secrets are gone"))
+            #expect(error.cause.contains("secrets are missing"))
             #expect(bench.world.changes.all.isEmpty)
             _ = try await bench.delete()
             #expect(bench.world.isEmpty, "it can still be deleted")
         }
     }
 
-    @Test func aLostKeyIsNotMadeAgain() async throws {
+    @Test func lostKeyIsNotRegenerated() async throws {
         try await Bench.withCluster { bench in
             try FileManager.default.removeItem(atPath: "\(bench.folder)/key")
             let error = try await expectError(.notFound) { _ = try await bench.update() }

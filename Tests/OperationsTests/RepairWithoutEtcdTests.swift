@@ -8,7 +8,7 @@ import Testing
 @Suite struct RepairWithoutEtcdTests {
     private static let made = CreatedCluster(Fixtures.cluster(workers: 1))
 
-    @Test func theRepairOfAnAPIServerDoesNotHoldUpTheStartOfItsEtcd() async throws {
+    @Test func apiServerRepairDoesNotBlockEtcdStart() async throws {
         try await Self.made.copy { bench in
             let unit = "/etc/systemd/system/kube-apiserver.service"
             bench.world.machine(Bench.controlPlaneNode) { machine in

@@ -8,9 +8,9 @@ import Testing
 
 @testable import Operations
 
-/// A team that loads a build each day does not fill its machines.
+/// Loading a new build every day must not fill the machines' disks.
 @Suite struct ReplacedImagesTests {
-    /// - Returns: what the preview warned of.
+    /// Loads an image and returns the plan's warnings.
     private func load(_ name: String, replacing: Bool = false, _ bench: Bench) async throws -> [String] {
         let bytes = Data(name.utf8)
         let path = "\(bench.folder)/\(UUID().uuidString).tar"
@@ -24,16 +24,16 @@ import Testing
         return warnings.withLock { $0 }
     }
 
-    @Test func otherTagsLeaveTheClusterWhenAsked() async throws {
+    @Test func replaceRemovesOtherTags() async throws {
         try await Bench.withCluster { bench in
             #expect(try await load("web:1", bench) == [])
             #expect(try await load("website:1", bench) == [])
             let warnings = try await load("web:2", bench)
-            #expect(warnings == ["machines keep docker.io/library/web:1, too; --replace lets go of other tags"])
+            #expect(warnings == ["machines keep docker.io/library/web:1, too; --replace drops other tags"])
             #expect(try await load("web:3", replacing: true, bench) == [])
             let images = try await bench.state().desired.spec.images?.map(\.name)
             #expect(images == ["docker.io/library/web:3", "docker.io/library/website:1"])
-            #expect(try await bench.store.images.list("demo").count == 4, "two archives, each with its end")
+            #expect(try await bench.store.images.list("demo").count == 4, "two archives, each with its end marker")
             #expect(try await bench.validate() == [:])
         }
     }

@@ -10,7 +10,7 @@ import Testing
 
 @testable import Operations
 
-/// A restore happens once, however often its command is run, and begins with the newest data that there is.
+/// A restore is applied once, however often its command is rerun, and uses the newest data available.
 @Suite struct RestoreAgainTests {
     private static func three(_ version: KubernetesVersion = Fixtures.version) -> CreatedCluster {
         var cluster = Fixtures.cluster(zones: ["local-a", "local-b", "local-c"])
@@ -27,7 +27,7 @@ import Testing
         try await RestoreCluster(bench.context)("demo", backup: backup, yes: yes) { _ in }
     }
 
-    /// The backup that a restore took.
+    /// Returns the id of the backup that a restore used.
     private func taken(_ results: [OperationResult]) -> String? {
         results.flatMap(\.plan.steps).lazy.compactMap { step in
             guard case .etcd(.restoreEtcd(let backup, _, _)) = step.action else { return nil }
@@ -35,7 +35,7 @@ import Testing
         }.first
     }
 
-    /// What restores have put aside, by machine.
+    /// Counts the etcd data folders that restores have set aside, by machine.
     private func putAside(_ bench: Bench) -> [String: Int] {
         bench.world.with { contents in
             contents.machines.mapValues { $0.files.keys.count { $0.hasPrefix("/var/lib/etcd/before-") } }.filter { $0.value > 0 }
@@ -56,14 +56,14 @@ import Testing
         }
     }
 
-    // MARK: Once
+    // MARK: Resuming
 
     @Test(
         arguments: [
             "unpack a copy", "systemctl kill", "aside=before-", "put a copy of etcd's data in place", "systemctl enable", "del --prefix",
             "member add",
         ])
-    func aRestoreThatWasInterruptedContinues(_ place: String) async throws {
+    func interruptedRestoreResumes(_ place: String) async throws {
         try await Self.old.copy { bench in
             _ = try await BackupCluster(bench.context)("demo")
             failOnce(bench, after: place)
@@ -73,13 +73,13 @@ import Testing
             #expect(try await bench.validate() == [:])
             #expect(putAside(bench) == Dictionary(uniqueKeysWithValues: Self.controlPlane.map { ($0, 1) }))
             let copies = bench.world.changes.all.count { $0.contains("copy etcd's data") }
-            #expect(copies == 1, "it goes on with the backup that it began with")
+            #expect(copies == 1, "the restore resumes with its original backup")
             #expect(try await bench.state().restoring == nil)
         }
     }
 
-    /// What failed may be fixed hours later, and an update finishes a restore as well.
-    @Test func whatWasWrittenSinceStaysWhenTheRestIsDoneLater() async throws {
+    /// The failure may be fixed hours later. An update also finishes a restore.
+    @Test func finishingRestoreLaterKeepsNewWrites() async throws {
         try await Self.current.copy { bench in
             let copy = try await BackupCluster(bench.context)("demo")
             failOnce(bench, after: "member add")
@@ -93,7 +93,7 @@ import Testing
             #expect(try await bench.state().restoring == nil)
             #expect(bench.world.with { $0.networks[uid]?.objects["ConfigMap/default/written-since"] } != nil)
 
-            // Now it is another restore.
+            // The first restore is complete, so this starts a new one.
             let before = try await revision(bench)
             #expect(taken(try await restore(bench, copy.id)) == copy.id)
             #expect(bench.world.with { $0.networks[uid]?.objects["ConfigMap/default/written-since"] } == nil)
@@ -102,7 +102,7 @@ import Testing
         }
     }
 
-    @Test func revisionsRiseAlsoAfterAClockThatWasAhead() async throws {
+    @Test func everyRestoreRaisesRevisionAfterClockWasAhead() async throws {
         try await Self.current.copy { bench in
             let first = try await BackupCluster(bench.context)("demo")
             let uid = try await bench.uid
@@ -120,13 +120,13 @@ import Testing
 
     // MARK: The newest data
 
-    @Test func whatTheLastMachineHasIsNotLost() async throws {
+    @Test func restoreUsesNewerDataOfSurvivingMachine() async throws {
         try await Self.old.copy { bench in
             let copy = try await BackupCluster(bench.context)("demo")
             let uid = try await bench.uid
             bench.world.network(uid) { $0.etcd.revision += 500 }
             bench.world.with { contents in for name in Self.controlPlane.prefix(2) { contents.machines[name] = nil } }
-            // A restart for its new content would never end.
+            // Restarting etcd for the new content would hang without a quorum.
             bench.world.machine(Self.controlPlane[2]) { machine in
                 machine.specDigest = "00"
                 machine.files["/etc/systemd/system/etcd.service"] = SimulatedFile("of an earlier Slipway")
@@ -142,8 +142,8 @@ import Testing
         }
     }
 
-    /// All were started again, none answers, and they stopped at different times.
-    @Test func theHighestRevisionWins() async throws {
+    /// No member responds after a restart, and they had stopped at different revisions.
+    @Test func memberWithHighestRevisionWins() async throws {
         try await Self.old.copy { bench in
             let uid = try await bench.uid
             bench.world.network(uid) { $0.etcd.revision = 5000 }
@@ -160,7 +160,7 @@ import Testing
         }
     }
 
-    @Test func aMachineThatIsStoppedMayHaveTheNewestData() async throws {
+    @Test func stoppedControlPlaneRequiresExplicitBackup() async throws {
         try await Self.old.copy { bench in
             let copy = try await BackupCluster(bench.context)("demo")
             bench.world.with { contents in for name in Self.controlPlane { contents.machines[name]?.record.status = .stopped } }
@@ -171,8 +171,8 @@ import Testing
         }
     }
 
-    /// No start knows it either.
-    @Test func aStoppedMachineThatWasNeverNotedHoldsUpNoRestore() async throws {
+    /// `slipway start` doesn't know the machine either, so that advice wouldn't help.
+    @Test func unrecordedStoppedMachineDoesNotBlockRestore() async throws {
         try await Bench.withCluster { bench in
             let copy = try await BackupCluster(bench.context)("demo")
             var larger = try await bench.state().desired
@@ -192,7 +192,7 @@ import Testing
 
     // MARK: Nodes
 
-    @Test func podsOfNodesThatAreGoneGoWithThem() async throws {
+    @Test func restoreRemovesDeletedNodesAndTheirPods() async throws {
         try await Bench.withCluster { bench in
             let uid = try await bench.uid
             bench.world.network(uid) { $0.deploy("web", replicas: 2) }
@@ -207,9 +207,9 @@ import Testing
         }
     }
 
-    // MARK: What is kept
+    // MARK: Retention
 
-    @Test func aClockThatWasAheadRemovesNoNewBackup() async throws {
+    @Test func futureDatedBackupDoesNotDisplaceNewOne() async throws {
         try await Bench.withCluster { bench in
             _ = try await BackupCluster(bench.context)("demo")
             let shelf = BackupShelf("demo", in: bench.store)
@@ -223,28 +223,28 @@ import Testing
         }
     }
 
-    @Test func partsOfAnInterruptedBackupDoNotStay() async throws {
+    @Test func partsOfInterruptedBackupAreCleanedUp() async throws {
         try await Bench.withCluster { bench in
             let files = bench.store.backups
             let now = bench.clock.now.formatted(.iso8601).filter { !"-:".contains($0) }
             for id in ["20261001T000000Z-3", "\(now)-0"] { try await files.write("demo/\(id)/0000.part", [1]) }
             let made = try await BackupCluster(bench.context)("demo")
             func folders() async throws -> Set<String> { Set(try await files.list("demo").map { String($0.split(separator: "/")[1]) }) }
-            #expect(try await folders() == [made.id, "\(now)-0"], "one of today may be under way")
+            #expect(try await folders() == [made.id, "\(now)-0"], "a recent backup may still be in progress")
             _ = try await DeleteCluster(bench.context)("demo", lostAt: CloudPlace(.local), yes: true, deletingBackups: true) { _ in }
             #expect(try await folders() == [])
         }
     }
 
-    @Test func aFolderIsNoBackup() async throws {
+    @Test func folderIsRejectedAsBackup() async throws {
         try await Bench.withCluster { bench in
             let error = try await expectError(.usage) { _ = try await restore(bench, bench.folder) }
             #expect(error.cause.contains("is a folder"))
         }
     }
 
-    /// As `slipway-etcd-backup-send` seals it, in more pieces than one.
-    @Test func aLargeCopyOpensPieceByPiece() throws {
+    /// The data is encrypted the way `slipway-etcd-backup-send` does it, and spans several chunks.
+    @Test func largeBackupIsDecryptedInChunks() throws {
         let secrets = try ClusterSecrets.generate(clusterName: "demo", now: Date())
         let text = Data(try #require(secrets.encryptionKeys.first).reveal()).base64EncodedData()
         let copy = [UInt8](repeating: 7, count: 17 << 20) + [1, 2, 3]

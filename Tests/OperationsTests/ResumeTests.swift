@@ -10,9 +10,9 @@ import Testing
 
 @testable import Operations
 
-/// Runs that do not reach their end, and what comes after.
+/// Resuming runs that failed or were interrupted.
 @Suite struct ResumeTests {
-    /// What the world looks like in the end, but for what differs between two clusters anyway.
+    /// Describes the final state, without the values that always differ between two clusters.
     private func outcome(_ bench: Bench) async throws -> [String] {
         let state = try await bench.state()
         let network = bench.world.with { $0.networks[state.uid] }
@@ -41,12 +41,12 @@ import Testing
         }
     }
 
-    /// From the n-th change on the world is gone, as if the process were killed then: before it took effect, or after
-    /// without an answer. The same command again ends in the same cluster.
-    @Test(arguments: [false, true]) func whereverItStopsTheSameCommandContinues(_ afterwards: Bool) async throws {
+    /// Every change from the n-th on fails, as if the process were killed just before the change, or just after it with the response lost.
+    /// Rerunning the command must produce the same cluster.
+    @Test(arguments: [false, true]) func createResumesAfterFailureAtAnyChange(_ afterwards: Bool) async throws {
         let whole = try await ResumeTests.total.value
         #expect(whole.changes > 25)
-        // Every sixth, beginning elsewhere each time, keeps it quick; both passes together see every third one.
+        // For speed, each pass tries every sixth change from its own offset. Together they cover every third.
         for stop in stride(from: afterwards ? 4 : 1, through: whole.changes, by: 6) {
             try await Bench.with { bench in
                 let count = Mutex(0)
@@ -60,7 +60,7 @@ import Testing
                 }
                 do {
                     _ = try await bench.create()
-                    Issue.record("change \(stop) was survived")
+                    Issue.record("create succeeded despite the failure at change \(stop)")
                 } catch is RunFailure {}
                 bench.world.fail(nil)
                 _ = try await bench.create()
@@ -70,8 +70,8 @@ import Testing
         }
     }
 
-    /// Its secrets were stored, and its network was not made.
-    @Test func keysOfAClusterWithoutANetworkCanBeExchanged() async throws {
+    /// The secrets were stored, but the network was never created.
+    @Test func keysCanBeRotatedBeforeNetworkExists() async throws {
         try await Bench.with { bench in
             bench.world.fail { _, _ in SlipwayError(.failed, doing: "acting", cause: "killed") }
             await #expect(throws: RunFailure.self) { _ = try await bench.create() }
@@ -81,7 +81,7 @@ import Testing
         }
     }
 
-    @Test func aDeleteThatStopsContinues() async throws {
+    @Test func failedDeleteResumes() async throws {
         for stop in 1...4 {
             try await Bench.withCluster { bench in
                 let count = Mutex(0)
@@ -107,7 +107,7 @@ import Testing
         }
     }
 
-    @Test func anInterruptFinishesWhatRunsAndAsksToBeRunAgain() async throws {
+    @Test func interruptFinishesRunningStepsAndSuggestsRerun() async throws {
         try await Bench.with { bench in
             bench.events.watch { [interrupt = bench.interrupt] event in
                 if event.kind == .stepDone, event.action == .createMachine { interrupt.request() }
@@ -117,13 +117,13 @@ import Testing
             #expect(bench.events.all.contains { $0.kind == .interrupted })
             try await bench.expectUnlocked()
             let state = try await bench.state()
-            #expect(state.machines.values.contains { $0.providerID != nil }, "what was done is remembered")
+            #expect(state.machines.values.contains { $0.providerID != nil }, "completed steps are recorded")
             let log = try await bench.store.runEvents("demo", run: try #require(try await bench.store.runs("demo").last))
             #expect(log.contains { $0.kind == .interrupted } && log.last?.kind == .runFinished)
         }
     }
 
-    @Test func anInterruptBeforeTheStartStartsNothing() async throws {
+    @Test func interruptBeforeStartChangesNothing() async throws {
         try await Bench.with { bench in
             bench.interrupt.request()
             try await expectError(.tryAgain) { _ = try await bench.create() }
@@ -131,11 +131,11 @@ import Testing
         }
     }
 
-    @Test func afterAFailureTheLockIsFreeAndTheRestWasDone() async throws {
+    @Test func failureReleasesLockAndIndependentStepsFinish() async throws {
         try await Bench.with { bench in
             bench.world.fail { what, isAfter in
                 !isAfter && what.hasSuffix("createMachine \(Bench.worker)")
-                    ? SlipwayError(.failed, doing: "making it", cause: "no space") : nil
+                    ? SlipwayError(.failed, doing: "creating it", cause: "no space") : nil
             }
             do {
                 _ = try await bench.create()
@@ -147,17 +147,17 @@ import Testing
             }
             try await bench.expectUnlocked()
             let services = bench.world.with { $0.machines[Bench.controlPlaneNode]?.services }
-            #expect(services?[.apiserver] == "active", "what does not depend on it is finished")
+            #expect(services?[.apiserver] == "active", "independent steps finish")
             bench.world.fail(nil)
             _ = try await bench.create()
             #expect(try await bench.validate() == [:])
         }
     }
 
-    @Test func transientErrorsAreTriedAgainWithoutAWord() async throws {
+    @Test func transientErrorsAreRetried() async throws {
         try await Bench.with { bench in
             let failed = Mutex<Set<String>>([])
-            // Everything fails once, but for the uploads: a step of many has only so much patience.
+            // Every call fails once, except uploads: a step with many uploads would run out of retries.
             bench.world.fail { what, isAfter in
                 guard !isAfter, !what.hasPrefix("upload") else { return nil }
                 let isFirst = failed.withLock { $0.insert(what).inserted }
@@ -170,13 +170,13 @@ import Testing
         }
     }
 
-    @Test func twoAtOnceTakeTurns() async throws {
+    @Test func commandsAreRefusedWhileLockIsHeld() async throws {
         try await Bench.with { bench in
             let session = try await bench.store.lock(
                 "demo", as: .current(operation: "update cluster demo", version: "0"), timeout: .zero, waiting: { _ in })
             for work in [{ _ = try await bench.create() }, { _ = try await bench.delete() }] as [@Sendable () async throws -> Void] {
                 let error = try await expectError(.tryAgain) { try await work() }
-                #expect(error.cause.contains("update cluster demo"), "who holds it and for what: \(error.cause)")
+                #expect(error.cause.contains("update cluster demo"), "the error names the lock holder: \(error.cause)")
             }
             #expect(bench.world.changes.all.isEmpty)
             await session.release()

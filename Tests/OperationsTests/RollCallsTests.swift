@@ -6,16 +6,16 @@ import Testing
 
 @testable import Operations
 
-/// What a roll asks of machines and of the API grows with the machines that it changes, not with their square.
+/// A roll's machine and API calls grow linearly, not quadratically, with the number of machines it changes.
 @Suite struct RollCallsTests {
     private static let ten = CreatedCluster(Fixtures.cluster(workers: 10)) { bench in
         // The number of calls that wait for pods depends on timing.
         bench.world.network(try await bench.uid) { $0.pods = [] }
     }
 
-    /// Replacements validate the first machine, changes in place each one.
+    /// A replacing roll validates only the first machine. An in-place roll validates each one.
     @Test(arguments: [(UpdateStrategy.replace, 1, 251, 338), (.inPlace, 10, 183, 368)])
-    func aRollOfTenMachinesObservesOnce(_ strategy: UpdateStrategy, validated: Int, mostScripts: Int, mostCalls: Int) async throws {
+    func rollOfTenMachinesObservesOnce(_ strategy: UpdateStrategy, validated: Int, mostScripts: Int, mostCalls: Int) async throws {
         try await Self.ten.copy { bench in
             var spec = Fixtures.cluster(workers: 10)
             spec.spec.pools[0].instanceType = "local.medium"
@@ -25,7 +25,8 @@ import Testing
             #expect(reads.count { $0 == "api pods" } == 1)
             #expect(reads.count { $0 == "api nodes" } == 2, "for the plan and for the first cordon")
             #expect(reads.count { $0 == "api node changes" } == 9)
-            // A validation passes twice, and asks the control plane node and its own machine. A new one is asked before its files come.
+            // A validation must pass twice, each time querying the control plane node and its own machine. A new machine is also queried
+            // before its files are delivered.
             let new = bench.world.changes.all("createMachine").count
             let (asked, needed) = (scripts.count { $0 == ObservationScript.text }, 11 + validated * 4 + new)
             #expect(asked == needed)

@@ -10,7 +10,7 @@ import Testing
 
 @testable import Operations
 
-/// Rolls, shrinking pools and repair on a world in memory, with pods and budgets.
+/// Rolls, pool shrinking and repair on the simulator, with pods and disruption budgets.
 @Suite struct RollTests {
     private static func spec(_ workers: Int = 3, type: String = "local.small") -> Cluster {
         var cluster = Fixtures.cluster(workers: workers)
@@ -36,7 +36,7 @@ import Testing
         try await RollCluster(bench.context)("demo", spec: spec, options: options, yes: yes) { _ in }
     }
 
-    @Test func theOnlyControlPlaneNodeIsChangedInPlaceAndHealthyAfterwards() async throws {
+    @Test func onlyControlPlaneNodeIsResizedInPlace() async throws {
         try await withCluster { bench in
             var spec = RollTests.spec()
             spec.spec.controlPlane.instanceType = "local.medium"
@@ -54,7 +54,7 @@ import Testing
         return try #require(bench.world.with { $0.networks[uid] })
     }
 
-    /// Once those have had their time that were moved last, and that nobody waited for.
+    /// Returns the pods after giving the last evicted ones, which no step waits for, time to become ready.
     private func podsAtRest(_ bench: Bench) async throws -> [PodObservation] {
         try await bench.clock.context.sleep(.seconds(10))
         _ = try await bench.validate()
@@ -72,7 +72,7 @@ import Testing
         #expect(try await bench.validate() == [:])
     }
 
-    @Test func aPoolIsRolledAndTheNextRunFindsNothingToDo() async throws {
+    @Test func poolIsRolledAndSecondRunIsEmpty() async throws {
         try await withCluster { bench in
             bench.world.changes.clear()
             let preview = try await roll(bench, yes: false)
@@ -80,9 +80,9 @@ import Testing
             #expect(bench.world.changes.all.isEmpty)
             try await roll(bench)
             try await expectRolled(bench)
-            // Nothing was done to machines that do not differ.
+            // Up-to-date machines are untouched.
             #expect(!bench.world.changes.all.contains { $0.contains("demo-other-a-1") && !$0.contains("patch") })
-            // A kubelet is stopped before its node goes, a node before its route, a route before its machine.
+            // The kubelet is stopped first, then the node, the route and the machine are deleted in that order.
             let changes = bench.world.changes.all
             func place(_ part: String) throws -> Int { try #require(changes.firstIndex { $0.contains(part) }, "\(part)") }
             let old = "demo-nodes-a-1"
@@ -108,7 +108,7 @@ import Testing
         world.with { $0.networks.values.first?.routes.first { $0.value == machine }?.key }
     }
 
-    @Test func updateWithAnotherTypeStoresItAndSaysWhatToRoll() async throws {
+    @Test func updateStoresNewTypeAndSuggestsRoll() async throws {
         try await withCluster { bench in
             let result = try await bench.update(RollTests.spec(type: "local.medium"))
             #expect(result.plan.steps.map(\.action.name) == [.keepRecoveryKit])
@@ -119,7 +119,7 @@ import Testing
         }
     }
 
-    @Test func aBudgetThatBlocksEndsTheRollAndLeavesNothingMarked() async throws {
+    @Test func blockingBudgetStopsRollAndUnmarksNodes() async throws {
         try await withCluster { bench in
             bench.world.network(try await bench.uid) { $0.budgets[0].minAvailable = 6 }
             do {
@@ -139,7 +139,7 @@ import Testing
         }
     }
 
-    @Test(.timeLimit(.minutes(20))) func anInterruptedDrainLeavesItsNodeServing() async throws {
+    @Test(.timeLimit(.minutes(20))) func interruptedDrainUncordonsNode() async throws {
         try await withCluster { bench in
             bench.world.network(try await bench.uid) { $0.budgets[0].minAvailable = 6 }
             bench.events.watch { [interrupt = bench.interrupt] event in
@@ -154,8 +154,8 @@ import Testing
         }
     }
 
-    /// The replacement of a machine is not healthy yet.
-    @Test(.timeLimit(.minutes(20))) func anInterruptedWaitForANewMachineContinues() async throws {
+    /// The interrupt arrives while the replacement is still unhealthy.
+    @Test(.timeLimit(.minutes(20))) func interruptedWaitForNewMachineResumes() async throws {
         try await withCluster { bench in
             bench.events.watch { [interrupt = bench.interrupt, world = bench.world] event in
                 guard event.action == .validateNode, let machine = event.address?.name else { return }
@@ -170,8 +170,8 @@ import Testing
         }
     }
 
-    /// Its replacement serves: it is not taken for the one that is too many.
-    @Test func aMachineThatWasAskedForIsReplacedOnceHoweverOftenItsDrainIsBlocked() async throws {
+    /// A rerun must not mistake the healthy replacement for the surplus machine.
+    @Test func selectedMachineIsReplacedOnceDespiteBlockedDrains() async throws {
         try await withCluster { bench in
             let options = RollCluster.Options(selection: .machine("demo-nodes-a-1"), drain: DrainOverrides(timeout: Seconds(30)))
             bench.world.network(try await bench.uid) { $0.budgets[0].minAvailable = 6 }
@@ -188,8 +188,8 @@ import Testing
         }
     }
 
-    /// What it has made already is not made once more.
-    @Test func aRollOfAllContinuesWithWhatItBeganWith() async throws {
+    /// Replacements from the earlier attempts are not replaced again.
+    @Test func rollOfAllResumesWithOriginalMachines() async throws {
         try await withCluster { bench in
             let options = RollCluster.Options(selection: .all, drain: DrainOverrides(timeout: Seconds(30)))
             bench.world.network(try await bench.uid) { $0.budgets[0].minAvailable = 6 }
@@ -199,16 +199,16 @@ import Testing
             try await roll(bench, nil, options)
             let machines = try await bench.state().machines.values
             #expect(machines.filter { $0.role == .worker }.allSatisfy { $0.pool == "nodes" ? $0.ordinal > 3 : $0.ordinal > 1 })
-            #expect(bench.world.with { $0.made.count } - made < machines.count, "those that it had made before serve")
+            #expect(bench.world.with { $0.made.count } - made < machines.count, "earlier replacements are kept")
             #expect(try await bench.state().rolling == nil)
             #expect(try await bench.validate() == [:])
-            // Asked for again, it is another one.
+            // Once it has finished, the same command starts a new roll.
             #expect(try await !roll(bench, nil, options, yes: false).plan.isEmpty)
         }
     }
 
-    /// The new machine was made, and its node was not admitted yet.
-    @Test func marksByHandOutliveAKill() async throws {
+    /// The kill comes after the new machine is created and before its node is admitted.
+    @Test func manualNodeLabelsSurviveKill() async throws {
         try await withCluster { bench in
             let uid = try await bench.uid
             bench.world.network(uid) { network in
@@ -226,7 +226,7 @@ import Testing
         }
     }
 
-    @Test func aPersonsOwnCordonIsLeftAlone() async throws {
+    @Test func manualCordonIsLeftAlone() async throws {
         try await withCluster { bench in
             bench.world.network(try await bench.uid) { network in
                 network.budgets[0].minAvailable = 6
@@ -240,8 +240,8 @@ import Testing
         }
     }
 
-    /// To keep pods off the old nodes is what many do before they replace them.
-    @Test func nodesThatSomebodyCordonedHoldUpNoRoll() async throws {
+    /// Many operators cordon the old nodes before replacing them.
+    @Test func manuallyCordonedNodesDoNotBlockRoll() async throws {
         try await withCluster { bench in
             bench.world.network(try await bench.uid) { network in
                 for index in network.nodes.indices where !network.nodes[index].name.contains("-other-") {
@@ -254,8 +254,8 @@ import Testing
         }
     }
 
-    /// Kubernetes refuses two taints of one key and effect.
-    @Test func aTaintWhoseValueSomebodyChangedIsSetBack() async throws {
+    /// Kubernetes rejects two taints with the same key and effect.
+    @Test func editedTaintValueIsReset() async throws {
         try await withCluster { bench in
             var spec = RollTests.spec()
             spec.spec.pools[1].taints = [Taint(key: "dedicated", value: "a", effect: .noSchedule)]
@@ -270,7 +270,7 @@ import Testing
         }
     }
 
-    @Test func aVolumeOnAMachinesDiskIsRefusedBeforeAnythingIsTouched() async throws {
+    @Test func localVolumeRefusesRollBeforeAnyChange() async throws {
         try await withCluster { bench in
             let volume = BoundVolume(namespace: "default", claim: "data-db-0", nodes: ["demo-nodes-a-2"], isOfMachine: true)
             bench.world.network(try await bench.uid) { $0.boundVolumes = [volume] }
@@ -279,7 +279,7 @@ import Testing
             #expect(error.cause.contains("default/data-db-0 is on the disk of demo-nodes-a-2"), "\(error)")
             #expect(error.hint?.contains("--delete-volumes") == true)
             #expect(bench.world.changes.all.isEmpty)
-            // One that is made later is found by the drain.
+            // The drain also detects a volume that is created after planning.
             bench.world.network(try await bench.uid) { $0.boundVolumes = nil }
             bench.world.fail { [world = bench.world] what, isAfter in
                 if isAfter, what.hasPrefix("createMachine") {
@@ -295,7 +295,7 @@ import Testing
         }
     }
 
-    @Test func podsThatWouldBeLostAreRefusedBeforeAnythingIsTouched() async throws {
+    @Test func emptyDirDataRefusesRollBeforeAnyChange() async throws {
         try await withCluster { bench in
             bench.world.network(try await bench.uid) { $0.deploy("cache", replicas: 3, usesEmptyDir: true) }
             bench.world.changes.clear()
@@ -308,7 +308,7 @@ import Testing
         }
     }
 
-    @Test func aNewMachineThatNeverServesIsTakenAwayWhenAskedTo() async throws {
+    @Test func failedNewMachineIsRemovedOnRequest() async throws {
         try await withCluster { bench in
             bench.world.fail { what, _ in
                 what.contains("run on demo-nodes-a-4") ? SlipwayError(.failed, doing: "acting", cause: "broken image") : nil
@@ -324,8 +324,8 @@ import Testing
         }
     }
 
-    /// What the error advises works, too.
-    @Test(arguments: [false, true]) func aNewMachineThatNeverBootsAndThatAnEarlierRunMadeCanBeTakenAway(_ isAskedFor: Bool) async throws {
+    /// Also checks the command that the error suggests.
+    @Test(arguments: [false, true]) func unbootedMachineFromEarlierRunCanBeRemoved(_ isAskedFor: Bool) async throws {
         try await withCluster { bench in
             let new = "demo-nodes-a-4"
             bench.world.fail { [world = bench.world] what, isAfter in
@@ -335,7 +335,7 @@ import Testing
             let wanted = RollTests.spec(type: "local.medium")
             do {
                 try await roll(bench, wanted)
-                Issue.record("it went on without \(new)")
+                Issue.record("the roll continued without \(new)")
             } catch let failure as RunFailure {
                 let advice = "slipway rolling-update cluster demo --machine \(new) --yes"
                 #expect(failure.report.errors.first?.hint?.hasSuffix(advice) == true, "\(failure.report.errors)")
@@ -352,15 +352,15 @@ import Testing
         }
     }
 
-    /// Its node serves, whoever cannot log in: also where the API was away when the cluster was looked at.
-    @Test(arguments: [false, true]) func aWorkerThatServesIsDrainedBeforeItIsStopped(_ isAPIAway: Bool) async throws {
+    /// The node still runs pods although SSH fails. That also holds if the API was down during the observation.
+    @Test(arguments: [false, true]) func workerWithoutSSHIsDrainedBeforeItIsStopped(_ isAPIAway: Bool) async throws {
         try await withCluster { bench in
             let plan = try await bench.update(RollTests.spec(2), yes: false).plan
             let going = try #require(plan.steps.first { $0.action.name == .deleteMachine }?.address.name)
             bench.world.machine(going) { $0.hangs = true }
             if isAPIAway { bench.world.machine(Bench.controlPlaneNode) { $0.services[.apiserver] = "failed" } }
             bench.world.changes.clear()
-            // Without the API nobody knows yet that it goes: the first run brings that back, and misses the login.
+            // Without the API, the removal can't be planned yet. The first run repairs the API and fails on the login.
             if isAPIAway { await #expect(throws: RunFailure.self) { try await bench.update(RollTests.spec(2)) } }
             _ = try await bench.update(RollTests.spec(2))
             let changes = bench.world.changes.all
@@ -373,8 +373,8 @@ import Testing
         }
     }
 
-    /// Its cloud says so; nobody waits for a login until patience is over.
-    @Test(arguments: [false, true]) func aNewMachineThatEndsIsNoticedAndKeptOrRemoved(_ removes: Bool) async throws {
+    /// The cloud reports the stop, so the run doesn't wait for the login timeout.
+    @Test(arguments: [false, true]) func newMachineThatStopsIsNoticedAndKeptOrRemoved(_ removes: Bool) async throws {
         try await withCluster { bench in
             let new = "demo-nodes-a-4"
             bench.world.fail { [world = bench.world] what, isAfter in
@@ -384,15 +384,15 @@ import Testing
                 return nil
             }
             let wanted = RollTests.spec(type: "local.medium")
-            // Once more with a machine that was kept: asked to, it is taken away, too.
+            // The second run finds the machine that the first one kept, and removes it on request.
             for isSecond in [false, true] {
                 let start = bench.clock.now
                 do {
                     try await roll(bench, wanted, .init(removesOnFailure: removes && isSecond))
-                    Issue.record("it went on without \(new)")
+                    Issue.record("the roll continued without \(new)")
                 } catch let failure as RunFailure {
                     #expect(failure.report.errors.map(\.address) == [Address(.host, new)])
-                    #expect(failure.report.errors.first?.cause == "the machine ended before anybody could log in")
+                    #expect(failure.report.errors.first?.cause == "the machine stopped before Slipway could log in")
                 }
                 #expect(bench.clock.now.timeIntervalSince(start) < 60)
                 #expect(try await network(bench).nodes.count { !$0.unschedulable && !$0.taints.contains(NodeDesign.leavingTaint) } == 5)
@@ -405,8 +405,8 @@ import Testing
         }
     }
 
-    /// The answers were lost, and another size is wanted by now. Under the same token a cloud takes no other request.
-    @Test(arguments: [MachineRole.worker]) func aMachineIsAskedForAgainAsItWas(_ role: MachineRole) async throws {
+    /// The responses were lost, and the instance type has changed since. A cloud rejects a different request with the same token.
+    @Test(arguments: [MachineRole.worker]) func retriedCreateRepeatsOriginalRequest(_ role: MachineRole) async throws {
         try await withCluster { bench in
             func wanted(_ type: String) -> Cluster {
                 var cluster = RollTests.spec(role == .worker ? 4 : 3, type: role == .worker ? type : "local.small")
@@ -432,8 +432,8 @@ import Testing
         }
     }
 
-    /// Killed before or after any change, and run again: the same cluster in the end, and nothing left behind.
-    @Test(arguments: [false, true]) func whereverItStopsTheSameCommandContinues(_ afterwards: Bool) async throws {
+    /// A roll that is killed before or after any change and then rerun must produce the same cluster and leak nothing.
+    @Test(arguments: [false, true]) func rollResumesAfterFailureAtAnyChange(_ afterwards: Bool) async throws {
         let total = try await withCluster { bench in
             bench.world.changes.clear()
             try await roll(bench)
@@ -459,14 +459,14 @@ import Testing
         }
     }
 
-    @Test func afterAKillUpdateToo() async throws {
+    @Test func updateCleansUpAfterKilledRoll() async throws {
         try await withCluster { bench in
             bench.world.fail { what, _ in
                 what.hasPrefix("api evict") ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil
             }
             await #expect(throws: RunFailure.self) { try await roll(bench) }
             bench.world.fail(nil)
-            // It takes away what is too many, and leaves the rest for the roll.
+            // The update removes the surplus machine and leaves the rest to the roll.
             _ = try await bench.update(RollTests.spec(type: "local.medium"))
             let pool = try await bench.state().machines.values.filter { $0.pool == "nodes" }
             #expect(pool.count == 3 && pool.count { $0.instanceType == "local.medium" } == 1)
@@ -476,7 +476,7 @@ import Testing
         }
     }
 
-    @Test func aPoolShrinksAndGoesWhileItsPodsLiveOn() async throws {
+    @Test func podsSurvivePoolShrinkAndRemoval() async throws {
         try await withCluster { bench in
             _ = try await bench.update(RollTests.spec(1))
             #expect(try await bench.state().machines.count == 3)
@@ -492,7 +492,7 @@ import Testing
         }
     }
 
-    @Test func aLostWorkerIsReplacedAndItsPodsComeBack() async throws {
+    @Test func lostWorkerIsReplacedAndItsPodsRecover() async throws {
         try await withCluster { bench in
             bench.world.with { $0.machines["demo-nodes-a-2"] = nil }
             #expect(try await !bench.validate().isEmpty)
@@ -506,7 +506,7 @@ import Testing
         }
     }
 
-    @Test func reconcileRepairsUpdatesAndRollsOneAfterTheOther() async throws {
+    @Test func reconcileRepairsThenUpdatesThenRolls() async throws {
         try await withCluster { bench in
             bench.world.with { $0.machines["demo-nodes-a-2"] = nil }
             var wanted = RollTests.spec(type: "local.medium")

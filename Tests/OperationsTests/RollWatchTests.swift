@@ -5,7 +5,7 @@ import SimulatedCloud
 import TestSupport
 import Testing
 
-/// What a roll learns about other nodes while it runs.
+/// How a running roll reacts to changes on other nodes.
 @Suite struct RollWatchTests {
     private static func cluster(_ type: String = "local.small", strategy: UpdateStrategy = .replace) -> Cluster {
         var cluster = Fixtures.cluster(workers: 5)
@@ -20,12 +20,12 @@ import Testing
         _ = try await RollCluster(bench.context)("demo", spec: Self.cluster("local.medium", strategy: strategy), yes: true) { _ in }
     }
 
-    @Test func aNodeThatFailsBetweenTwoCordonsStopsTheRoll() async throws {
+    @Test func nodeFailingBetweenCordonsStopsRoll() async throws {
         try await Self.created.copy { bench in
             let cluster = try await bench.state().identity
             let failure = await #expect(throws: RunFailure.self) {
                 var context = bench.context
-                // Through the cloud, so that the change arrives by the watch and not by a new list.
+                // Stop the machine through the cloud, so that the change arrives through the watch instead of a new list.
                 context.approve = { question in
                     if question.contains("demo-nodes-a-2") { try? await bench.world.stopMachine(cluster, name: "demo-nodes-a-5") }
                     return true
@@ -40,7 +40,7 @@ import Testing
     }
 
     @Test(arguments: [UpdateStrategy.replace, .inPlace])
-    func anApplicationOnOneNodeKeepsAReadyPod(_ strategy: UpdateStrategy) async throws {
+    func applicationOnOneNodeKeepsAReadyPod(_ strategy: UpdateStrategy) async throws {
         try await Self.created.copy { bench in
             bench.world.network(try await bench.uid) { network in
                 for index in network.pods.indices { network.pods[index].node = Bench.worker }
@@ -56,10 +56,10 @@ import Testing
         }
     }
 
-    @Test func aResumedRollInPlaceWaitsForThePodsOfTheLastMachine() async throws {
+    @Test func resumedInPlaceRollWaitsForPodsOfLastMachine() async throws {
         try await Self.created.copy { bench in
             let uid = try await bench.uid
-            // No node takes the evicted pod.
+            // No node accepts the evicted pod.
             bench.world.network(uid) { network in
                 for index in network.nodes.indices { network.nodes[index].taints.append(Taint(key: "full", effect: .noSchedule)) }
             }

@@ -10,7 +10,7 @@ import Testing
 
 @testable import Operations
 
-/// A cluster gets new authorities and keys.
+/// Rotating a cluster's certificate authorities and keys.
 @Suite struct RotateTests {
     private static let version = KubernetesVersion(major: 1, minor: 36, patch: 3)
     private static let made: CreatedCluster = {
@@ -27,12 +27,12 @@ import Testing
         try ClusterSecrets(decoding: try #require(try await bench.store.readSecrets("demo")))
     }
 
-    /// What machines trust as the authority of Kubernetes.
+    /// Returns the distinct Kubernetes CA bundles on the machines.
     private func trusted(_ bench: Bench) -> Set<String> {
         bench.world.with { contents in Set(contents.machines.values.map { $0.files["/etc/kubernetes/pki/ca.crt"]?.text ?? "" }) }
     }
 
-    /// Who may log in as Slipway, by machine.
+    /// Returns the authorized SSH keys, by machine.
     private func logins(_ bench: Bench) -> [String: [String]] {
         bench.world.with { contents in
             contents.machines.mapValues { machine in
@@ -42,10 +42,10 @@ import Testing
         }
     }
 
-    @Test func everythingIsExchanged() async throws {
+    @Test func fullRotationReplacesAllKeysAndAuthorities() async throws {
         try await Self.made.copy { bench in
             let before = try await secrets(bench)
-            // API servers only ever add to it.
+            // API servers only ever add to this ConfigMap.
             let published = "ConfigMap/kube-system/extension-apiserver-authentication"
             bench.world.network(try await bench.uid) { $0.objects[published] = ["data": ["client-ca-file": "old"]] }
             let copy = try await BackupCluster(bench.context)("demo")
@@ -65,8 +65,8 @@ import Testing
                 changes.lastIndex { $0.hasSuffix(": deliver") },
                 changes.lastIndex { $0.hasSuffix("delete ConfigMap/extension-apiserver-authentication") }
             )
-            #expect(try #require(told) < (try #require(deleted)), "only what comes after the last restart is of the new ones alone")
-            #expect(bench.world.with { Set($0.machines.keys) } != machines, "pods trust for their life what they were started with")
+            #expect(try #require(told) < (try #require(deleted)), "the ConfigMap must be deleted after the last restart")
+            #expect(bench.world.with { Set($0.machines.keys) } != machines, "pods keep trusting the CA they started with")
             #expect(try await bench.validate() == [:])
             #expect(try await bench.update().plan.isEmpty)
             _ = try await RestoreCluster(bench.context)("demo", backup: copy.id, yes: true) { _ in }
@@ -74,7 +74,7 @@ import Testing
         }
     }
 
-    @Test func aKeyForSecretsReplacesNoMachine() async throws {
+    @Test func encryptionKeyRotationReplacesNoMachine() async throws {
         try await Self.made.copy { bench in
             let machines = bench.world.with { Set($0.machines.keys) }
             let results = try await rotate(bench, [.encryptionKey])
@@ -104,7 +104,7 @@ import Testing
         }
     }
 
-    @Test func aLoginKeyReplacesNoMachineAndRestartsNothing() async throws {
+    @Test func loginKeyRotationReplacesAndRestartsNothing() async throws {
         try await Self.made.copy { bench in
             let machines = bench.world.with { Set($0.machines.keys) }
             bench.world.changes.clear()
@@ -118,8 +118,8 @@ import Testing
         }
     }
 
-    /// An older copy of the store has the old key alone.
-    @Test func whoeverHasNoKeyOfTheirOwnIsWarned() async throws {
+    /// An older copy of the store has only the old key.
+    @Test func loginKeyRotationWarnsWithoutOperatorKey() async throws {
         try await Self.made.copy { bench in
             func isWarned(_ kinds: Set<KeyRotation.Kind>) async throws -> Bool {
                 let warnings = try await rotate(bench, kinds, yes: false).flatMap(\.plan.warnings)
@@ -140,7 +140,7 @@ import Testing
     }
 
     /// The old key is kept until every machine has the new one.
-    @Test func machinesThatWereSilentOrStoppedStillLetSlipwayIn() async throws {
+    @Test func unreachableOrStoppedMachinesStayAccessible() async throws {
         try await Self.made.copy { bench in
             bench.world.machine(Bench.worker) { $0.hangs = true }
             await #expect(throws: (any Error).self) { _ = try await rotate(bench, [.loginKey]) }
@@ -154,8 +154,8 @@ import Testing
         }
     }
 
-    /// Pods trust for their life what they were started with, and the only control plane node is not replaced.
-    @Test func podsOnAMachineThatStaysAreStartedAgain() async throws {
+    /// A pod trusts the CA it started with for its whole lifetime, and the only control plane node is not replaced.
+    @Test func podsOnKeptMachineAreRestarted() async throws {
         try await Self.made.copy { bench in
             bench.world.network(try await bench.uid) { network in
                 network.deploy("web", replicas: 2, minAvailable: 1)
@@ -176,7 +176,7 @@ import Testing
         }
     }
 
-    @Test func aPodThatNoBudgetLetsGoIsDeletedInTheEnd() async throws {
+    @Test func podBlockedByBudgetIsEventuallyDeleted() async throws {
         @Sendable func pod(_ name: String, uid: String, controller: String?) -> PodObservation {
             PodObservation(
                 namespace: "default", name: name, uid: uid, node: "a", phase: "Running", isReady: true, podIP: nil, labels: [:],
@@ -191,11 +191,11 @@ import Testing
         }
         let left = try await PodRestart(api: api, run: TestClock().context, drain: DrainOverrides())(on: "a")
         #expect(deleted.withLock { $0 } == ["2"])
-        #expect(left.map(\.name) == ["bare"], "nothing would make it anew")
+        #expect(left.map(\.name) == ["bare"], "no controller would re-create it")
     }
 
-    /// In their last days every certificate ends with them, and no update helps.
-    @Test func authoritiesAreExchangedBeforeAndAfterTheirEnd() async throws {
+    /// No certificate can outlive its CA, so an update doesn't help once the CA is about to expire.
+    @Test func expiringAndExpiredAuthoritiesRequireRotation() async throws {
         let command = "slipway rotate cluster demo --authorities --yes"
         try await Self.made.copy { bench in
             try await bench.clock.context.sleep(.seconds(3600 * 86_400))
@@ -216,7 +216,7 @@ import Testing
     }
 
     /// Rotates everything in a run that the failpoints may kill.
-    /// - Returns: what the next run finds.
+    /// - Returns: A harness for the next run.
     private func rotateAll(_ bench: Bench, through failpoints: Failpoints) async throws -> Bench {
         let world = SimulatedWorld(copying: bench.world, failpoints: failpoints)
         var context = Bench(folder: bench.folder, world: world, store: "state", clock: bench.clock).context
@@ -229,15 +229,15 @@ import Testing
         return Bench(folder: bench.folder, world: SimulatedWorld(copying: world), store: "state", clock: bench.clock)
     }
 
-    /// Killed when a stage is stored and no machine has it yet, or at effects and records in between, the same command ends what was
-    /// begun, and begins nothing again.
-    @Test func whereverItStopsItContinues() async throws {
+    /// The run is killed right after each stage is stored, and at failpoints in between. The same command must finish that rotation without
+    /// starting a new one.
+    @Test func killedRotationResumes() async throws {
         let all = Failpoints()
         _ = try await Self.made.copy { bench in try await rotateAll(bench, through: all) }
         let names = all.names
         let stored: [Int] = names.indices.filter { names[$0] == "secrets: recorded" }.map { $0 + 1 }
         let first = try #require(stored.first)
-        // With the last one the rotation is over.
+        // The last save completes the rotation.
         let end = try #require(stored.last)
         #expect(stored.count > 3)
         let parts = Length.isLong ? 60 : 6
@@ -260,7 +260,7 @@ import Testing
         }
     }
 
-    @Test func whatCannotBeIsRefused() async throws {
+    @Test func invalidRotationsAreRefused() async throws {
         try await Bench.withCluster { bench in
             try await expectError(.usage) { _ = try await rotate(bench) }
             let error = try await expectError(.refused) { _ = try await rotate(bench, [.serviceAccountKey]) }

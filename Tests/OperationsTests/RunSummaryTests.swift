@@ -36,7 +36,7 @@ import Testing
         }
     }
 
-    @Test func runWithoutAnEndIsRunningOnlyUnderItsOwnLock() async throws {
+    @Test func unfinishedRunIsRunningOnlyUnderItsOwnLock() async throws {
         try await Bench.with { bench in
             let session = try await lock(bench)
             let start = bench.clock.now

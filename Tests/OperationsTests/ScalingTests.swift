@@ -7,7 +7,7 @@ import Testing
 
 @testable import Operations
 
-/// The keeper's loop, turned by hand, with the test as cluster-autoscaler.
+/// The keeper's loop, run one round at a time, with the test acting as cluster-autoscaler.
 @Suite struct ScalingTests {
     private static func spec() -> Cluster {
         var cluster = Fixtures.cluster(workers: 1)
@@ -19,7 +19,7 @@ import Testing
     /// Two workers, one more than `min`.
     private static let created = CreatedCluster(Fixtures.cluster(workers: 2), then: { _ = try await $0.update(ScalingTests.spec()) })
 
-    /// A host is called by the last number of its address.
+    /// Returns the host whose address ends in `number`.
     private static func host(_ number: Int) -> HostSpec { HostSpec(address: Fixtures.address("192.0.2.\(number)"), zone: "local-a") }
 
     private static func listingHosts(_ spec: Cluster) -> Cluster {
@@ -30,14 +30,14 @@ import Testing
         return cluster
     }
 
-    /// The same on 11 and 12, with the spares 13 and 14.
+    /// Two workers on hosts 11 and 12, with 13 and 14 as spares.
     private static let hosts = CreatedCluster(
         listingHosts(Fixtures.cluster(workers: 2)), provider: .simulatedHosts,
         then: { _ = try await $0.update(ScalingTests.listingHosts(ScalingTests.spec())) })
 
     private static func cluster(onHosts: Bool) -> CreatedCluster { onHosts ? hosts : created }
 
-    /// The hosts of the workers, the oldest first.
+    /// Returns the workers' host numbers, oldest worker first.
     private func taken(_ bench: Bench) async throws -> [Int] {
         let designs: [MachineDesign] = try await bench.state().machines.values.map(\.design)
         let workers = designs.filter { $0.role == .worker }.sorted { $0.ordinal < $1.ordinal }
@@ -62,7 +62,7 @@ import Testing
         try keeper.scaler.pool("nodes").instances.filter { if case .failed = $0.status { true } else { false } }.map(\.id)
     }
 
-    @Test func aPoolGrowsAtOnceAndAnUpdateResetsNothing() async throws {
+    @Test func poolGrowsImmediatelyAndUpdateKeepsSize() async throws {
         try await withKeeper { bench, keeper in
             let bell = keeper.scaler.newBell()
             try keeper.scaler.wish("nodes") { try $0.grow(by: 2) }
@@ -79,7 +79,7 @@ import Testing
         }
     }
 
-    @Test func anUpdateAfterAFailedRollKeepsTheSize() async throws {
+    @Test func updateAfterFailedRollKeepsSize() async throws {
         try await Self.created.copy { bench in
             var spec = Self.spec()
             spec.spec.pools[0].instanceType = "local.medium"
@@ -93,7 +93,7 @@ import Testing
         }
     }
 
-    @Test func aRollThatEndsBetweenOldAndNewKeepsTheSize() async throws {
+    @Test func rollInterruptedBeforeReplacementKeepsSize() async throws {
         try await Self.created.copy { bench in
             var spec = Self.spec()
             spec.spec.pools[0].update = UpdateSpec(maxSurge: .count(0), maxUnavailable: .count(1))
@@ -113,7 +113,7 @@ import Testing
         }
     }
 
-    @Test func aFullZoneCostsNoMachine() async throws {
+    @Test func soldOutZoneDoesNotShrinkPool() async throws {
         try await Self.created.copy { bench in
             var spec = Self.spec()
             spec.spec.pools[0].zones = ["local-a", "local-b"]
@@ -125,7 +125,7 @@ import Testing
         }
     }
 
-    @Test func aSuccessorInAnotherZoneIsNotOneMore() async throws {
+    @Test func replacementInAnotherZoneDoesNotGrowPool() async throws {
         try await Self.created.copy { bench in
             var spec = Self.spec()
             spec.spec.pools[0].zones = ["local-a", "local-b"]
@@ -135,14 +135,14 @@ import Testing
         }
     }
 
-    @Test func theListOfClustersCountsWhatAPoolHas() async throws {
+    @Test func clusterSummaryShowsActualPoolSize() async throws {
         try await Self.created.copy { bench in
             let summary = try await Inspect(bench.context).cluster("demo")
             #expect(summary.workers == 2)
         }
     }
 
-    @Test func theHourlyLimitGoesByMax() async throws {
+    @Test func hourlyLimitIsBasedOnPoolMaximum() async throws {
         try await withKeeper { bench, keeper in
             for ordinal in 1...3 {
                 bench.world.with { $0.machines["demo-nodes-a-\(ordinal)"] = nil }
@@ -152,8 +152,8 @@ import Testing
         }
     }
 
-    /// An update would choose the youngest.
-    @Test func theNamedMachineGoesAndNoneBelowMin() async throws {
+    /// An update would remove the youngest machine instead.
+    @Test func namedMachineIsRemovedButNotBelowMinimum() async throws {
         try await withKeeper { bench, keeper in
             let all = try ids(keeper)
             try await expectError(.refused) { try keeper.scaler.wish("nodes") { try $0.remove(all) } }
@@ -166,7 +166,7 @@ import Testing
         }
     }
 
-    @Test func aRollAndARepairKeepTheSize() async throws {
+    @Test func rollAndRepairKeepSize() async throws {
         try await withKeeper { bench, keeper in
             bench.world.with { $0.machines[Bench.worker] = nil }
             #expect(try await bench.turn(keeper, times: 2) == .watching, "\(keeper.status.detail)")
@@ -176,7 +176,7 @@ import Testing
         }
     }
 
-    @Test func aFailedLaunchIsReportedAndTakenBack() async throws {
+    @Test func failedLaunchIsReportedAndCancelled() async throws {
         try await withKeeper { bench, keeper in
             bench.world.fail { what, isAfter in
                 !isAfter && what == "createMachine demo-nodes-a-3" ? SlipwayError(.failed, doing: what, cause: "no room") : nil
@@ -192,7 +192,7 @@ import Testing
         }
     }
 
-    @Test func aFailedReplacementIsReportedAndTriedAgain() async throws {
+    @Test func failedReplacementIsReportedAndRetried() async throws {
         try await withKeeper { bench, keeper in
             bench.world.with { $0.machines[Bench.worker] = nil }
             bench.world.fail { what, isAfter in
@@ -216,7 +216,7 @@ import Testing
         }
     }
 
-    @Test(arguments: [false, true]) func theNextKeeperReportsAFailureBeforeItsOwnTry(grows: Bool) async throws {
+    @Test(arguments: [false, true]) func nextKeeperReportsFailureBeforeRetrying(grows: Bool) async throws {
         try await withKeeper { bench, keeper in
             bench.world.fail { what, isAfter in
                 !isAfter && what == "createMachine demo-nodes-a-3" ? SlipwayError(.failed, doing: what, cause: "no room") : nil
@@ -242,7 +242,7 @@ import Testing
         }
     }
 
-    @Test func aPauseAndASpecThatWasNotAppliedHoldIt() async throws {
+    @Test func pauseAndUnappliedSpecBlockScaling() async throws {
         try await withKeeper { bench, keeper in
             try keeper.scaler.checkAttended()
             try keeper.scaler.wish("nodes") { try $0.grow(by: 1) }
@@ -260,7 +260,7 @@ import Testing
         }
     }
 
-    @Test func aRoundFailsNoWishThatCameDuringItsLook() async throws {
+    @Test func roundDoesNotFailRequestThatArrivedDuringIt() async throws {
         try await withKeeper { _, keeper in
             var status: KeeperStatus = keeper.status
             status.phase = .needsPerson
@@ -274,7 +274,7 @@ import Testing
         }
     }
 
-    @Test func noMoreIsDrainedWhileARemovalIsStuck() async throws {
+    @Test func stuckRemovalBlocksFurtherScaleDown() async throws {
         try await withKeeper { _, keeper in
             let oldest = try ids(keeper)[0]
             var pool = try keeper.scaler.pool("nodes")
@@ -288,28 +288,28 @@ import Testing
         }
     }
 
-    @Test func aRemovalThatIsStuckHoldsUpNeitherGrowthNorRepairs() async throws {
+    @Test func stuckRemovalBlocksNeitherGrowthNorRepairs() async throws {
         try await withKeeper { bench, keeper in
             let uid = try await bench.uid
             bench.world.network(uid) { $0.deploy("web", replicas: 2, minAvailable: 2) }
             let oldest = try ids(keeper)[0]
             try keeper.scaler.wish("nodes") { try $0.remove([oldest]) }
             #expect(try await bench.turn(keeper) == .waiting)
-            #expect(keeper.status.detail.contains("not within 2m"), "\(keeper.status.detail)")
+            #expect(keeper.status.detail.contains("timed out after 2m"), "\(keeper.status.detail)")
             try keeper.scaler.wish("nodes") { try $0.grow(by: 1) }
             try await bench.turn(keeper, after: 0)
             #expect(try await ordinals(bench) == [1, 2, 3], "\(keeper.status.detail)")
             bench.world.with { $0.machines["demo-nodes-a-2"] = nil }
             try await bench.turn(keeper, times: 2)
             #expect(try await ordinals(bench) == [1, 3, 4], "\(keeper.status.detail)")
-            // The store still has the removal, for a keeper that has heard no wish.
+            // The removal is in the store, so a keeper that never received the request finishes it.
             bench.world.network(uid) { $0.budgets = [] }
             try await bench.turn(bench.keeper(), after: 3600)
             #expect(try await ordinals(bench) == [3, 4])
         }
     }
 
-    @Test func oneThatStandsByGivesUpTheSocket() async throws {
+    @Test func standbyKeeperClosesSocket() async throws {
         try await withKeeper { bench, kept throws in
             let context = bench.context
             let closed = Interrupt()
@@ -328,14 +328,14 @@ import Testing
         }
     }
 
-    @Test func aKeeperThatEndsPromisesNothing() async throws {
+    @Test func stoppingKeeperRejectsScaleRequests() async throws {
         let stop = Interrupt()
         let scaler = PoolScaler(stop: stop)
         stop.request()
         try await expectError(.tryAgain) { try scaler.wish("nodes") { try $0.grow(by: 1) } }
     }
 
-    @Test func theNamedHostIsDrainedAndIsASpareAgain() async throws {
+    @Test func namedHostIsDrainedAndBecomesSpare() async throws {
         try await withKeeper(onHosts: true) { bench, keeper in
             let oldest = try ids(keeper)[0]
             try keeper.scaler.wish("nodes") { try $0.remove([oldest]) }
@@ -352,7 +352,7 @@ import Testing
         }
     }
 
-    @Test func anUnfitSpareIsPassedOverAndThenResourcesAreOut() async throws {
+    @Test func unfitSpareIsSkippedAndCapacityRunsOut() async throws {
         try await withKeeper(onHosts: true) { bench, keeper in
             let unfit: IPv4Address = Self.host(13).address
             bench.world.with { $0.unfitHosts = [unfit] }
@@ -368,7 +368,7 @@ import Testing
         }
     }
 
-    @Test func aSpareThatDidNotJoinIsTheLastChoice() async throws {
+    @Test func spareThatFailedToJoinIsChosenLast() async throws {
         try await withKeeper(onHosts: true) { bench, keeper in
             bench.world.fail { what, isAfter in
                 !isAfter && what == "createMachine demo-nodes-a-3" ? SlipwayError(.failed, doing: what, cause: "disk full") : nil
@@ -387,7 +387,7 @@ import Testing
         }
     }
 
-    @Test func ofTwoSparesThatFailTogetherOneIsClaimed() async throws {
+    @Test func onlyOneOfTwoClonedSparesIsClaimed() async throws {
         try await withKeeper(onHosts: true) { bench, keeper in
             let copies: [IPv4Address] = [Self.host(13).address, Self.host(14).address]
             bench.world.with { $0.clonedHosts = copies }
@@ -397,7 +397,7 @@ import Testing
         }
     }
 
-    @Test func aSilentHostStaysThoughItIsNamedAndThePoolGrows() async throws {
+    @Test func unreachableHostIsNotRemovedAndPoolStillGrows() async throws {
         try await withKeeper(onHosts: true) { bench, keeper in
             bench.world.machine(Bench.worker) { machine in
                 machine.hangs = true
@@ -415,7 +415,7 @@ import Testing
         }
     }
 
-    @Test func aPoolGrowsBesideAHostWithoutItsReceipt() async throws {
+    @Test func poolGrowsWhileHostLacksClaimFile() async throws {
         try await withKeeper(onHosts: true) { bench, keeper in
             bench.world.with { $0.machines[Bench.worker] = nil }
             #expect(try await bench.turn(keeper, times: 2) == .needsPerson)
@@ -430,8 +430,8 @@ import Testing
         }
     }
 
-    /// At length, at every failpoint. The next keeper hears no wish.
-    @Test(arguments: [false, true], [false, true]) func afterAKillTheNextKeeperFinishes(grows: Bool, onHosts: Bool) async throws {
+    /// In long mode, this kills the keeper at every failpoint. The next keeper doesn't receive the scale request.
+    @Test(arguments: [false, true], [false, true]) func nextKeeperFinishesKilledScaling(grows: Bool, onHosts: Bool) async throws {
         var point = Length.isLong ? 1 : 14
         while true {
             let failpoints = Failpoints(last: point)
@@ -452,7 +452,7 @@ import Testing
                 #expect(try await next.validate() == [:], "\(place)")
                 let left = try await ordinals(next)
                 let wanted: [Int] = grows ? [1, 2, 3] : [2]
-                // An early kill loses the wish, and nothing else.
+                // An early kill loses only the scale request.
                 let isUntouched: Bool = point < 14 && left == [1, 2]
                 #expect(left == wanted || isUntouched, "\(place)")
                 let count: Int = next.world.with { $0.machines.count }

@@ -11,7 +11,7 @@ import Testing
 @testable import AWSCloud
 @testable import Operations
 
-/// What a control plane sends to S3 by itself, with a role's permissions, can be read by whoever has the cluster's secrets.
+/// Backups that a control plane uploads to S3 with its role's permissions can be read with the cluster's secrets.
 @Suite(.enabled(if: S3Server.python != nil, "$SLIPWAY_TEST_S3_PYTHON names a Python with the server")) struct SentBackupTests {
     private static let store = "s3://slipway-test/clusters"
     private static let made = CreatedCluster(
@@ -22,15 +22,15 @@ import Testing
             return cluster
         }(), provider: .aws)
 
-    /// What `instance.py` prints.
+    /// The output of `instance.py`.
     private struct Service: Decodable {
         var s3: String
         var instance: [String: String]
         var admin: [String: String]
     }
 
-    /// A cluster whose only control plane node has sent three copies.
-    /// - Parameter padding: how many bytes the last one has more.
+    /// Runs `body` on a cluster whose only control plane node has uploaded three backups.
+    /// - Parameter padding: The number of extra bytes in the last backup.
     private func withCopies(padding: Int = 0, _ body: (Bench, OperationContext, _ ids: [String]) async throws -> Void) async throws {
         try await Self.made.copy(movesTags: true) { bench in
             let state = try await bench.state()
@@ -52,7 +52,7 @@ import Testing
         }
     }
 
-    /// Runs the machine's script on folders of the test's own.
+    /// Runs the machine's upload script against temporary folders.
     private func send(_ id: String, padding: Int, from state: ClusterState, _ bench: Bench, _ service: Service) async throws {
         let files = FileManager.default
         for folder in ["etc", "var/etcd-backups"] {
@@ -91,7 +91,7 @@ import Testing
         _ = try await RestoreCluster(context)("demo", yes: true) { _ in }
     }
 
-    @Test func theNewestAreKeptAndServeWhenTheControlPlaneIsLost() async throws {
+    @Test func newestAreKeptAndRestoreLostControlPlane() async throws {
         try await withCopies { bench, context, ids in
             let listed = try await Inspect(context).backups("demo")
             #expect(listed.map(\.id) == ids.suffix(2) && listed.allSatisfy { $0.places == [Self.store] && $0.size > 0 })
@@ -101,7 +101,7 @@ import Testing
         }
     }
 
-    @Test func aLargeOneComesBackInRanges() async throws {
+    @Test func largeBackupIsDownloadedInRanges() async throws {
         let padding = 2 * BackupShelf.partSize
         try await withCopies(padding: padding) { bench, context, ids in
             let state = try await bench.state()
@@ -112,7 +112,7 @@ import Testing
         }
     }
 
-    @Test func aDeletedClusterIsMadeAgainFromThem() async throws {
+    @Test func deletedClusterIsRestoredFromUploadedBackups() async throws {
         try await withCopies { bench, context, ids in
             func delete(backups: Bool) async throws {
                 _ = try await DeleteCluster(context)("demo", lostAt: CloudPlace(.aws), yes: true, deletingBackups: backups) { _ in }
@@ -129,13 +129,13 @@ import Testing
         }
     }
 
-    @Test func aBucketThatDoesNotAnswerHidesNoOtherBackup() async throws {
+    @Test func unreachableBucketHidesNoOtherBackup() async throws {
         try await Self.made.copy(movesTags: true) { bench in
             var context = bench.context
-            context.sentBackups = { _, _ in throw SlipwayError(.unreachable, doing: "looking", cause: "no way there") }
+            context.sentBackups = { _, _ in throw SlipwayError(.unreachable, doing: "listing backups", cause: "no route to the bucket") }
             let made = try await BackupCluster(context)("demo")
             #expect(try await Inspect(context).backups("demo").map(\.id) == [made.id])
-            #expect(bench.events.all.contains { $0.message.contains("no way there") })
+            #expect(bench.events.all.contains { $0.message.contains("no route to the bucket") })
         }
     }
 }

@@ -7,11 +7,11 @@ import Testing
 @testable import Operations
 @testable import SimulatedCloud
 
-/// What a failed roll must not take for a machine that never served.
+/// A failed roll must not mistake an established machine for a new one that never joined.
 @Suite struct ServedMachineTests {
     private static let made = CreatedCluster(Fixtures.cluster(workers: 2))
 
-    @Test func aMachineWhoseNodeSomebodyDeletedStays() async throws {
+    @Test func machineWhoseNodeWasDeletedIsKept() async throws {
         try await Self.made.copy { bench in
             let (served, rolled) = ("demo-nodes-a-1", "demo-nodes-a-2")
             #expect(try await bench.state().machines[served] != nil)
@@ -21,7 +21,7 @@ import Testing
                 _ = try await RollCluster(bench.context)(
                     "demo", options: .init(selection: .machine(rolled), removesOnFailure: true), yes: true
                 ) { _ in }
-                Issue.record("it went on without \(served)")
+                Issue.record("the roll continued without \(served)")
             } catch let failure as RunFailure {
                 #expect(failure.report.errors.contains { $0.address?.name == served }, "\(failure.report.errors)")
             }
@@ -29,8 +29,8 @@ import Testing
         }
     }
 
-    /// A stopped one does not say what is on its disk.
-    @Test func aStoppedMachineWhoseNodeIsLostAndThatDoesNotStartStays() async throws {
+    /// A stopped machine can't report what is on its disk.
+    @Test func stoppedUnreachableMachineWithoutNodeIsKept() async throws {
         try await Self.made.copy { bench in
             let (served, rolled) = ("demo-nodes-a-1", "demo-nodes-a-2")
             bench.world.with { contents in

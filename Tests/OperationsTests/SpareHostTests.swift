@@ -8,7 +8,7 @@ import Testing
 
 @testable import Operations
 
-/// Two workers and a spare host, so that a roll has a plan for each worker. A host is called by the last number of its address.
+/// Two workers and one spare host, so a roll needs one plan per worker. Hosts are identified by the last number of their address.
 @Suite struct SpareHostTests {
     private static let old = KubernetesVersion(major: 1, minor: 35, patch: 6)
     private static let new = KubernetesVersion(major: 1, minor: 36, patch: 3)
@@ -43,7 +43,7 @@ import Testing
         try await ReconcileCluster(bench.context)("demo", yes: true) { _ in }.map(\.plan)
     }
 
-    /// Runs `body`, which ends at the first call with this prefix.
+    /// Runs `body`, which must fail at the first call with this prefix.
     private func fail(_ bench: Bench, at prefix: String, _ body: () async throws -> Void) async {
         bench.world.fail { call, _ in call.hasPrefix(prefix) ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil }
         let outcome: Void? = try? await body()
@@ -51,19 +51,19 @@ import Testing
         bench.world.fail(nil)
     }
 
-    /// The hosts of the workers, the oldest first.
+    /// Returns the workers' host numbers, oldest worker first.
     private func taken(_ bench: Bench) async throws -> [Int] {
         let designs: [MachineDesign] = try await bench.state().machines.values.map(\.design)
         let workers = designs.filter { $0.role == .worker }.sorted { $0.name < $1.name }
         return workers.compactMap(\.host).map { Int($0.address.rawValue & 255) }
     }
 
-    /// In their order, each as often as it was.
+    /// Returns the drained nodes in order, with one entry per drain.
     private func drained(_ bench: Bench) -> [String] {
         bench.events.all.filter { $0.kind == .stepStarted && $0.action == .drainNode }.compactMap { $0.address?.name }
     }
 
-    @Test func anUpgradeMovesEachWorkerToTheHostThatIsFree() async throws {
+    @Test func upgradeMovesEachWorkerToFreeHost() async throws {
         try await Self.hosts.copy { bench in
             _ = try await UpgradeCluster(bench.context)("demo", yes: true) { _ in }
             let releases: [String] = bench.world.with { $0.machines.values.compactMap(\.kubeletRelease) }
@@ -74,7 +74,7 @@ import Testing
         }
     }
 
-    @Test func aRollOfAllRestartsTheControlPlaneOnce() async throws {
+    @Test func rollOfAllRestartsControlPlaneOnce() async throws {
         try await Self.hosts.copy { bench in
             try await roll(bench, .all)
             #expect(drained(bench) == [Bench.controlPlaneNode, Bench.worker, Self.otherWorker])
@@ -84,7 +84,7 @@ import Testing
     }
 
     /// The other worker moves to another pool, which takes two plans.
-    @Test func aMachineThatWasAskedForIsRestartedOnce() async throws {
+    @Test func selectedMachineIsRestartedOnce() async throws {
         try await Self.hosts.copy { bench in
             var spec = Self.cluster(on: [11], count: 1)
             spec.spec.pools.append(Self.pool("other", on: [12], count: 1))
@@ -94,7 +94,7 @@ import Testing
         }
     }
 
-    @Test func aReconcileClaimsNoHostWhoseLineIsGone() async throws {
+    @Test func reconcileClaimsNoHostRemovedFromSpec() async throws {
         try await Self.hosts.copy { bench in
             await fail(bench, at: "createMachine") { _ = try await bench.update(Self.cluster(count: 3)) }
             #expect(try await taken(bench) == [11, 12, 13])
@@ -105,7 +105,7 @@ import Testing
         }
     }
 
-    @Test func aReconcileInstallsNothingOnAHostThatIsHalfGivenBack() async throws {
+    @Test func reconcileInstallsNothingOnHalfReleasedHost() async throws {
         try await Self.hosts.copy { bench in
             await fail(bench, at: "deleteMachine") { try await roll(bench, .machine(Bench.worker)) }
             let intents: [Plan.Intent] = try await reconcile(bench).map(\.intent)
@@ -115,7 +115,7 @@ import Testing
         }
     }
 
-    @Test func aReconcileWithNothingToDoStillWarnsOfASilentWorker() async throws {
+    @Test func emptyReconcileWarnsAboutUnreachableWorker() async throws {
         try await Self.hosts.copy { bench in
             bench.world.machine(Bench.worker) { machine in
                 machine.hangs = true

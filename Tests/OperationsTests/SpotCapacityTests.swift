@@ -7,7 +7,7 @@ import Testing
 
 @testable import Operations
 
-/// Spot pools whose cloud lacks some types, or all of them in some zones.
+/// Spot pools on a cloud that has no capacity for some or all of their instance types in a zone.
 @Suite struct SpotCapacityTests {
     private static let types: Set<String> = ["local.small", "local.medium"]
 
@@ -18,7 +18,7 @@ import Testing
         return cluster
     }
 
-    /// With `demo-nodes-a-1`: the next machine is for the other zone.
+    /// The only worker is `demo-nodes-a-1`, so the next one is placed in the other zone.
     private static let made = CreatedCluster(spec(1))
 
     private func workers(_ bench: Bench) async throws -> [String] {
@@ -32,7 +32,7 @@ import Testing
         #expect(plan.isEmpty)
     }
 
-    @Test func theNextTypeIsTakenAndTheMachineIsNotOutdated() async throws {
+    @Test func fallbackTypeIsUsedAndIsNotOutdated() async throws {
         try await Self.made.copy { bench in
             bench.world.sellOut(["local.small"], in: "local-b")
             try await bench.update(Self.spec(2))
@@ -42,8 +42,8 @@ import Testing
         }
     }
 
-    /// The first type is back by then. The simulated cloud refuses it for a machine that it has made as another.
-    @Test func whoGoesOnAfterALostAnswerAsksForTheTypeThatWasTriedLast() async throws {
+    /// The first type is available again by then, but the simulator rejects it for a machine that it created with another type.
+    @Test func retryAfterLostResponseRequestsLastTriedType() async throws {
         try await Self.made.copy { bench in
             bench.world.sellOut(["local.small"], in: "local-b")
             bench.world.fail { what, isDone in
@@ -58,7 +58,7 @@ import Testing
         }
     }
 
-    @Test func aRollOfAllDoesNotChooseAgainWhatItHasResized() async throws {
+    @Test func rollOfAllDoesNotReselectResizedMachine() async throws {
         try await Self.made.copy { bench in
             var cluster = Self.spec(1)
             cluster.spec.controlPlane.instanceType = "local.medium"
@@ -70,7 +70,7 @@ import Testing
         }
     }
 
-    @Test func anotherZoneIsTakenAndNothingMovesBack() async throws {
+    @Test func fallbackZoneIsUsedAndMachineStaysThere() async throws {
         try await Self.made.copy { bench in
             bench.world.sellOut(Self.types, in: "local-b")
             try await bench.update(Self.spec(2))
@@ -81,7 +81,7 @@ import Testing
         }
     }
 
-    @Test func aPoolOfOneZoneGetsItsMachineOnceItIsNoLongerSpot() async throws {
+    @Test func singleZonePoolGetsMachineAfterSpotIsTurnedOff() async throws {
         try await Self.made.copy { bench in
             var cluster = Self.spec(2)
             cluster.spec.pools[0].zones = ["local-a"]
@@ -95,7 +95,7 @@ import Testing
         }
     }
 
-    @Test func aRollKeepsTheOldMachineUntilSomeZoneHasANewOne() async throws {
+    @Test func rollKeepsOldMachineUntilAZoneHasCapacity() async throws {
         try await Self.made.copy { bench in
             let options = RollCluster.Options(selection: .machine(Bench.worker))
             for zone in ["local-a", "local-b"] { bench.world.sellOut(Self.types, in: zone) }

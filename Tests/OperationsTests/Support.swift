@@ -11,7 +11,7 @@ import Testing
 
 @testable import Operations
 
-/// Operations on a store in a folder of its own and a world in memory.
+/// A test harness that runs operations against a temporary store and an in-memory simulator.
 struct Bench: Sendable {
     let folder: String
     let world: SimulatedWorld
@@ -30,11 +30,12 @@ struct Bench: Sendable {
         }
 
         var all: [RunEvent] { list.withLock { $0 } }
-        /// Is called with every event.
+        /// Sets the hook that is called with every event.
         func watch(_ hook: @escaping @Sendable (RunEvent) -> Void) { self.hook.withLock { $0 = hook } }
     }
 
-    /// - Parameter world: how the bench's own one looks in the beginning.
+    /// Runs `body` with a new harness.
+    /// - Parameter world: The simulator that the harness copies as its initial state.
     static func with<Result>(
         world: SimulatedWorld = SimulatedWorld(isIsolated: true), store name: String = "state", _ body: (Bench) async throws -> Result
     ) async throws -> Result {
@@ -55,24 +56,24 @@ struct Bench: Sendable {
         store = FileStateStore(root: "\(folder)/\(name)", keyFile: KeyFile(path: "\(folder)/key"))
     }
 
-    /// With the cluster of `Fixtures.cluster()`, created. It is made once and copied.
+    /// Runs `body` on a copy of `Fixtures.cluster()`, which is created once for all tests.
     static func withCluster<Result>(_ body: (Bench) async throws -> Result) async throws -> Result {
         try await made.copy(body)
     }
 
     private static let made = CreatedCluster()
 
-    /// Another store on the same world.
+    /// Returns a harness with another store and the same simulator.
     func other(store name: String) -> Bench { Bench(folder: folder, world: world, store: name) }
 
-    /// Puts an older copy in the place of the store.
+    /// Replaces the store with an older copy.
     func putBack(_ copy: FolderCopy) throws {
         try FileManager.default.removeItem(atPath: store.root)
         try FileManager.default.createDirectory(atPath: store.root, withIntermediateDirectories: false)
         try copy.write(to: store.root)
     }
 
-    /// As if an earlier release had applied the last spec, without the tag that reveals an older copy of the store.
+    /// Removes the tag that reveals an older copy of the store, as if an earlier release had applied the last spec.
     func forgetAppliedSerial() async throws { world.network(try await uid) { $0.tags[Tag.appliedSerial] = nil } }
 
     var context: OperationContext {
@@ -85,7 +86,7 @@ struct Bench: Sendable {
         return context
     }
 
-    /// Most tests have the same machines, which are rendered once for all of them.
+    /// A shared cache. Most tests have the same machines, so their content is rendered only once.
     private static let digests = NodeDigests()
 
     // MARK: Operations
@@ -105,7 +106,7 @@ struct Bench: Sendable {
         try await DeleteCluster(context)("demo", lostAt: CloudPlace(.local), yes: yes) { _ in }
     }
 
-    /// The delete of a cluster whose state was lost: it is asked which one, and told.
+    /// Deletes a cluster whose state was lost: expects a refusal, then retries with the uid from its hint.
     @discardableResult
     func deleteLost(sourceLocation: SourceLocation = #_sourceLocation) async throws -> OperationResult {
         world.changes.clear()
@@ -125,10 +126,10 @@ struct Bench: Sendable {
 
     func state() async throws -> ClusterState { try #require(try await store.readState("demo")) }
 
-    /// The cluster's uid in the world.
+    /// The cluster's uid, which is the key of its network in the simulator.
     var uid: String { get async throws { try await state().uid } }
 
-    /// Nobody holds the cluster's lock.
+    /// Throws if the cluster's lock is held.
     func expectUnlocked(sourceLocation: SourceLocation = #_sourceLocation) async throws {
         let session = try await store.lock("demo", as: .current(operation: "test", version: "0"), timeout: .zero, waiting: { _ in })
         await session.release()
@@ -138,7 +139,7 @@ struct Bench: Sendable {
     static let worker = "demo-nodes-a-1"
 }
 
-/// Runs `body`, which must throw a `SlipwayError` of this code, and returns it.
+/// Runs `body`, which must throw a `SlipwayError` with this code, and returns the error.
 @discardableResult
 func expectError(
     _ code: SlipwayError.Code, sourceLocation: SourceLocation = #_sourceLocation, _ body: () async throws -> Void

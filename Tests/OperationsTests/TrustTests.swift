@@ -8,11 +8,11 @@ import Testing
 
 @testable import Operations
 
-/// Two stores, two accounts, clusters of one name, and whatever people do with them in whatever order.
+/// Random sequences of user actions on same-named clusters across two stores and two accounts.
 @Suite struct TrustTests {
     enum Act: CaseIterable { case create, grow, delete, move, recover, copy, restore, loseState }
 
-    /// What is there now: machines by account as `UID/NAME`, and the uids that the stores know.
+    /// A snapshot of the machines in each account, as `UID/NAME`, and of the uid in each store.
     private struct Picture {
         var machines: [Set<String>]
         var known: [String?]
@@ -75,7 +75,7 @@ import Testing
         }
     }
 
-    @Test(arguments: UInt64(1)...16) func nothingIsDestroyedOrForgottenThatNobodyAskedFor(_ seed: UInt64) async throws {
+    @Test(arguments: UInt64(1)...16) func nothingIsDeletedOrForgottenUnlessRequested(_ seed: UInt64) async throws {
         var generator = SeededGenerator(seed: seed)
         try await Bench.with { bench in
             var stage = Stage(bench)
@@ -83,7 +83,7 @@ import Testing
             for _ in 0..<14 {
                 let (act, store, account) = (generator.pick(Act.allCases), generator.pick([0, 1]), generator.pick([0, 1]))
                 let before = await stage.picture
-                // The simulated cloud tells machines apart by their names alone.
+                // The simulator identifies machines by name alone.
                 if act == .create, !before.machines[account].isEmpty, before.known[store] == nil { continue }
                 var outcome = "done"
                 do {
@@ -101,7 +101,7 @@ import Testing
                     let wasAsked = act == .delete && place == account && gone.allSatisfy { $0.hasPrefix("\(before.known[store] ?? "-")/") }
                     #expect(gone.isEmpty || wasAsked, "seed \(seed): \(gone.sorted()) destroyed\n\(story.joined(separator: "\n"))")
                 }
-                // What people do to the files themselves is their own.
+                // Slipway isn't responsible for what users do to the store's files.
                 guard ![.restore, .loseState].contains(act) else { continue }
                 let forgotten = Set(before.known.compactMap { $0 }).subtracting(after.known.compactMap { $0 }).intersection(after.living)
                 #expect(forgotten.isEmpty, "seed \(seed): \(forgotten) forgotten\n\(story.joined(separator: "\n"))")

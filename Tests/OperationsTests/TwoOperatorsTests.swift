@@ -8,10 +8,10 @@ import Testing
 
 @testable import Operations
 
-/// Whoever waits for the lock goes on from what others have stored meanwhile.
+/// A command that waited for the lock must continue from the state that the previous holder stored.
 @Suite struct TwoOperatorsTests {
-    /// Does `work` while another one holds the lock, who makes a change once everybody waits for it.
-    /// - Parameter waiting: how many commands `work` runs at once.
+    /// Runs `work` while another session holds the lock. That session records `change` once all commands are waiting.
+    /// - Parameter waiting: The number of commands that `work` runs at once.
     private func withChange(
         _ change: @escaping @Sendable (ClusterState) -> StateChange, waiting count: Int = 1, _ bench: Bench,
         _ work: (OperationContext) async throws -> Void
@@ -47,7 +47,7 @@ import Testing
         return (file, [try #require(ContainerImage("\(text):1"))])
     }
 
-    @Test func aLoadedImageTakesNothingBack() async throws {
+    @Test func imageLoadKeepsConcurrentChange() async throws {
         try await Bench.withCluster { bench in
             let web = try archive("web", in: bench)
             try await withChange(Self.oneMore, bench) { context in _ = try await LoadImages(context)("demo", [web], yes: true) { _ in } }
@@ -57,7 +57,7 @@ import Testing
         }
     }
 
-    @Test func aLoginTakesNothingBack() async throws {
+    @Test func registryLoginKeepsConcurrentChange() async throws {
         try await Bench.withCluster { bench in
             try await withChange(Self.oneMore, bench) { context in
                 _ = try await LoginToRegistry(context)("demo", registry: "registry.example", login: Secret("ann:one"), yes: true) { _ in }
@@ -68,7 +68,7 @@ import Testing
         }
     }
 
-    @Test func twoWhoLoadAtOnceBothKeepTheirImages() async throws {
+    @Test func concurrentLoadsKeepBothImages() async throws {
         try await Bench.withCluster { bench in
             let (web, api) = (try archive("web", in: bench), try archive("api", in: bench))
             try await withChange(Self.oneMore, waiting: 2, bench) { context in
@@ -83,8 +83,8 @@ import Testing
         }
     }
 
-    /// Its way leads from a release that the cluster no longer has.
-    @Test func anUpgradeDoesNotTakeAnotherOneBack() async throws {
+    /// The waiting upgrade was planned from a release that the cluster no longer has.
+    @Test func upgradeDoesNotUndoConcurrentUpgrade() async throws {
         let releases = [KubernetesVersion(major: 1, minor: 35, patch: 6), KubernetesVersion(major: 1, minor: 35, patch: 7)]
         var cluster = Fixtures.cluster()
         cluster.spec.kubernetesVersion = releases[0]
@@ -96,14 +96,14 @@ import Testing
             }
             try await withChange(change, bench) { context in
                 let error = try await expectError(.tryAgain) { _ = try await UpgradeCluster(context)("demo", yes: true) { _ in } }
-                #expect(error.cause.contains("somebody else has changed the release"))
+                #expect(error.cause.contains("another command changed the Kubernetes version"))
             }
             #expect(try await bench.state().desired.spec.kubernetesVersion?.patch == 8)
         }
     }
 
-    /// The second one finds the secrets that the first one has brought back.
-    @Test func twoWhoRecoverAtOnceDoItOnce() async throws {
+    /// The second command finds the secrets that the first one recovered.
+    @Test func concurrentRecoveriesRecoverOnce() async throws {
         try await Bench.withCluster { bench in
             let secrets = try #require(try await bench.store.readSecrets("demo"))
             try FileManager.default.removeItem(atPath: "\(bench.store.root)/demo/secrets.enc")
@@ -119,7 +119,7 @@ import Testing
                 _ = try await session.saveSecrets(secrets)
                 await session.release()
             }()
-            // No key is here that its machines let in: it could not do it.
+            // This command has no SSH key that the machines accept, so it couldn't recover the secrets itself.
             _ = try await UpdateCluster(context)("demo", yes: false) { _ in }
             try await other
             #expect(try await bench.store.readSecrets("demo") == secrets)

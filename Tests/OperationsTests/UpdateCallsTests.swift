@@ -6,7 +6,7 @@ import Testing
 
 @testable import Operations
 
-/// An update that finds nothing to do reads only what could give it something to do.
+/// An update with nothing to do reads only what it needs to detect changes.
 @Suite struct UpdateCallsTests {
     private static let zones = ["local-a", "local-b", "local-c"]
 
@@ -18,20 +18,20 @@ import Testing
 
     private static let six = CreatedCluster(cluster(workers: 3))
 
-    /// With images the cluster gets the usual add-ons, whose objects are of twelve kinds.
-    @Test(arguments: [(false, 0), (true, 12)]) func aSecondUpdateOfSixMachines(hasAddons: Bool, lists: Int) async throws {
+    /// When images are available, the cluster gets the default add-ons, whose objects are of twelve kinds.
+    @Test(arguments: [(false, 0), (true, 12)]) func emptyUpdateMakesMinimalCalls(hasAddons: Bool, lists: Int) async throws {
         try await Bench.with(world: SimulatedWorld(isIsolated: !hasAddons)) { bench in
             _ = try await bench.create(Self.cluster(workers: 3))
             let before = bench.world.calls
             let result = try await bench.update()
             #expect(result.plan.isEmpty)
             let made = bench.world.calls.merging(before, uniquingKeysWith: -).filter { $0.value > 0 }
-            // The API's health, its nodes, and two notes of what was applied.
+            // The four reads are the API's health, the nodes, and two records of what was applied.
             #expect(made == [.preflight: 1, .observe: 1, .script: 6, .apiRead: 4 + lists])
         }
     }
 
-    @Test func aPlanThatTakesAMachineAwayReadsWhatRunsThere() async throws {
+    @Test func scaleDownPlanReadsWorkloadsOnce() async throws {
         try await Self.six.copy { bench in
             _ = try await bench.update(Self.cluster(workers: 2), yes: false)
             let reads = bench.world.reads.all

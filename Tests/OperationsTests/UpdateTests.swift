@@ -9,7 +9,7 @@ import Testing
 @testable import Operations
 
 @Suite struct UpdateTests {
-    @Test func anUnknownClusterIsNotFoundAndTheKnownOnesAreNamed() async throws {
+    @Test func unknownClusterErrorListsKnownClusters() async throws {
         try await Bench.with { bench in
             let none = try await expectError(.notFound) { _ = try await bench.update() }
             #expect(none.hint?.contains("is --state right?") == true)
@@ -21,7 +21,7 @@ import Testing
         }
     }
 
-    @Test func afterAPreviewOfACreateUpdateMakesTheCluster() async throws {
+    @Test func updateCreatesPreviewedCluster() async throws {
         try await Bench.with { bench in
             _ = try await bench.create(yes: false)
             _ = try await bench.update()
@@ -29,7 +29,7 @@ import Testing
         }
     }
 
-    @Test func aSpecFromAFileIsStoredOnlyWithYes() async throws {
+    @Test func specFromFileIsStoredOnlyWithYes() async throws {
         try await Bench.withCluster { bench in
             let larger = Fixtures.cluster(workers: 2)
             bench.world.changes.clear()
@@ -43,19 +43,19 @@ import Testing
         }
     }
 
-    @Test func moreWorkersRestartNothingOnTheOthers() async throws {
+    @Test func addingWorkersRestartsNothing() async throws {
         try await Bench.withCluster { bench in
             bench.world.changes.clear()
             _ = try await bench.update(Fixtures.cluster(workers: 3))
             let touched = bench.world.changes.all.filter { $0.contains(Bench.controlPlaneNode) || $0.contains(Bench.worker) }
-            #expect(touched == ["run on \(Bench.controlPlaneNode): keep the recovery kit"], "it holds the spec; nothing restarts for it")
+            #expect(touched == ["run on \(Bench.controlPlaneNode): keep the recovery kit"], "only the bundle's spec is updated")
             #expect(
                 Set(try await bench.state().machines.keys) == [Bench.controlPlaneNode, Bench.worker, "demo-nodes-a-2", "demo-nodes-a-3"])
             #expect(try await bench.validate() == [:])
         }
     }
 
-    @Test func aSpecWithoutMachineWorkIsStoredToo() async throws {
+    @Test func specChangeWithoutMachineChangesIsStored() async throws {
         try await Bench.withCluster { bench in
             var protected = Fixtures.cluster()
             protected.spec.deletionProtection = true
@@ -67,7 +67,7 @@ import Testing
         }
     }
 
-    @Test func afterARebootOfTheHostTheClusterComesBack() async throws {
+    @Test func updateRestartsClusterAfterHostReboot() async throws {
         try await Bench.withCluster { bench in
             bench.world.reboot()
             #expect(try await !bench.validate().isEmpty)
@@ -78,7 +78,7 @@ import Testing
         }
     }
 
-    @Test func aLostControlPlaneNodeIsRefusedAndNothingIsTouched() async throws {
+    @Test func lostControlPlaneNodeIsRefusedAndNothingIsTouched() async throws {
         try await Bench.withCluster { bench in
             bench.world.with { $0.machines[Bench.controlPlaneNode] = nil }
             bench.world.changes.clear()
@@ -116,7 +116,7 @@ import Testing
         }
     }
 
-    @Test func replacingTheSpecOfAnUnknownClusterMakesNone() async throws {
+    @Test func replacingSpecOfUnknownClusterCreatesNothing() async throws {
         try await Bench.with { bench in
             try await expectError(.notFound) { _ = try await ReplaceSpec(bench.context)(Fixtures.cluster()) }
             #expect(try await bench.store.clusters().isEmpty)

@@ -8,7 +8,7 @@ import Testing
 
 @testable import Operations
 
-/// On a cloud that makes no machines, a cluster gets its next release on those that it has.
+/// On a provider that can't create machines, an upgrade happens on the existing ones.
 @Suite struct UpgradeInPlaceTests {
     private static let old = KubernetesVersion(major: 1, minor: 35, patch: 6)
     private static let new = KubernetesVersion(major: 1, minor: 36, patch: 3)
@@ -37,25 +37,25 @@ import Testing
         ) { _ in }.plan
     }
 
-    /// What each machine's kubelet runs.
+    /// Returns the kubelet version of each machine.
     private func releases(_ bench: Bench) -> [String: String] { bench.world.with { $0.machines.compactMapValues(\.kubeletRelease) } }
 
     private func expectUpgraded(_ bench: Bench, sourceLocation: SourceLocation = #_sourceLocation) async throws {
         #expect(Set(releases(bench).values) == ["1.36.3"], sourceLocation: sourceLocation)
-        #expect(bench.world.with { $0.made.count == 5 && $0.machines.count == 5 }, "no machine is made", sourceLocation: sourceLocation)
+        #expect(bench.world.with { $0.made.count == 5 && $0.machines.count == 5 }, "no machine is created", sourceLocation: sourceLocation)
         #expect(try await bench.validate() == [:], sourceLocation: sourceLocation)
         #expect(try await bench.update().plan.isEmpty, sourceLocation: sourceLocation)
         #expect(try await !bench.state().isBetweenReleases, sourceLocation: sourceLocation)
     }
 
-    /// An upgrade that ends at the first call with this prefix.
+    /// Runs an upgrade that fails at the first call with this prefix.
     private func upgrade(_ bench: Bench, failingAt prefix: String) async {
         bench.world.fail { call, _ in call.hasPrefix(prefix) ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil }
         await #expect(throws: (any Error).self) { try await upgrade(bench) }
         bench.world.fail(nil)
     }
 
-    @Test func oneMachineAfterTheOtherTheControlPlaneFirst() async throws {
+    @Test func machinesUpgradeOneAtATimeControlPlaneFirst() async throws {
         try await Self.hosts.copy { bench in
             bench.world.changes.clear()
             let steps = try await upgrade(bench)
@@ -74,7 +74,7 @@ import Testing
         }
     }
 
-    @Test func aRollOfAllRestartsEveryMachine() async throws {
+    @Test func rollOfAllRestartsEveryMachine() async throws {
         try await Self.hosts.copy { bench in
             let plan = try await roll(bench, to: Self.old, .all)
             #expect(!plan.steps.contains { $0.action.kind == .cloud || $0.action.name == .installBinaries })
@@ -84,9 +84,9 @@ import Testing
         }
     }
 
-    /// The last machine has nothing left that differs from the spec.
+    /// The last machine is a special case, because by then nothing else differs from the spec.
     @Test(arguments: [Bench.controlPlaneNode, otherWorker])
-    func aRebootBetweenTwoBinariesStartsNeither(machine: String) async throws {
+    func rebootDuringBinarySwapStartsNeitherVersion(machine: String) async throws {
         try await Self.hosts.copy { bench in
             await upgrade(bench, failingAt: "run on \(machine): mv -fT")
             let cluster = try await bench.state().identity
@@ -99,7 +99,7 @@ import Testing
         }
     }
 
-    @Test func aControlPlaneNodeThatWasOnlyIntendedIsUpgradedBeforeTheWorkers() async throws {
+    @Test func halfCreatedControlPlaneNodeIsUpgradedBeforeWorkers() async throws {
         try await Self.hosts.copy { bench in
             var more = Self.cluster(Self.old)
             more.spec.controlPlane.count = 5
@@ -116,7 +116,7 @@ import Testing
         }
     }
 
-    @Test func aMachineThatDoesNotComeBackIsTheOnlyOne() async throws {
+    @Test func failedMachineStopsUpgradeOfOthers() async throws {
         try await Self.hosts.copy { bench in
             for _ in 1...2 { await upgrade(bench, failingAt: "run on \(Bench.controlPlaneNode): systemctl reset-failed") }
             #expect(Set(releases(bench).values) == ["1.35.6"])
@@ -125,7 +125,7 @@ import Testing
         }
     }
 
-    @Test(arguments: [Bench.controlPlaneNode, Bench.worker]) func aStoppedMachineIsStartedAndThenUpgraded(machine: String) async throws {
+    @Test(arguments: [Bench.controlPlaneNode, Bench.worker]) func stoppedMachineIsStartedAndThenUpgraded(machine: String) async throws {
         try await Self.hosts.copy { bench in
             try await bench.world.stopMachine(try await bench.state().identity, name: machine)
             try await roll(bench)
@@ -133,7 +133,7 @@ import Testing
         }
     }
 
-    @Test func aPoolShrinksOnceItsUnfinishedWorkerServesAgain() async throws {
+    @Test func poolShrinksOnlyAfterHalfUpgradedWorkerIsHealthy() async throws {
         try await Self.hosts.copy { bench in
             await upgrade(bench, failingAt: "run on \(Bench.worker): mv -fT")
             var fewer = Self.cluster(Self.new)
@@ -144,7 +144,7 @@ import Testing
         }
     }
 
-    @Test func aWorkerThatIsDownComesBeforeTheAddOns() async throws {
+    @Test func failedWorkerIsUpgradedBeforeAddOns() async throws {
         try await Self.hosts.copy { bench in
             bench.world.machine(Self.otherWorker) { $0.services[.kubelet] = "failed" }
             let addon = try #require(try await roll(bench).steps.first { $0.action.name == .applyAddon })
@@ -153,7 +153,7 @@ import Testing
         }
     }
 
-    @Test func aRecoveryLeavesAStoppedWorkerItsRelease() async throws {
+    @Test func recoveryKeepsStoppedWorkersRelease() async throws {
         try await Self.hosts.copy { bench in
             let copy = try FolderCopy(of: bench.store.root)
             await upgrade(bench, failingAt: "run on demo-control-plane-a-2: systemctl stop")
@@ -168,7 +168,7 @@ import Testing
         }
     }
 
-    @Test func aReleaseThatTheSourceLacksStopsNothing() async throws {
+    @Test func releaseMissingFromSourceStopsNoService() async throws {
         try await Self.hosts.copy { bench in
             await #expect(throws: SlipwayError.self) { try await roll(bench, to: KubernetesVersion(major: 1, minor: 35, patch: 99)) }
             #expect(!bench.world.changes.all.contains { $0.contains("systemctl stop") })
@@ -177,7 +177,7 @@ import Testing
         }
     }
 
-    @Test func anOlderCopyOfTheStoreStartsAStoppedClusterWithNoEarlierRelease() async throws {
+    @Test func startFromOlderStoreCopyDoesNotDowngrade() async throws {
         try await Self.hosts.copy { bench in
             let copy = try FolderCopy(of: bench.store.root)
             try await upgrade(bench)
@@ -194,7 +194,7 @@ import Testing
         }
     }
 
-    @Test func anOlderCopyOfTheStoreTakesNoReleaseBack() async throws {
+    @Test func updateFromOlderStoreCopyDoesNotDowngrade() async throws {
         try await Self.hosts.copy { bench in
             let copy = try FolderCopy(of: bench.store.root)
             try await upgrade(bench)

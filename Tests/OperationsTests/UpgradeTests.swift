@@ -8,7 +8,7 @@ import Testing
 
 @testable import Operations
 
-/// A cluster goes from one release of Kubernetes to the next.
+/// Upgrading a cluster to the next Kubernetes release.
 @Suite struct UpgradeTests {
     private static let old = KubernetesVersion(major: 1, minor: 35, patch: 6)
     private static let new = KubernetesVersion(major: 1, minor: 36, patch: 3)
@@ -30,7 +30,7 @@ import Testing
         try await UpgradeCluster(bench.context)("demo", options: options, yes: yes) { _ in }
     }
 
-    /// The releases that machines run, by name.
+    /// Returns the distinct releases installed on the machines.
     private func releases(_ bench: Bench) -> Set<String> {
         bench.world.with { contents in
             Set(
@@ -40,12 +40,12 @@ import Testing
         }
     }
 
-    @Test func anUpdateSaysThatTheOnlyControlPlaneNodeWillBeReplaced() async throws {
+    @Test func updateWarnsThatOnlyControlPlaneNodeWillBeReplaced() async throws {
         try await Self.one.copy { bench in
             var newer = Self.cluster(controlPlane: 1)
             newer.spec.kubernetesVersion = Self.new
             let warnings = try await bench.update(newer).plan.warnings
-            #expect(warnings.contains { $0.hasPrefix(Bench.controlPlaneNode) && $0.contains("takes new machines") })
+            #expect(warnings.contains { $0.hasPrefix(Bench.controlPlaneNode) && $0.contains("needs new machines") })
 
             _ = try await upgrade(bench)
             let messages = bench.events.all.map(\.message)
@@ -54,7 +54,7 @@ import Testing
         }
     }
 
-    @Test func anUpgradeThatCannotTakeTheLockWritesNoBackup() async throws {
+    @Test func upgradeWithoutLockWritesNoBackup() async throws {
         try await Self.one.copy { bench in
             let other = try await bench.store.lock("demo", as: .current(operation: "test", version: "0"), timeout: .zero, waiting: { _ in })
             try await expectError(.tryAgain) { _ = try await upgrade(bench) }
@@ -80,12 +80,12 @@ import Testing
             let addon = try #require(steps.firstIndex { $0.action.name == .applyAddon })
             #expect(lastControlPlaneNode < addon && addon < firstWorker, "nor is an add-on, and new workers have its image")
             #expect(try await nameServer(bench) == "registry.k8s.io/coredns/coredns:v1.14.2")
-            #expect(try await Inspect(bench.context).backups("demo").isEmpty == false, "there is a way back")
+            #expect(try await Inspect(bench.context).backups("demo").isEmpty == false, "a backup was taken")
             #expect(try await upgrade(bench).isEmpty)
         }
     }
 
-    @Test func aLostControlPlaneNodeLetsNoWorkerGetAhead() async throws {
+    @Test func lostControlPlaneNodeLetsNoWorkerGetAhead() async throws {
         try await Self.three.copy { bench in
             bench.world.with { $0.machines[Bench.controlPlaneNode] = nil }
             var wanted = Self.cluster(controlPlane: 3)
@@ -99,8 +99,8 @@ import Testing
         }
     }
 
-    /// What is only stored changes no machine, and an update leaves each with what it has.
-    @Test func anUpdateStartsNoUpgrade() async throws {
+    /// Storing a new version changes no machine, and an update keeps each machine's release.
+    @Test func updateDoesNotStartUpgrade() async throws {
         try await Self.three.copy { bench in
             var wanted = try await bench.state().desired
             wanted.spec.kubernetesVersion = Self.new
@@ -121,15 +121,15 @@ import Testing
                 ) { _ in }
             }
             #expect(error.cause.contains("no worker may be ahead"))
-            // Taken back before anything was rolled.
+            // The version can be reverted while no machine has been rolled.
             wanted.spec.kubernetesVersion = Self.old
             _ = try await ReplaceSpec(bench.context)(wanted)
             #expect(try await bench.state().machines.values.allSatisfy { $0.version == nil })
         }
     }
 
-    /// What is made for a later release may need what an API server never serves.
-    @Test func addOnsAreThoseOfTheOldestControlPlaneNode() async throws {
+    /// Add-ons for a later release may need APIs that an older API server doesn't serve.
+    @Test func addOnVersionsFollowOldestControlPlaneNode() async throws {
         try await Self.three.copy { bench in
             var wanted = try await bench.state().desired
             wanted.spec.kubernetesVersion = Self.new
@@ -147,29 +147,29 @@ import Testing
         }
     }
 
-    /// The image that the cluster's name service runs.
+    /// Returns the cluster's CoreDNS image.
     private func nameServer(_ bench: Bench) async throws -> String? {
         let uid = try await bench.uid
         let deployment = bench.world.with { $0.networks[uid]?.objects["Deployment/kube-system/coredns"] }
         return deployment?["spec"]?["template"]?["spec"]?["containers"]?.elements.first?["image"]?.text
     }
 
-    @Test func thereIsNoWayBackAndNoneAcross() async throws {
+    @Test func downgradeAndMinorSkipAreRefused() async throws {
         try await Self.one.copy { bench in
             _ = try await upgrade(bench)
             var wanted = try await bench.state().desired
             wanted.spec.kubernetesVersion = Self.old
             let back = try await expectError(.refused) { _ = try await bench.update(wanted) }
-            #expect(back.cause.contains("Kubernetes knows no way back"))
+            #expect(back.cause.contains("Kubernetes cannot be downgraded"))
         }
         try await Bench.withCluster { bench in
             let across = try await expectError(.refused) { _ = try await upgrade(bench, UpgradeCluster.Options(version: Self.new)) }
             #expect(across.cause.contains("an upgrade from 1.20.2 to 1.36.3 has to pass through 1.21"))
-            #expect(try await upgrade(bench).isEmpty, "there is nothing newer of its own")
+            #expect(try await upgrade(bench).isEmpty, "its minor release has no newer patch")
         }
     }
 
-    @Test func clientsOfWhatIsRemovedStopIt() async throws {
+    @Test func clientsOfRemovedAPIsBlockUpgrade() async throws {
         try await Self.three.copy { bench in
             bench.world.network(try await bench.uid) { network in
                 network.metrics = """
@@ -182,7 +182,7 @@ import Testing
             }
             bench.world.changes.clear()
             let error = try await expectError(.refused) { _ = try await upgrade(bench) }
-            #expect(error.cause.contains("flow.example/v1beta1 flows (gone with 1.36)") && !error.cause.contains("things"))
+            #expect(error.cause.contains("flow.example/v1beta1 flows (removed in 1.36)") && !error.cause.contains("things"))
             #expect(bench.world.changes.all.isEmpty, "nothing was touched")
             _ = try await upgrade(bench, UpgradeCluster.Options(breaksClients: true))
             #expect(releases(bench) == ["1.36.3"])
@@ -195,14 +195,14 @@ import Testing
         return cluster
     }
 
-    /// A roll to the next release that ends at the first call with this prefix.
+    /// Runs a roll to the next release that fails at the first call with this prefix.
     private func roll(_ bench: Bench, failingAt prefix: String) async {
         bench.world.fail { call, _ in call.hasPrefix(prefix) ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil }
         await #expect(throws: (any Error).self) { _ = try await RollCluster(bench.context)("demo", spec: Self.next, yes: true) { _ in } }
         bench.world.fail(nil)
     }
 
-    @Test func aResumedUpgradeBringsAddOnsBeforeWorkers() async throws {
+    @Test func resumedUpgradeAppliesAddOnsBeforeWorkers() async throws {
         try await Self.one.copy { bench in
             await roll(bench, failingAt: "api apply Deployment/coredns")
             let steps = try await RollCluster(bench.context)("demo", yes: true) { _ in }.plan.steps
@@ -211,9 +211,9 @@ import Testing
         }
     }
 
-    /// The other worker is cordoned, so it does not serve either.
+    /// The other worker is cordoned, so it can't take pods either.
     @Test(arguments: [(true, false), (false, false), (false, true)])
-    func aSickWorkerHoldsUpNoUpgrade(isReady: Bool, hasSSH: Bool) async throws {
+    func unhealthyWorkerDoesNotBlockUpgrade(isReady: Bool, hasSSH: Bool) async throws {
         try await Self.one.copy { bench in
             let sick = "demo-nodes-b-2"
             bench.world.machine(sick) { machine in
@@ -230,8 +230,8 @@ import Testing
         }
     }
 
-    /// New workers wait for the add-ons, and a DaemonSet waits for this one's node to go.
-    @Test(arguments: [false, true]) func aWorkerThatIsDownAndTooManyWaitsForNoNewOne(hasSSH: Bool) async throws {
+    /// New workers wait for the add-ons, and a DaemonSet waits for this worker's node to be deleted.
+    @Test(arguments: [false, true]) func failedSurplusWorkerIsRemovedWithoutWaitingForNewOnes(hasSSH: Bool) async throws {
         try await Self.one.copy { bench in
             bench.world.machine(Bench.worker) { machine in
                 machine.hangs = !hasSSH
@@ -246,7 +246,7 @@ import Testing
         }
     }
 
-    @Test func aDeadWorkerThatHasItsSuccessorWaitsForNoAddOn() async throws {
+    @Test func deadWorkerWithReplacementDoesNotWaitForAddOns() async throws {
         try await Self.one.copy { bench in
             bench.world.machine(Bench.worker) { $0.services[.kubelet] = "failed" }
             await roll(bench, failingAt: "api delete node \(Bench.worker)")
@@ -256,8 +256,8 @@ import Testing
         }
     }
 
-    /// Both begin with an update, which would wait for its login.
-    @Test(arguments: [false, true]) func aSilentWorkerHoldsUpNeitherUpgradeNorReconcile(isUpgrade: Bool) async throws {
+    /// Both commands begin with an update, which would wait for the worker's login.
+    @Test(arguments: [false, true]) func unreachableWorkerBlocksNeitherUpgradeNorReconcile(isUpgrade: Bool) async throws {
         try await Self.one.copy { bench in
             bench.world.machine(Bench.worker) { $0.hangs = true }
             if isUpgrade {
@@ -271,7 +271,7 @@ import Testing
         }
     }
 
-    @Test func aReleaseThatNoMachineHasIsTakenBackByAFile() async throws {
+    @Test func specFileRevertsReleaseThatNoMachineHas() async throws {
         try await Self.one.copy { bench in
             await roll(bench, failingAt: "createMachine")
             let before = Self.cluster(controlPlane: 1)

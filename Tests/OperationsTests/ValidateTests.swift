@@ -12,7 +12,7 @@ import Testing
 @Suite struct ValidateTests {
     private struct Damage: Sendable, CustomTestStringConvertible {
         var testDescription: String
-        /// The conditions that fail, each with what one of its problems says.
+        /// The conditions that must fail, each with text from one of its problems.
         var wanted: [String: String]
         var act: @Sendable (Bench, String) -> Void
     }
@@ -156,7 +156,7 @@ import Testing
         },
     ]
 
-    @Test(arguments: damages) private func everyKindOfDamageIsNamed(_ damage: Damage) async throws {
+    @Test(arguments: damages) private func everyKindOfDamageIsReported(_ damage: Damage) async throws {
         try await Bench.withCluster { bench in
             #expect(try await bench.validate() == [:])
             damage.act(bench, try await bench.uid)
@@ -166,7 +166,7 @@ import Testing
             for (condition, text) in damage.wanted {
                 #expect(failed[condition]?.contains { $0.contains(text) } == true, "\(condition): \(failed[condition] ?? [])")
             }
-            #expect(bench.world.changes.all.isEmpty, "looking changes nothing")
+            #expect(bench.world.changes.all.isEmpty, "validation changes nothing")
             try await bench.expectUnlocked()
         }
     }
@@ -181,9 +181,9 @@ import Testing
         }
     }
 
-    /// A reboot of the host takes the network down as well: what starts all of it is what the manuals say.
+    /// A host reboot also takes the network down. The remedy is then the documented command that starts everything.
     @Test(arguments: [(true, "slipway start cluster demo --yes"), (false, "slipway update cluster demo --yes")])
-    func aStoppedClusterHasOneRemedy(isNetworkUp: Bool, remedy: String) async throws {
+    func stoppedClusterHasOneRemedy(isNetworkUp: Bool, remedy: String) async throws {
         try await Bench.withCluster { bench in
             bench.world.reboot()
             bench.world.network(try await bench.uid) { $0.isUp = isNetworkUp }
@@ -192,7 +192,7 @@ import Testing
         }
     }
 
-    @Test func anotherSpecIsComparedWith() async throws {
+    @Test func validationCanUseAnotherSpec() async throws {
         try await Bench.withCluster { bench in
             let report = try await ValidateCluster(bench.context)("demo", spec: Fixtures.cluster(workers: 2))
             #expect(!report.isHealthy)
@@ -200,7 +200,7 @@ import Testing
         }
     }
 
-    @Test func aClusterThatWasOnlyPlannedIsNotHealthy() async throws {
+    @Test func previewedClusterIsNotHealthy() async throws {
         try await Bench.with { bench in
             _ = try await bench.create(yes: false)
             let failed = try await bench.validate()
@@ -208,7 +208,7 @@ import Testing
         }
     }
 
-    @Test func theReportsShape() async throws {
+    @Test func reportListsAllConditionsAndRoundTrips() async throws {
         try await Bench.withCluster { bench in
             let report = try await ValidateCluster(bench.context)("demo")
             #expect(
@@ -221,7 +221,7 @@ import Testing
         }
     }
 
-    @Test func waitingEndsWhenItIsHealthy() async throws {
+    @Test func waitingEndsWhenClusterIsHealthy() async throws {
         try await Bench.withCluster { bench in
             bench.world.machine(Bench.worker) { $0.services[.kubelet] = "inactive" }
             let told = CallLog()
@@ -244,7 +244,7 @@ import Testing
 }
 
 extension SimulatedWorld {
-    /// Damages one node of the API.
+    /// Modifies one Node object.
     fileprivate func node(_ uid: String, _ name: String, _ change: (inout NodeObservation) -> Void) {
         network(uid) { network in
             guard let index = network.nodes.firstIndex(where: { $0.name == name }) else { preconditionFailure("no node \(name)") }

@@ -8,9 +8,9 @@ import Testing
 
 @testable import Operations
 
-/// Machines that run elsewhere are not gone.
+/// Machines that run in another account must not be treated as deleted.
 @Suite struct WhereaboutsTests {
-    /// The cluster, made in `account`, and then the same store with another cloud, which has nothing of it.
+    /// Creates the cluster in `account` (`there`), and pairs the same store with an empty second account (`here`).
     private func withTwoAccounts(_ account: String?, _ body: (_ there: Bench, _ here: Bench) async throws -> Void) async throws {
         try await Bench.with(world: SimulatedWorld(isIsolated: true, account: account)) { there in
             _ = try await there.create()
@@ -19,7 +19,7 @@ import Testing
         }
     }
 
-    @Test(arguments: ["account one", nil]) func aDeleteFromElsewhereForgetsNothing(_ account: String?) async throws {
+    @Test(arguments: ["account one", nil]) func deleteFromOtherAccountKeepsState(_ account: String?) async throws {
         try await withTwoAccounts(account) { there, here in
             let before = try await there.state()
             #expect(before.account == account)
@@ -36,7 +36,7 @@ import Testing
         }
     }
 
-    @Test func nothingElseIsDoneFromElsewhereEither() async throws {
+    @Test func updateAndStartFromOtherAccountAreRefused() async throws {
         try await withTwoAccounts("account one") { there, here in
             let error = try await expectError(.refused) { _ = try await here.update() }
             #expect(error.cause.contains("account one") && error.cause.contains("account two"), "\(error)")
@@ -46,7 +46,7 @@ import Testing
         }
     }
 
-    @Test func whoeverSaysSoForgetsThem() async throws {
+    @Test func forgetMachinesFlagRemovesOnlyState() async throws {
         try await withTwoAccounts("account one") { there, here in
             _ = try await DeleteCluster(here.context)("demo", lostAt: CloudPlace(.local), forgetsMachines: true, yes: true) { _ in }
             #expect(try await there.store.clusters().isEmpty)
@@ -54,7 +54,7 @@ import Testing
         }
     }
 
-    @Test func machinesThatAreGoneWhereTheyWereMadeAreForgotten() async throws {
+    @Test func machinesMissingFromOwnAccountAreForgotten() async throws {
         try await Bench.withCluster { bench in
             bench.world.with { $0 = SimulatedWorld.Contents() }
             _ = try await bench.delete()
@@ -62,11 +62,11 @@ import Testing
         }
     }
 
-    /// The cloud has nothing left, and the state still knows of it.
-    @Test(arguments: ["account one", nil]) func aDeleteThatWasInterruptedAfterItsLastMachineEnds(_ account: String?) async throws {
+    /// The cloud has nothing left, but the state still lists resources.
+    @Test(arguments: ["account one", nil]) func deleteInterruptedAfterLastMachineFinishes(_ account: String?) async throws {
         try await withTwoAccounts(account) { there, _ in
             there.world.fail { what, isAfter in
-                isAfter && what.hasPrefix("delete") ? SlipwayError(.failed, doing: "deleting", cause: "the answer was lost") : nil
+                isAfter && what.hasPrefix("delete") ? SlipwayError(.failed, doing: "deleting", cause: "the response was lost") : nil
             }
             await #expect(throws: RunFailure.self) { _ = try await there.delete() }
             there.world.with { $0 = SimulatedWorld.Contents() }

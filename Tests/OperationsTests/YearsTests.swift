@@ -9,12 +9,12 @@ import Testing
 
 @testable import Operations
 
-/// Clusters over years. Whatever ends is renewed in time: by the machines themselves, or by what `validate` names.
+/// Clusters over several years. Certificates are renewed in time, by the machines themselves or by the command that `validate` suggests.
 @Suite struct YearsTests {
     private static let version = KubernetesVersion(major: 1, minor: 36, patch: 3)
     private static let kubeletClient = "/var/lib/kubelet/pki/kubelet-client"
 
-    /// A cluster whose machines live by a clock of their own, which goes along with the person's.
+    /// A cluster whose machines have their own clock, which advances together with the operator's.
     private struct Life {
         let bench: Bench
         let clock: TestClock
@@ -31,7 +31,7 @@ import Testing
             }
         }
 
-        /// Nobody runs anything. Kubelets that run renew their own certificates.
+        /// Advances time without running any command. Running kubelets renew their own certificates.
         func pass(days: Int) async throws {
             for _ in 0..<days / 10 {
                 try await clock.context.sleep(.seconds(10 * 86_400))
@@ -41,7 +41,7 @@ import Testing
                 for name in bench.world.with({ Array($0.machines.keys) }) {
                     let inUse = bench.world.with { $0.machines[name]?.files["\(kubeletClient)-current.pem"]?.text ?? "" }
                     let left = try CertificateDates.notAfter(pem: inUse).timeIntervalSince(now) / 86_400
-                    // Without an API nobody signs a new one.
+                    // Only a running API can sign a new certificate.
                     let isServed = bench.world.with { contents in
                         contents.machines[name]?.services[.kubelet] == "active"
                             && contents.machines.values.allSatisfy { $0.servesUntil.map { $0 > now } ?? true }
@@ -61,7 +61,7 @@ import Testing
             }
         }
 
-        /// Certificates on machines that have ended. What kubelet was given first it no longer uses.
+        /// Returns the expired certificates on the machines, except the kubelet's initial one, which is no longer used.
         func ended() throws -> [String] {
             let now = bench.clock.now
             return try bench.world.with { $0.machines }.flatMap { name, machine in
@@ -72,7 +72,7 @@ import Testing
             }.sorted()
         }
 
-        /// What `validate` says is to be done.
+        /// Returns the remedies that `validate` suggests.
         func remedies() async throws -> Set<String> {
             Set(try await ValidateCluster(bench.context)("demo").conditions.flatMap(\.problems).map(\.remedy))
         }
@@ -87,7 +87,7 @@ import Testing
             }
         }
 
-        /// A machine comes, and the one that came before goes.
+        /// Adds a worker, then removes one.
         func replaceWorker() async throws {
             for count in [2, 1] {
                 var cluster = try await bench.state().desired
@@ -97,27 +97,27 @@ import Testing
         }
     }
 
-    @Test func aClusterOfTenYearsServesAndTakesNewMachines() async throws {
+    @Test func tenYearOldClusterIsHealthyAndAcceptsNewMachines() async throws {
         try await Life.with(controlPlane: 3) { life in
             let start = life.bench.clock.now
             var done: [String] = []
             for look in 1...46 {
                 try await life.pass(days: 80)
-                #expect(try life.ended() == [], "at look \(look)")
+                #expect(try life.ended() == [], "at check \(look)")
                 while done.count < 9, let remedy = try await life.remedies().min() {
                     done.append(remedy)
                     try await life.run(remedy)
                 }
                 guard look % 11 == 0 || look > 44 else { continue }
                 try await life.replaceWorker()
-                #expect(try await life.bench.validate() == [:], "at look \(look)")
+                #expect(try await life.bench.validate() == [:], "at check \(look)")
             }
             #expect(life.bench.clock.now.timeIntervalSince(start) > 3653 * 86_400)
             #expect(done == ["run: slipway rotate cluster demo --authorities --yes"])
         }
     }
 
-    @Test func twoYearsWithoutAnybodyDoNoHarm() async throws {
+    @Test func clusterSurvivesTwoUnattendedYears() async throws {
         try await Life.with(controlPlane: 1) { life in
             try await life.pass(days: 730)
             #expect(try life.ended() == [])
@@ -127,7 +127,7 @@ import Testing
         }
     }
 
-    @Test(arguments: [1, 3]) func oneCommandBringsAClusterBackThatWasStoppedForTwoYears(controlPlane: Int) async throws {
+    @Test(arguments: [1, 3]) func startRevivesClusterStoppedForTwoYears(controlPlane: Int) async throws {
         try await Life.with(controlPlane: controlPlane) { life in
             _ = try await StopCluster(life.bench.context)("demo", yes: true) { _ in }
             try await life.pass(days: 730)
@@ -139,8 +139,8 @@ import Testing
         }
     }
 
-    /// Those gave all certificates a year. Then no member of etcd takes those of the others.
-    @Test(arguments: [1, 3]) func oneCommandBringsAClusterBackWhoseCertificatesHaveEnded(controlPlane: Int) async throws {
+    /// Earlier releases issued all certificates for one year. Once they expire, the etcd members reject each other.
+    @Test(arguments: [1, 3]) func updateRevivesClusterWithExpiredCertificates(controlPlane: Int) async throws {
         try await Life.with(controlPlane: controlPlane) { life in
             let secrets = try ClusterSecrets(decoding: try #require(try await life.bench.store.readSecrets("demo")))
             let request = CertificateRequest(name: "old", authority: .etcd, commonName: "old", usages: [.client])
@@ -155,7 +155,7 @@ import Testing
                 }
             }
             try await life.pass(days: 300)
-            #expect(try await life.remedies() == ["run: slipway update cluster demo --yes"], "it is told in time")
+            #expect(try await life.remedies() == ["run: slipway update cluster demo --yes"], "validate warns before they expire")
             try await life.pass(days: 430)
             let problems = try await ValidateCluster(life.bench.context)("demo").conditions.first { $0.name == "certificates" }?.problems
             #expect(problems?.first?.remedy == "run: slipway update cluster demo --yes")
