@@ -9,15 +9,16 @@ import Testing
         (#"{"__type":"ParameterNotFound","message":"m"}"#, [(String, String)](), "ParameterNotFound", "m"),
         (#"{"__type":"com.amazonaws.kms#NotFoundException","Message":"m"}"#, [], "NotFoundException", "m"),
         (#"{"message":"m"}"#, [("x-amzn-ErrorType", "AccessDeniedException:http://internal/")], "AccessDeniedException", "m"),
-        ("{}", [], "HTTP400", "the answer says nothing more"), ("", [], "HTTP400", "the answer says nothing more"),
-        ("<html>", [], "HTTP400", "the answer says nothing more"), (##"{"__type":"#"}"##, [], "HTTP400", "the answer says nothing more"),
+        ("{}", [], "HTTP400", "the response has no error message"), ("", [], "HTTP400", "the response has no error message"),
+        ("<html>", [], "HTTP400", "the response has no error message"),
+        (##"{"__type":"#"}"##, [], "HTTP400", "the response has no error message"),
     ])
-    func errorsOfJSONServices(_ body: String, _ headers: [(String, String)], _ code: String, _ message: String) {
+    func jsonErrorsAreParsed(_ body: String, _ headers: [(String, String)], _ code: String, _ message: String) {
         let error = AWSError(FakeTransport.xml(400, body, headers: headers + [("x-amzn-RequestId", "R")]))
         #expect(error == AWSError(status: 400, code: code, message: message, requestID: "R"))
     }
 
-    @Test func errorsOfQueryServicesAndOfRoute53() {
+    @Test func queryErrorsAreParsed() {
         let query = """
             <ErrorResponse xmlns="http://x/"><Error><Type>Sender</Type><Code>TargetGroupNotFound</Code><Message>m</Message></Error>\
             <RequestId>R1</RequestId></ErrorResponse>
@@ -26,7 +27,7 @@ import Testing
             AWSError(FakeTransport.xml(400, query)) == AWSError(status: 400, code: "TargetGroupNotFound", message: "m", requestID: "R1"))
     }
 
-    /// As EC2, IAM, STS and organisations' policies say it.
+    /// The messages are worded as EC2, IAM, STS and service control policies word them.
     @Test(
         arguments: [
             (
@@ -48,7 +49,7 @@ import Testing
                 "User: arn:aws:sts::1:assumed-role/r/s is not authorized to perform: iam:PassRole on resource: role x with an "
                     + "explicit deny in a service control policy",
                 "iam:PassRole", "arn:aws:sts::1:assumed-role/r/s", "role x", "an explicit deny in a service control policy",
-                "arn:aws:sts::1:assumed-role/r/s has an explicit deny in a service control policy against iam:PassRole: it must go"
+                "arn:aws:sts::1:assumed-role/r/s has an explicit deny in a service control policy against iam:PassRole: remove it"
             ),
             (
                 "AccessDeniedException", "User: arn:aws:iam::1:user/u is not authorized to perform: kms:Decrypt on resource: arn:aws:kms:x",
@@ -56,7 +57,7 @@ import Testing
                 "arn:aws:iam::1:user/u needs the permission kms:Decrypt on arn:aws:kms:x"
             ),
         ] as [(String, String, String, String?, String?, String?, String)])
-    func aPermissionThatIsMissingIsNamed(
+    func missingPermissionIsNamed(
         _ code: String, _ message: String, _ permission: String, _ principal: String?, _ resource: String?, _ reason: String?,
         _ hint: String
     ) throws {
@@ -71,19 +72,19 @@ import Testing
         #expect(shown.log.isEmpty == !message.contains("Encoded"))
     }
 
-    @Test func otherRefusalsMissNoPermission() {
+    @Test func otherErrorsAreNotDenials() {
         #expect(AWSError(status: 400, code: "InvalidParameterValue", message: "x", permission: "ec2:X").denial == nil)
-        #expect(AWSError(status: 403, code: "AccessDenied", message: "Access Denied").denial == nil, "S3 says no more than that")
+        #expect(AWSError(status: 403, code: "AccessDenied", message: "Access Denied").denial == nil, "S3 does not name the permission")
     }
 
-    /// Who asks wrongly has failed; who is not let in, or meets a service in trouble, has not reached it.
+    /// An invalid request counts as `failed`. An authentication failure or a service problem counts as `unreachable`.
     @Test(arguments: [
         (400, "InvalidParameterValue", SlipwayError.Code.failed, SlipwayError.Retry.permanent),
         (400, "AuthFailure", .unreachable, .permanent),
         (400, "RequestLimitExceeded", .unreachable, .transient), (500, "InternalError", .unreachable, .transient),
         (400, "VcpuLimitExceeded", .failed, .permanent), (400, "DependencyViolation", .unreachable, .transient),
     ])
-    func errorsHaveAKind(_ status: Int, _ code: String, _ kind: SlipwayError.Code, _ retry: SlipwayError.Retry) {
+    func errorsAreClassified(_ status: Int, _ code: String, _ kind: SlipwayError.Code, _ retry: SlipwayError.Retry) {
         var error = AWSError(status: status, code: code, message: "m", requestID: "R", operation: "EC2.DeleteVpc")
         let shown = error.error(doing: "removing x")
         #expect(shown.code == kind && shown.retry == retry)
@@ -94,7 +95,7 @@ import Testing
         if code == "DependencyViolation" { #expect(late.retry == .permanent && late.hint?.contains("network interfaces") == true) }
     }
 
-    @Test func whatIsNotThere() {
+    @Test func notFoundCodesAreRecognized() {
         for code in ["InvalidVpcID.NotFound", "NoSuchEntity", "LoadBalancerNotFound", "NotFoundException", "ParameterNotFound"] {
             #expect(AWSError(status: 400, code: code, message: "").isNotFound)
         }

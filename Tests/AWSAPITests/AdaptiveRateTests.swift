@@ -8,8 +8,8 @@ import Testing
 @Suite struct AdaptiveRateTests {
     private static let start = Date(timeIntervalSince1970: 1_800_000_000)
 
-    /// What botocore's own limiter answers to the same: ten answers a second, of which three are refusals.
-    @Test func theRateIsThatOfAWSOwnClients() throws {
+    /// The expected rates come from botocore's limiter with the same input: ten responses a second, three of them throttled in total.
+    @Test func rateMatchesBotocore() throws {
         let rate = AdaptiveRate(at: Self.start)
         let wanted = [
             12: 6.72, 13: 4.704, 14: 5.036577, 21: 6.414054, 29: 6.719399, 30: 4.703579, 31: 5.036135, 41: 6.626595, 51: 6.74232,
@@ -17,18 +17,18 @@ import Testing
         ]
         for count in 1...60 {
             rate.record(throttled: [12, 13, 30].contains(count), at: Self.start.addingTimeInterval(0.1 * Double(count)))
-            #expect((rate.limit != nil) == (count >= 12), "nothing is limited before the first refusal")
+            #expect((rate.limit != nil) == (count >= 12), "nothing is limited before the first throttled response")
             guard let wanted = wanted[count] else { continue }
-            #expect(abs(try #require(rate.limit) - wanted) < 0.001, "answer \(count)")
+            #expect(abs(try #require(rate.limit) - wanted) < 0.001, "response \(count)")
         }
     }
 
-    @Test func nobodyWaitsBeforeTheFirstRefusal() {
+    @Test func requestsAreNotDelayedBeforeThrottling() {
         let rate = AdaptiveRate(at: Self.start)
         for _ in 0..<1000 { #expect(rate.take(at: Self.start) == nil) }
     }
 
-    @Test func behindARefusalRequestsComeNoFasterThanTheRate() async throws {
+    @Test func requestsAreRateLimitedAfterThrottling() async throws {
         let clock = TestClock()
         let rate = AdaptiveRate(at: clock.now)
         rate.record(throttled: true, at: clock.now)
@@ -38,7 +38,7 @@ import Testing
         #expect(abs(clock.now.timeIntervalSince(start) - 20) < 0.5, "half a request a second")
     }
 
-    @Test func onlyTheAdaptiveModeWaits() async throws {
+    @Test func onlyAdaptiveModeLimitsTheRate() async throws {
         for (mode, slowest) in [("standard", 2.0), ("legacy", 2.0), ("adaptive", 1000.0)] {
             let clock = TestClock()
             let transport = FakeTransport { _, count in

@@ -9,7 +9,7 @@ import Testing
     private static let lent =
         #"{"AccessKeyId":"LENT","SecretAccessKey":"s","Token":"t","Expiration":"2027-01-15T09:00:00Z","Code":"Success"}"#
 
-    /// Nothing answers, as on a laptop.
+    /// A transport on which every request times out, as metadata requests do on a laptop.
     private static var silent: FakeTransport { FakeTransport { _, _ in throw TransportFailure("no route", isTimeout: true) } }
 
     private func find(_ environment: [String: String], _ transport: FakeTransport = silent) async throws -> AWSCredentials {
@@ -17,7 +17,7 @@ import Testing
         return try await CredentialChain(settings, transport: transport, context: .live).credentials()
     }
 
-    @Test func theEnvironmentIsFirst() async throws {
+    @Test func environmentCredentialsTakePrecedence() async throws {
         try await Sample.withFiles(credentials: "[default]\naws_access_key_id = FILE\naws_secret_access_key = f\n") { home in
             let files = home.merging(["AWS_EC2_METADATA_DISABLED": "true"]) { $1 }
             let silent = Self.silent
@@ -30,7 +30,7 @@ import Testing
         }
     }
 
-    @Test func halfAKeyIsAnError() async throws {
+    @Test func keyIDWithoutSecretIsAnError() async throws {
         await #expect(throws: SlipwayError.self) { try await find(["AWS_ACCESS_KEY_ID": "A"]) }
         try await Sample.withFiles(credentials: "[default]\naws_access_key_id = FILE\n") { home in
             let settings = try AWSSettings(home)
@@ -40,7 +40,7 @@ import Testing
         }
     }
 
-    @Test func aContainersRole() async throws {
+    @Test func containerCredentialsAreFetched() async throws {
         let transport = FakeTransport { message, _ in
             guard message.url == "http://127.0.0.1:7/creds", message.header("authorization") == "let me in" else {
                 return HTTPAnswer(status: 403)
@@ -62,7 +62,7 @@ import Testing
         #expect(try await find(["AWS_CONTAINER_CREDENTIALS_RELATIVE_URI": "/v2/x"], relative).accessKeyID == "LENT")
     }
 
-    @Test func aMachinesRole() async throws {
+    @Test func instanceRoleCredentialsAreFetched() async throws {
         let transport = FakeTransport { message, _ in
             let base = "http://127.0.0.1:8/latest"
             switch (message.method, message.url, message.header("x-aws-ec2-metadata-token")) {
@@ -81,7 +81,7 @@ import Testing
         await #expect(throws: SlipwayError.self) { try await find([:]) }
     }
 
-    @Test func lentCredentialsAreReplacedBeforeTheirEnd() async throws {
+    @Test func temporaryCredentialsAreRefreshedBeforeExpiry() async throws {
         let clock = TestClock()
         let transport = FakeTransport { _, count in
             let end = Date(timeIntervalSince1970: 1_800_000_000 + Double(count) * 3600).formatted(.iso8601)

@@ -27,7 +27,7 @@ import Testing
         (route53, "cn-north-1", "https://route53.amazonaws.com.cn", "cn-northwest-1"),
         (route53, "us-gov-west-1", "https://route53.us-gov.amazonaws.com", "us-gov-west-1"),
     ])
-    func whereServicesAnswer(_ service: AWSService, _ region: String, _ url: String, _ signing: String) throws {
+    func defaultEndpointsAreResolved(_ service: AWSService, _ region: String, _ url: String, _ signing: String) throws {
         let endpoint = try AWSEndpoint(service, region: region, settings: Sample.settings([:]))
         #expect(endpoint.url.absoluteString == url && endpoint.signingRegion == signing)
     }
@@ -36,7 +36,7 @@ import Testing
         var region: String
         var isFIPS: Bool
         var isDualStack: Bool
-        /// Of EC2, KMS, IAM, Route 53 and a bucket, as botocore's endpoint rules give them.
+        /// The host names of EC2, KMS, IAM, Route 53 and a bucket, according to botocore's endpoint rules.
         var names: [String]
     }
 
@@ -97,7 +97,7 @@ import Testing
         #expect(urls == expected)
     }
 
-    @Test func theProfileAsksForFIPSAndDualStack() async throws {
+    @Test func profileEnablesFIPSAndDualStack() async throws {
         try await Sample.withFiles(config: "[default]\nuse_fips_endpoint = True\nuse_dualstack_endpoint = true\n") { home throws in
             func url(_ more: [String: String], region: String = "us-east-1") throws -> String {
                 try AWSEndpoint(Self.ec2, region: region, settings: AWSSettings(home.merging(more) { $1 })).url.absoluteString
@@ -113,13 +113,13 @@ import Testing
     }
 
     @Test(arguments: ["", "europe", "eu-west", "eu-west-1/../x", "us-iso-east-1", "eusc-de-east-1", "EU-WEST-1"])
-    func whatIsNoRegionIsRefused(_ region: String) throws {
+    func invalidRegionIsRejected(_ region: String) throws {
         let settings = try Sample.settings([:])
         let error = #expect(throws: SlipwayError.self) { try AWSEndpoint(Self.ec2, region: region, settings: settings) }
         #expect(error?.code == .usage && error?.hint != nil)
     }
 
-    @Test func settingsNameOtherAddresses() async throws {
+    @Test func settingsOverrideEndpoints() async throws {
         let config = """
             [default]
             services = local
@@ -148,7 +148,7 @@ import Testing
         }
     }
 
-    @Test func howOftenAndHowToTryAgain() throws {
+    @Test func retrySettingsAreParsed() throws {
         #expect(try Sample.settings([:]).attempts() == 3 && Sample.settings([:]).retryMode() == .standard)
         #expect(try Sample.settings(["AWS_MAX_ATTEMPTS": "7"]).attempts() == 7)
         #expect(try Sample.settings(["AWS_RETRY_MODE": "Adaptive"]).retryMode() == .adaptive)

@@ -4,7 +4,7 @@ import Synchronization
 
 @testable import AWSAPI
 
-/// Answers as a test says, and remembers what it was asked.
+/// A transport that returns the responses a test specifies and records the requests.
 final class FakeTransport: AWSTransport {
     private let answer: @Sendable (HTTPMessage, Int) throws -> HTTPAnswer
     private let log = Mutex<[HTTPMessage]>([])
@@ -13,7 +13,7 @@ final class FakeTransport: AWSTransport {
     init(_ answer: @escaping @Sendable (_ message: HTTPMessage, _ count: Int) throws -> HTTPAnswer) { self.answer = answer }
 
     var messages: [HTTPMessage] { log.withLock { $0 } }
-    /// How long each may take.
+    /// The timeout of each request.
     var times: [Duration] { given.withLock { $0 } }
 
     func send(_ message: HTTPMessage, within time: Duration) async throws -> HTTPAnswer {
@@ -25,7 +25,7 @@ final class FakeTransport: AWSTransport {
         return try answer(message, count)
     }
 
-    /// For another one to hand on to.
+    /// Returns the response without recording the request, so that another fake can delegate to this one.
     func answered(_ message: HTTPMessage, _ count: Int) throws -> HTTPAnswer { try answer(message, count) }
 
     static func xml(_ status: Int, _ body: String, headers: [(name: String, value: String)] = []) -> HTTPAnswer {
@@ -41,7 +41,7 @@ extension HTTPMessage {
     func header(_ name: String) -> String? { headers.first { $0.name == name }?.value }
 }
 
-/// A call of EC2 that needs nothing and answers nothing.
+/// An EC2 operation with no parameters and no output.
 struct DescribeVpcs: AWSOperation {
     typealias Output = AWSNoOutput
     static let service = AWSService(
@@ -53,7 +53,7 @@ struct DescribeVpcs: AWSOperation {
 }
 
 enum Sample {
-    /// Nothing of this machine's own settings.
+    /// An environment that hides this machine's own AWS settings.
     static let nowhere = ["AWS_CONFIG_FILE": "/nonexistent", "AWS_SHARED_CREDENTIALS_FILE": "/nonexistent", "HOME": "/nonexistent"]
     static let keys = ["AWS_ACCESS_KEY_ID": "AKID", "AWS_SECRET_ACCESS_KEY": "secret", "AWS_REGION": "eu-west-1"]
 

@@ -6,9 +6,9 @@ import Testing
 @testable import AWSAPI
 
 @Suite struct HTTPTransportTests {
-    /// Behind a company's proxy there is no other way, and often no resolver either.
-    @Test func requestsGoThroughTheProxyOfTheEnvironment() async throws {
-        // It does not lead on: that it is asked to is all that is to be seen here.
+    /// Behind a corporate proxy there is no direct route, and often no DNS resolver either.
+    @Test func requestsUseProxyFromEnvironment() async throws {
+        // The proxy forwards nothing. The test only checks that the request reaches it.
         let proxy = try LoopbackServer { _, _ in .status("502 Bad Gateway") }
         defer { proxy.stop() }
         let settings = try Sample.settings(["HTTP_PROXY": proxy.url, "NO_PROXY": "127.0.0.1", "AWS_REGION": "eu-west-1"])

@@ -5,11 +5,11 @@ import Testing
 
 @testable import AWSAPI
 
-/// Profiles that lead elsewhere: roles, web identities, single sign-ons, programs.
+/// Tests profiles that get their credentials indirectly: from roles, web identities, single sign-on or external programs.
 @Suite struct ProfileCredentialTests {
     private static let clock = TestClock()
 
-    /// A security token service: for a role it lends keys that are named after it and after who asked.
+    /// Returns a fake STS that issues keys named after the role and the caller.
     private static func tokens() -> FakeTransport {
         FakeTransport { message, _ in
             let form = FormReader.read(message.body)
@@ -49,7 +49,7 @@ import Testing
 
     private static let base = "[base]\naws_access_key_id = BASE\naws_secret_access_key = b\n"
 
-    @Test func aRoleIsTakenOnWithAnotherProfilesKeys() async throws {
+    @Test func roleIsAssumedWithSourceProfileKeys() async throws {
         let config = """
             [profile work]
             role_arn = arn:aws:iam::1:role/admin
@@ -76,7 +76,7 @@ import Testing
         ("aws", "ap-east-1", "sts.ap-east-1.amazonaws.com"), ("aws-cn", "cn-northwest-1", "sts.cn-northwest-1.amazonaws.com.cn"),
         ("aws-us-gov", "us-gov-east-1", "sts.us-gov-east-1.amazonaws.com"),
     ])
-    func aRoleIsTakenOnWhereTheClusterIs(_ partition: String, _ region: String, _ host: String) async throws {
+    func roleIsAssumedInClusterRegion(_ partition: String, _ region: String, _ host: String) async throws {
         let config = "[default]\nrole_arn = arn:\(partition):iam::1:role/a\nsource_profile = base\nregion = eu-west-1\n"
         let transport = Self.tokens()
         try await Sample.withFiles(config: config, credentials: Self.base) { home in
@@ -88,7 +88,7 @@ import Testing
         #expect(message.header("authorization")?.contains("/\(region)/sts/") == true)
     }
 
-    @Test func aRoleIsOnlyAskedForInItsPartition() async throws {
+    @Test func roleIsOnlyRequestedInItsPartition() async throws {
         let config = "[profile work]\nrole_arn = arn:aws-us-gov:iam::1:role/a\nsource_profile = base\n"
         let transport = Self.tokens()
         let error = try await fails(config + "region = eu-west-1\n", credentials: Self.base, transport)
@@ -97,7 +97,7 @@ import Testing
         #expect(transport.messages.map(\.url) == ["https://sts.us-gov-west-1.amazonaws.com/"])
     }
 
-    @Test func rolesLeadToRoles() async throws {
+    @Test func rolesCanBeChained() async throws {
         let config = """
             [profile work]
             role_arn = arn:aws:iam::1:role/c
@@ -112,7 +112,7 @@ import Testing
         #expect(try await find(itself, credentials: own, Self.tokens()).accessKeyID == "a-by-OWN")
     }
 
-    @Test func rolesTakeTheirFirstKeysFromElsewhere() async throws {
+    @Test func roleIsAssumedWithCredentialSource() async throws {
         let config = "[profile work]\nrole_arn = arn:aws:iam::1:role/a\ncredential_source = EcsContainer\n"
         let sts = Self.tokens()
         let transport = FakeTransport { message, count in
@@ -131,14 +131,14 @@ import Testing
         ("role_arn = x\nsource_profile = a\n[profile a]\nrole_arn = y\nsource_profile = work", "in a circle: work, a, work"),
         ("role_arn = x\nsource_profile = gone", "'gone', which does not exist"),
         ("role_arn = x\nsource_profile = work", "its own source_profile"),
-        ("role_arn = x\nsource_profile = empty\n[profile empty]\nregion = x", "profile empty, the source_profile of work, has nothing"),
-        ("role_arn = x", "neither source_profile nor credential_source"),
+        ("role_arn = x\nsource_profile = empty\n[profile empty]\nregion = x", "profile empty, the source_profile of work, has no source"),
+        ("role_arn = x", "no source_profile or credential_source"),
         ("role_arn = x\nsource_profile = a\ncredential_source = Environment", "a source_profile and a credential_source"),
         ("role_arn = x\nsource_profile = a\nmfa_serial = arn:aws:iam::1:mfa/me", "mfa_serial"),
         ("role_arn = x\nsource_profile = a\nduration_seconds = 1h", "duration_seconds of profile work is '1h'"),
         ("web_identity_token_file = /x", "no role_arn"),
         ("role_arn = x\nweb_identity_token_file = /nonexistent/token", "/nonexistent/token cannot be read"),
-        ("region = x", "nothing else that credentials come from"),
+        ("region = x", "no other source of credentials"),
         ("sso_session = gone", "'gone', which does not exist"),
         ("sso_start_url = https://x\nsso_region = eu-west-1\nsso_account_id = 1", "has no sso_role_name"),
         ("credential_process = /bin/x 'y", "a quote is not closed"),
@@ -146,14 +146,14 @@ import Testing
         ("credential_process = /bin/sh -c 'echo said >&2; exit 3'", "said"),
         ("credential_process = /bin/echo {}", "no credentials of version 1"),
     ])
-    func whatLeadsNowhereIsSaid(_ lines: String, _ cause: String) async throws {
+    func invalidProfileIsReported(_ lines: String, _ cause: String) async throws {
         let transport = Self.tokens()
         let error = try await fails("[profile work]\n\(lines)\n", transport)
         #expect(error.cause.contains(cause), "\(error.cause)")
         #expect(transport.messages.isEmpty)
     }
 
-    @Test func aRoleThatIsRefusedSaysWhichPermissionIsMissing() async throws {
+    @Test func deniedRoleNamesMissingPermission() async throws {
         let transport = FakeTransport { _, _ in
             FakeTransport.xml(
                 403,
@@ -165,19 +165,19 @@ import Testing
         }
         let config = "[profile work]\nrole_arn = arn:aws:iam::1:role/admin\nsource_profile = base\n"
         let error = try await fails(config, credentials: Self.base, transport)
-        #expect(error.cause.hasPrefix("role arn:aws:iam::1:role/admin is not to be had:"))
+        #expect(error.cause.hasPrefix("role arn:aws:iam::1:role/admin cannot be assumed:"))
         #expect(error.hint == "arn:aws:iam::1:user/me needs the permission sts:AssumeRole on arn:aws:iam::1:role/admin")
         let silent = FakeTransport { _, _ in throw TransportFailure("no route") }
         #expect(try await fails(config, credentials: Self.base, silent).retry == .transient)
     }
 
-    @Test func aWebIdentityIsExchangedWithoutASignature() async throws {
+    @Test func webIdentityIsExchangedUnsigned() async throws {
         try await Sample.withFiles { home in
             let file = "\(home["HOME"] ?? "")/token"
             try Data("ey.J.w\n".utf8).write(to: URL(fileURLWithPath: file))
             let variables = ["AWS_WEB_IDENTITY_TOKEN_FILE": file, "AWS_ROLE_ARN": "arn:aws:iam::1:role/pod", "AWS_REGION": "eu-west-1"]
             let transport = Self.tokens()
-            // Keys of a profile count less.
+            // The web identity takes precedence over the profile's keys.
             let keys = "[default]\naws_access_key_id = FILE\naws_secret_access_key = f\n"
             #expect(try await find("", credentials: keys, environment: variables, transport).accessKeyID == "pod-by-nobody")
             let form = FormReader.read(try #require(transport.messages.first).body)
@@ -208,7 +208,7 @@ import Testing
         try await Sample.withFiles(config: key == "corp" ? Self.session : Self.legacy) { home in
             let folder = "\(home["HOME"] ?? "")/.aws/sso/cache"
             try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
-            // SHA-1 of `corp` and of the start URL, as `aws sso login` names its files.
+            // `aws sso login` names its cache files after the SHA-1 of the session name (`corp`) or of the start URL.
             let names = [
                 "corp": "ee0bfd2552fbd840c02cc48b6e823320543c450f", "https://old/start": "85096cd4931eb1372a63d460a9c91b7600c9ba2b",
             ]
@@ -238,7 +238,7 @@ import Testing
         try await CredentialChain(settings, transport: transport, context: TestClock().context).credentials()
     }
 
-    @Test func aSignOnsTokenGivesARole() async throws {
+    @Test func ssoTokenYieldsRoleCredentials() async throws {
         let found = try await withToken("corp", expires: "2027-01-15T09:00:00Z") { try await credentials($0, Self.portal) }
         #expect(found.accessKeyID == "SSO" && found.expiration == Date(timeIntervalSince1970: 1_800_000_000.123))
         #expect(
@@ -248,7 +248,7 @@ import Testing
         #expect(old.accessKeyID == "SSO")
     }
 
-    @Test func aSignOnThatEndedSaysHowToSignOn() async throws {
+    @Test func expiredSSOSessionSuggestsLogin() async throws {
         for (expires, status) in [("2027-01-15T07:59:59Z", 200), ("2027-01-15T09:00:00Z", 401)] {
             let error = await #expect(throws: SlipwayError.self) {
                 try await withToken("corp", expires: expires) {
@@ -258,7 +258,7 @@ import Testing
             #expect(error?.hint == "aws sso login --profile work")
         }
         let never = try await fails(Self.session)
-        #expect(never.cause.contains("nobody has signed on") && never.hint == "aws sso login --profile work")
+        #expect(never.cause.contains("you are not signed in") && never.hint == "aws sso login --profile work")
         let refused = await #expect(throws: SlipwayError.self) {
             try await withToken("corp", expires: "2027-01-15T09:00:00Z") {
                 try await credentials($0, FakeTransport { _, _ in HTTPAnswer(status: 403) })
@@ -267,7 +267,7 @@ import Testing
         #expect(refused?.cause.contains("no role Admin Role in account 123") == true)
     }
 
-    @Test func aNameWithABlankIsQuotedInAdvice() async throws {
+    @Test func profileNameWithSpaceIsQuotedInHint() async throws {
         let config = Self.session.replacing("[profile work]", with: "[profile \"my company\"]")
         let error = try await fails(config, environment: ["AWS_PROFILE": "my company"])
         #expect(error.hint == "aws sso login --profile 'my company'")
@@ -275,7 +275,7 @@ import Testing
 
     // MARK: Programs
 
-    @Test func aProgramPrintsCredentials() async throws {
+    @Test func credentialProcessOutputIsParsed() async throws {
         let answer =
             #"{"Version": 1, "AccessKeyId": "P", "SecretAccessKey": "s", "SessionToken": "t", "Expiration": "2027-01-15T09:00:00Z"}"#
         let found = try await find("[profile work]\ncredential_process = /bin/echo '\(answer)'\n", Self.tokens())
@@ -287,10 +287,10 @@ import Testing
         ("a b", ["a", "b"]), ("  a\t'b c'  ", ["a", "b c"]), (#""a \"b\"" ''"#, [#"a "b""#, ""]), (#"a\ b 'c\d'"#, ["a b", #"c\d"#]),
         ("", []), ("x'y'z", ["xyz"]),
     ])
-    func wordsOfACommand(_ line: String, _ words: [String]) { #expect(CommandWords.words(line) == words) }
+    func commandIsSplitIntoWords(_ line: String, _ words: [String]) { #expect(CommandWords.words(line) == words) }
 
     @Test(arguments: ["'a", "\"a", "a\\"])
-    func wordsThatDoNotEnd(_ line: String) { #expect(CommandWords.words(line) == nil) }
+    func unterminatedQuoteIsRejected(_ line: String) { #expect(CommandWords.words(line) == nil) }
 }
 
 enum FormReader {

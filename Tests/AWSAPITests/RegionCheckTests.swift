@@ -6,7 +6,7 @@ import Testing
 @testable import AWSAPI
 
 @Suite struct RegionCheckTests {
-    private static let usual = "are the credentials right, and of this endpoint?"
+    private static let usual = "check that the credentials are correct and belong to this endpoint"
 
     private static func regions(_ status: String) -> HTTPAnswer {
         FakeTransport.xml(
@@ -19,7 +19,7 @@ import Testing
             """)
     }
 
-    /// Only us-east-1 may know the caller, and like AWS it lists regions that are not enabled only when asked for all.
+    /// Returns a fake AWS in which only us-east-1 may accept the caller. Like AWS, it lists disabled regions only with `AllRegions`.
     private static func aws(home: HTTPAnswer) -> FakeTransport {
         FakeTransport { message, _ in
             if message.url.contains("//sts.") { return FakeTransport.error(403, "InvalidClientTokenId") }
@@ -38,7 +38,7 @@ import Testing
         return error.error(doing: "x").hint ?? ""
     }
 
-    @Test func aRegionThatIsNotEnabledIsNamed() async throws {
+    @Test func disabledRegionIsNamed() async throws {
         let known = try await hint(Self.aws(home: Self.regions("not-opted-in")))
         #expect(known.hasPrefix("region eu-south-1 is not enabled") && known.hasSuffix("enable-region --region-name eu-south-1"))
         let likely = try await hint(Self.aws(home: FakeTransport.error(403, "UnauthorizedOperation")))
@@ -47,21 +47,21 @@ import Testing
         #expect(enabled.hasPrefix("region eu-south-1 is enabled"))
     }
 
-    @Test func wrongCredentialsAreNotTheRegionsFault() async throws {
+    @Test func wrongCredentialsAreNotBlamedOnRegion() async throws {
         let said = try await hint(Self.aws(home: FakeTransport.error(401, "AuthFailure")))
         #expect(said == Self.usual)
     }
 
     @Test(arguments: ["eu-west-1", "cn-north-1", "us-gov-east-1"])
-    func regionsThatAreAlwaysEnabledAreNotAskedAbout(_ region: String) async throws {
+    func alwaysEnabledRegionsAreNotChecked(_ region: String) async throws {
         let transport = Self.aws(home: Self.regions("not-opted-in"))
         let said = try await hint(transport, in: region)
         #expect(said == Self.usual)
         #expect(transport.messages.count == 1)
     }
 
-    /// With a role, it is STS that refuses first.
-    @Test(arguments: [false, true]) func aRoleInSuchARegion(_ hasOwnServer: Bool) async throws {
+    /// With a role, STS is the first service to reject the request.
+    @Test(arguments: [false, true]) func disabledRegionIsDetectedWhenAssumingRole(_ hasOwnServer: Bool) async throws {
         let config = "[default]\nrole_arn = arn:aws:iam::1:role/a\nsource_profile = base\n"
         let keys = "[base]\naws_access_key_id = BASE\naws_secret_access_key = b\n"
         let transport = Self.aws(home: Self.regions("not-opted-in"))

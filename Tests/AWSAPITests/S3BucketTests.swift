@@ -12,7 +12,7 @@ import Testing
             retry: StandardRetry(random: { 0.5 }))
     }
 
-    @Test func requestsAreSignedAndSentWhereTheBucketIs() async throws {
+    @Test func requestsAreSignedAndSentToBucketEndpoint() async throws {
         let transport = FakeTransport { _, _ in HTTPAnswer(status: 200, headers: [("ETag", "\"1\"")]) }
         let put = try await bucket(transport).put("a/b c.json", Array("x".utf8), if: .matches(etag: "\"0\""))
         #expect(put == .stored(etag: "\"1\""))
@@ -28,8 +28,8 @@ import Testing
         #expect(local.messages.first?.url == "http://127.0.0.1:9000/base/plain/k")
     }
 
-    /// 8 MiB take more than a minute where a second carries 100 kB.
-    @Test func largeObjectsComeAndGoInPartsWithTheTimeOfASlowLine() async throws {
+    /// At 100 kB/s, 8 MiB take more than a minute.
+    @Test func rangesAreReadAndLargeTransfersGetLongerTimeouts() async throws {
         let object = (0..<100).map { UInt8($0) }
         let transport = FakeTransport { message, _ in
             guard message.method == "GET" else { return HTTPAnswer(status: 200) }
@@ -42,7 +42,7 @@ import Testing
         #expect(try await bucket.get("k", from: 60, count: 60) == Array(object.suffix(40)))
         #expect(try await bucket.get("k", from: 100, count: 60) == [])
         let whole = FakeTransport { _, _ in HTTPAnswer(status: 200, body: object) }
-        #expect(try await self.bucket(whole).get("k", from: 90, count: 60) == Array(object.suffix(10)), "a service that knows no ranges")
+        #expect(try await self.bucket(whole).get("k", from: 90, count: 60) == Array(object.suffix(10)), "a service that ignores ranges")
         let missing = FakeTransport { _, _ in FakeTransport.error(404, "NoSuchKey") }
         #expect(try await self.bucket(missing).get("k", from: 0, count: 60) == nil)
 
@@ -52,7 +52,7 @@ import Testing
         #expect(transport.times.suffix(2).allSatisfy { $0 > .seconds(80) })
     }
 
-    @Test func whatMayPassIsTriedAgain() async throws {
+    @Test func transientErrorsAreRetried() async throws {
         let clock = TestClock()
         let start = clock.now
         let transport = FakeTransport { _, count in
@@ -71,23 +71,23 @@ import Testing
         #expect(error?.code == .unreachable && error?.retry == .transient && error?.cause.contains("R1") == true)
     }
 
-    @Test func whatWillNotPassIsNotTriedAgain() async throws {
+    @Test func permanentErrorsAreNotRetried() async throws {
         let denied = FakeTransport { _, _ in FakeTransport.error(403, "AccessDenied") }
         let error = await #expect(throws: SlipwayError.self) { try await bucket(denied).get("k") }
         #expect(denied.messages.count == 1)
-        #expect(error?.code == .unreachable && error?.retry == .permanent && error?.hint?.contains("right") == true)
+        #expect(error?.code == .unreachable && error?.retry == .permanent && error?.hint?.contains("no permission") == true)
         #expect(error?.cause == "no & no (AccessDenied, status 403, request R1)")
     }
 
-    /// A service in trouble is not asked three times by everyone for ever.
-    @Test func retriesComeOutOfAPurse() async throws {
+    /// The quota keeps clients from tripling the load on a failing service indefinitely.
+    @Test func retriesAreLimitedByQuota() async throws {
         let down = FakeTransport { _, _ in throw TransportFailure("timeout", isTimeout: true) }
         let bucket = try bucket(down)
         for _ in 0..<60 { _ = try? await bucket.get("k") }
         #expect(down.messages.count == 60 + 50, "500 at 10 each")
     }
 
-    @Test func missingObjectsAndMissingBucketsAreTwoThings() async throws {
+    @Test func missingObjectDiffersFromMissingBucket() async throws {
         let missing = FakeTransport { _, _ in FakeTransport.error(404, "NoSuchKey") }
         #expect(try await bucket(missing).get("k") == nil)
         #expect(try await bucket(missing).head("k") == nil)
@@ -98,7 +98,7 @@ import Testing
         await #expect(throws: SlipwayError.self) { try await bucket(none).put("k", [], if: .absent) }
     }
 
-    @Test func objectsThatAreNotRemovedAreNamed() async throws {
+    @Test func failedDeletesAreNamed() async throws {
         let transport = FakeTransport { _, _ in
             FakeTransport.xml(200, "<DeleteResult><Error><Key>b</Key><Code>AccessDenied</Code><Message>no</Message></Error></DeleteResult>")
         }
@@ -106,14 +106,14 @@ import Testing
         #expect(error?.cause.contains("b: no") == true)
     }
 
-    @Test func aListingThatIsNoneIsRefused() async throws {
+    @Test func invalidListingIsRejected() async throws {
         for text in ["", "<html/>", "<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>"] {
             let transport = FakeTransport { _, _ in FakeTransport.xml(200, text) }
             await #expect(throws: SlipwayError.self) { try await bucket(transport).list("x") }
         }
     }
 
-    @Test func expiredCredentialsAreLookedForAgainOnce() async throws {
+    @Test func expiredCredentialsAreReloadedOnce() async throws {
         let transport = FakeTransport { _, count in
             count == 1 ? FakeTransport.error(400, "ExpiredToken") : HTTPAnswer(status: 200, body: [2])
         }
@@ -124,14 +124,14 @@ import Testing
     }
 }
 
-/// The same calls to a real server.
+/// Runs the same calls against a real server.
 @Suite(.enabled(if: S3Server.python != nil, "$SLIPWAY_TEST_S3_PYTHON names a Python with the server")) struct S3ServerTests {
     private func bucket(_ name: String? = nil) throws -> S3Bucket {
         let server = try S3Server.shared
         return try S3Bucket(name ?? server.bucket, settings: AWSSettings(server.environment))
     }
 
-    @Test func putsUnderConditions() async throws {
+    @Test func conditionalPutsAreEnforced() async throws {
         let bucket = try bucket()
         let key = "\(UUID().uuidString)/x y+z"
         #expect(try await bucket.get(key) == nil)
@@ -154,7 +154,7 @@ import Testing
         #expect(try await bucket.get(key) == nil)
     }
 
-    @Test func oneOfManyWins() async throws {
+    @Test func onlyOneConcurrentCreateSucceeds() async throws {
         let bucket = try bucket()
         let key = "\(UUID().uuidString)/one"
         let stored = try await withThrowingTaskGroup(of: Bool.self) { group in
@@ -166,7 +166,7 @@ import Testing
         #expect(stored == 1)
     }
 
-    @Test func listingsArePagedAndManyAreRemoved() async throws {
+    @Test func pagedListingAndBatchDeleteWork() async throws {
         let bucket = try bucket()
         let prefix = "\(UUID().uuidString)/"
         for name in ["a/1", "a/2", "b/1", "c", "d"] { _ = try await bucket.put(prefix + name, Array(name.utf8)) }
@@ -182,13 +182,13 @@ import Testing
         #expect(try await bucket.list(prefix).entries.map(\.key) == ["b/1", "d"].map { prefix + $0 })
     }
 
-    @Test func aMissingBucketIsSaid() async throws {
+    @Test func missingBucketIsReported() async throws {
         let bucket = try bucket("no-such-bucket")
         let error = await #expect(throws: SlipwayError.self) { try await bucket.get("x") }
         #expect(error?.code == .unreachable && error?.cause.contains("NoSuchBucket") == true && error?.hint?.contains("bucket") == true)
     }
 
-    @Test func anEndpointThatIsNotThereIsSaid() async throws {
+    @Test func unreachableEndpointIsReported() async throws {
         let server = try S3Server.shared
         let nowhere = server.environment.merging(["AWS_ENDPOINT_URL_S3": "http://127.0.0.1:1"]) { $1 }
         let bucket = try S3Bucket("x-y", settings: AWSSettings(nowhere))

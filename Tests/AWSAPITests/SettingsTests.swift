@@ -5,7 +5,7 @@ import Testing
 @testable import AWSAPI
 
 @Suite struct SettingsTests {
-    @Test func theEnvironmentComesBeforeTheProfile() async throws {
+    @Test func environmentOverridesProfile() async throws {
         let config = """
             # comment
             [default]
@@ -39,7 +39,7 @@ import Testing
         }
     }
 
-    @Test func namesMayHaveBlanks() {
+    @Test func quotedNamesMayContainSpaces() {
         let config = """
             [profile "my company"]
             region = eu-west-1
@@ -61,7 +61,7 @@ import Testing
     }
 
     @Test(arguments: ["localhost:9000", "ftp://x", "https://", "nonsense"])
-    func whatIsNoAddressIsRefused(_ text: String) throws {
+    func invalidEndpointURLIsRejected(_ text: String) throws {
         let settings = try Sample.settings(["AWS_ENDPOINT_URL": text])
         let error = #expect(throws: SlipwayError.self) { try settings.endpoint(of: "s3") }
         #expect(error?.code == .usage && error?.cause.contains("$AWS_ENDPOINT_URL") == true)
@@ -73,13 +73,13 @@ import Testing
         (["AWS_REGION": "cn-north-1"], "plain", "https://plain.s3.cn-north-1.amazonaws.com.cn", ""),
         (["AWS_ENDPOINT_URL_S3": "http://127.0.0.1:9000"], "plain", "http://127.0.0.1:9000", "/plain"),
     ])
-    func addressesOfBuckets(_ environment: [String: String], _ bucket: String, _ endpoint: String, _ root: String) throws {
+    func bucketAddressesAreResolved(_ environment: [String: String], _ bucket: String, _ endpoint: String, _ root: String) throws {
         let address = try S3Address(bucket: bucket, settings: Sample.settings(environment))
         #expect(address.endpoint.absoluteString == endpoint)
         #expect(address.root == root)
     }
 
-    @Test func withoutARegionAWSIsNotAsked() throws {
+    @Test func missingRegionIsAUsageError() throws {
         let error = #expect(throws: SlipwayError.self) { try S3Address(bucket: "b", settings: Sample.settings([:])) }
         #expect(error?.code == .usage && error?.hint?.contains("AWS_REGION") == true)
     }

@@ -6,11 +6,11 @@ import Testing
 
 @testable import AWSAPI
 
-/// What `aws sso login` and `aws login` leave is renewed, and written back for AWS' own tools. It is 08:00 in all tests.
+/// Tokens cached by `aws sso login` and `aws login` are renewed and written back for AWS' own tools. The time is 08:00 in all tests.
 @Suite struct SignOnRenewalTests {
     private typealias Answer = LoopbackServer.Answer
 
-    /// A user's home with one cached token, and a server that stands for all of AWS.
+    /// A home directory with one cached token, and a server that stands in for all of AWS.
     private struct Home: Sendable {
         var settings: AWSSettings
         var file: String
@@ -36,13 +36,13 @@ import Testing
         region = eu-west-1
         """
 
-    /// By profile: SHA-1 of the session's name, and SHA-256 of `login_session`.
+    /// The cache file of each profile, named after the SHA-1 of the session name or the SHA-256 of `login_session`.
     private static let files = [
         "sso": "sso/cache/ee0bfd2552fbd840c02cc48b6e823320543c450f.json",
         "login": "login/cache/da19974a351c10e6ddab0fe8d7b1fb3a289211121e24f211c7eb19ed08e30e3a.json",
     ]
 
-    /// The portal gives keys that are named after the token; all else is a renewal.
+    /// Runs `body` against a server whose portal returns keys named after the token. Every other request gets `renewal`.
     private func with(_ profile: String, _ token: JSONValue, renewal: Answer, _ body: (Home) async throws -> Void) async throws {
         let server = try LoopbackServer(answer: { request in
             guard let bearer = request.headers["x-amz-sso_bearer_token"] else { return renewal }
@@ -79,10 +79,10 @@ import Testing
 
     private static let granted = Answer.ok(#"{"accessToken":"NEW","expiresIn":3600,"refreshToken":"NEXT","tokenType":"Bearer"}"#)
 
-    @Test(arguments: ["07:00:00", "08:14:00"]) func aTokenIsRenewedOnceAndWrittenBack(_ time: String) async throws {
+    @Test(arguments: ["07:00:00", "08:14:00"]) func tokenIsRenewedOnceAndWrittenBack(_ time: String) async throws {
         let old = Self.sso(until: time)
         try await with("sso", old, renewal: Self.granted) { home in
-            // As the store and the cloud do.
+            // The state store and the cloud load credentials concurrently like this.
             async let first = home.credentials()
             async let second = home.credentials()
             let ids = try await [first.accessKeyID, second.accessKeyID]
@@ -102,7 +102,9 @@ import Testing
         }
     }
 
-    @Test(arguments: [("08:16:00", 0), ("08:14:00", 1)]) func aTokenThatHasNotEndedServes(_ time: String, _ renewals: Int) async throws {
+    @Test(arguments: [("08:16:00", 0), ("08:14:00", 1)]) func unexpiredTokenIsUsedEvenIfRenewalFails(_ time: String, _ renewals: Int)
+        async throws
+    {
         try await with("sso", Self.sso(until: time), renewal: Self.refusal(400, "invalid_grant")) { home in
             let found = try await home.credentials()
             #expect(found.accessKeyID == "OLD")
@@ -113,14 +115,14 @@ import Testing
     @Test(arguments: [
         (400, "invalid_grant", "(invalid_grant, status 400)", "aws sso login --profile sso"),
         (500, "server_error", "(server_error, status 500)", "run the same command again"),
-        (200, "", "holds no token", "aws sso login --profile sso"),
+        (200, "", "contains no token", "aws sso login --profile sso"),
     ])
-    func aRenewalThatFailsSaysWhyAndLeavesTheFile(_ status: Int, _ code: String, _ cause: String, _ hint: String) async throws {
+    func failedRenewalIsExplainedAndLeavesCacheUnchanged(_ status: Int, _ code: String, _ cause: String, _ hint: String) async throws {
         let old = Self.sso(until: "07:00:00")
         try await with("sso", old, renewal: Self.refusal(status, code)) { home in
             let thrown = await #expect(throws: SlipwayError.self) { try await home.credentials() }
             let error = try #require(thrown)
-            #expect(error.cause.contains("ended at 2027-01-15T07:00:00Z") && error.cause.hasSuffix(cause))
+            #expect(error.cause.contains("expired at 2027-01-15T07:00:00Z") && error.cause.hasSuffix(cause))
             #expect(!error.cause.contains("REFRESH"))
             #expect(error.hint == hint)
             let retry: SlipwayError.Retry = status == 500 ? .transient : .permanent
@@ -129,7 +131,7 @@ import Testing
         }
     }
 
-    @Test func nothingIsSentAfterTheRegistrationsEnd() async throws {
+    @Test func expiredRegistrationSendsNoRequest() async throws {
         try await with("sso", Self.sso(until: "07:00:00", registered: "2027-01-15T07:30:00Z"), renewal: Self.granted) { home in
             let error = await #expect(throws: SlipwayError.self) { try await home.credentials() }
             #expect(error?.hint == "aws sso login --profile sso")
@@ -155,7 +157,7 @@ import Testing
         return Base64.decode(text.replacing("-", with: "+").replacing("_", with: "/") + padding) ?? []
     }
 
-    @Test func aLoginGivesItsCredentials() async throws {
+    @Test func cachedLoginCredentialsAreUsed() async throws {
         try await with("login", Self.login(until: "08:06:00"), renewal: Self.lent) { home in
             let found = try await home.credentials()
             #expect(found.accessKeyID == "OLD" && found.sessionToken == Secret("t"))
@@ -163,7 +165,7 @@ import Testing
         }
     }
 
-    @Test func aLoginIsRenewedWithAProofOfItsKey() async throws {
+    @Test func loginIsRenewedWithDPoPProof() async throws {
         let key = P256.Signing.PrivateKey()
         try await with("login", Self.login(until: "08:04:00", key: key.pemRepresentation), renewal: Self.lent) { home in
             let found = try await home.credentials()
@@ -197,16 +199,16 @@ import Testing
 
     @Test(arguments: [
         ("TOKEN_EXPIRED", "aws login --profile login"),
-        ("INSUFFICIENT_PERMISSIONS", "whoever signed on needs the permission signin:CreateOAuth2Token"),
+        ("INSUFFICIENT_PERMISSIONS", "the signed-in user needs the permission signin:CreateOAuth2Token"),
     ])
-    func aLoginThatIsNotRenewedSaysWhatHelps(_ code: String, _ hint: String) async throws {
+    func failedLoginRenewalGivesHint(_ code: String, _ hint: String) async throws {
         try await with("login", Self.login(until: "07:00:00"), renewal: Self.refusal(403, code)) { home in
             let error = await #expect(throws: SlipwayError.self) { try await home.credentials() }
             #expect(error?.hint == hint)
         }
     }
 
-    @Test func aLoginWithADamagedKeySendsNothing() async throws {
+    @Test func loginWithDamagedKeySendsNoRequest() async throws {
         try await with("login", Self.login(until: "07:00:00", key: "AAAA"), renewal: Self.lent) { home in
             let error = await #expect(throws: SlipwayError.self) { try await home.credentials() }
             #expect(error?.cause.hasSuffix("its dpopKey is not a valid key") == true)
@@ -214,14 +216,14 @@ import Testing
         }
     }
 
-    /// As botocore's endpoint rules give them.
+    /// The expected hosts come from botocore's endpoint rules.
     @Test(arguments: [
         ("eu-west-1", false, "eu-west-1.signin.aws.amazon.com"), ("cn-north-1", false, "cn-north-1.signin.amazonaws.cn"),
         ("us-gov-west-1", false, "us-gov-west-1.signin.amazonaws-us-gov.com"), ("us-east-1", true, "signin-fips.us-east-1.amazonaws.com"),
         ("us-gov-west-1", true, "signin-fips.amazonaws-us-gov.com"),
         ("us-gov-east-1", true, "us-gov-east-1.signin-fips.amazonaws-us-gov.com"),
     ])
-    func whereLoginsAreRenewed(_ region: String, _ isFIPS: Bool, _ host: String) throws {
+    func signInHostsAreResolved(_ region: String, _ isFIPS: Bool, _ host: String) throws {
         let hosts = try AWSHosts(region: region, settings: Sample.settings(["AWS_USE_FIPS_ENDPOINT": "\(isFIPS)"]))
         #expect(hosts.signIn == host)
     }

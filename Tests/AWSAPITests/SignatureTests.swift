@@ -4,7 +4,7 @@ import Testing
 
 @testable import AWSAPI
 
-/// AWS' published vectors.
+/// One of AWS' published Signature Version 4 test vectors.
 struct SignatureVector: Decodable, Sendable, CustomTestStringConvertible {
     var name: String
     var time: String
@@ -41,10 +41,10 @@ struct SignatureVector: Decodable, Sendable, CustomTestStringConvertible {
 }
 
 @Suite struct SignatureTests {
-    @Test func thereAreVectors() { #expect(SignatureVector.all.count == 38) }
+    @Test func allVectorsAreLoaded() { #expect(SignatureVector.all.count == 38) }
 
     @Test(arguments: SignatureVector.all)
-    func aSignatureIsWhatAWSPublished(_ vector: SignatureVector) throws {
+    func signatureMatchesPublishedVector(_ vector: SignatureVector) throws {
         let signer = SignatureV4(
             credentials: AWSCredentials(
                 accessKeyID: "AKIDEXAMPLE", secretAccessKey: Secret("wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY"),
@@ -62,7 +62,7 @@ struct SignatureVector: Decodable, Sendable, CustomTestStringConvertible {
     }
 
     /// S3's keys are signed as they are, not encoded a second time and not normalised.
-    @Test func s3SignsItsPathsAsTheyAre() {
+    @Test func s3PathsAreSignedUnchanged() {
         let request = CanonicalRequest(
             method: "GET", path: "/a/../b//c%20d", pathStyle: .exact, query: [], headers: [("host", "h")], bodyDigest: "x")
         #expect(request.text.split(separator: "\n", omittingEmptySubsequences: false)[1] == "/a/../b//c%20d")

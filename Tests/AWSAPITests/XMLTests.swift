@@ -6,7 +6,7 @@ import Testing
 @testable import AWSAPI
 
 @Suite struct XMLTests {
-    @Test func elementsTextAndReferences() throws {
+    @Test func elementsTextAndReferencesAreParsed() throws {
         let text = """
             <?xml version="1.0" encoding="UTF-8"?>
             <!-- x --><a xmlns="http://x/" b='>'><c>1 &lt; 2 &amp;&#x41;&#66;</c><d/><e x="/"></e><c><![CDATA[<&>]]></c></a>
@@ -22,11 +22,11 @@ import Testing
         "<a><b></c></a>",
         "<a>&amp", "< >", "<a><![CDATA[x</a>", String(repeating: "<a>", count: 100_000),
     ])
-    func whatIsNotReadIsRefused(_ text: String) {
+    func malformedOrUnsupportedXMLIsRejected(_ text: String) {
         #expect(throws: XMLReader.Problem.self) { try XMLReader.read(Array(text.utf8)) }
     }
 
-    @Test func textAtRandomCrashesNothingAndIsReadBackOnceEscaped() throws {
+    @Test func randomTextNeverCrashesAndRoundTripsWhenEscaped() throws {
         var generator = SeededGenerator(seed: 1)
         let pieces = ["<", ">", "/", "a", "&", ";", "!", "[", "]", "-", "?", "\"", "'", " ", "CDATA", "#", "\u{0}", "é"]
         let references = ["<": "&lt;", ">": "&gt;", "&": "&amp;", "\"": "&quot;", "'": "&apos;", "é": "&#xE9;"]
@@ -34,7 +34,7 @@ import Testing
             let count = Int.random(in: 0...30, using: &generator)
             let chosen = (0..<count).map { _ in generator.pick(pieces) }
             let text = chosen.joined()
-            // Outside of an element, nearly all of them are refused at their first byte.
+            // Without an enclosing element, nearly every input is rejected at its first byte.
             for document in [text, "<a>\(text)</a>"] { _ = try? XMLReader.read(Array(document.utf8)) }
             let escaped = chosen.map { references[$0] ?? $0 }.joined()
             let read = try XMLReader.read(Array("<a>\(escaped)</a>".utf8))
@@ -42,7 +42,7 @@ import Testing
         }
     }
 
-    @Test func errorsOfS3AndOfEC2() {
+    @Test func s3AndEC2ErrorsAreParsed() {
         let s3 = AWSError(FakeTransport.error(404, "NoSuchBucket"))
         #expect(s3 == AWSError(status: 404, code: "NoSuchBucket", message: "no & no", requestID: "R1"))
         let text = "<Response><Errors><Error><Code>Busy</Code><Message>m</Message></Error></Errors><RequestID>R2</RequestID></Response>"
@@ -55,7 +55,7 @@ import Testing
         #expect(error.hint?.contains("AWS_REGION=eu-west-3") == true && error.retry == .permanent)
     }
 
-    @Test func datesOfHeaders() {
+    @Test func httpDatesAreParsed() {
         #expect(HTTPDate.read("Sun, 06 Nov 1994 08:49:37 GMT") == Date(timeIntervalSince1970: 784_111_777))
         #expect(HTTPDate.read("yesterday") == nil)
         #expect(HTTPDate.read("Sun, 06 Xyz 1994 08:49:37 GMT") == nil)
