@@ -6,9 +6,9 @@ import Testing
 @testable import AWSAPI
 @testable import AWSCloud
 
-@Suite("A company's account", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
+@Suite("An enterprise account", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
 struct CompanyTests {
-    /// What the company has: a VPC, and what `company.py` prepares.
+    /// The company's existing resources: a VPC, and those that `company.py` creates.
     private struct Company {
         var vpc: String
         var policies: [String]
@@ -28,7 +28,7 @@ struct CompanyTests {
         return Company(vpc: vpc, policies: Array(lines[0..<3]), groups: Array(lines[3..<6]), list: lines[6], key: lines[7])
     }
 
-    /// In the company's VPC, with NAT gateways.
+    /// Returns a spec for a cluster in the company's VPC, with NAT gateways.
     private func sample(_ company: Company) throws -> ClusterSpec {
         var spec = Sample.spec(zones: ["us-east-1a"])
         spec.cloud.aws?.vpcID = company.vpc
@@ -44,14 +44,14 @@ struct CompanyTests {
         return spec
     }
 
-    /// The parts that an update would change.
+    /// Returns the network parts that an update would change.
     private func differences(_ spec: ClusterSpec, _ cloud: AWSCloud) async throws -> [String] {
         let seen: [String: String] = try await cloud.observe(Sample.identity).network?.parts ?? [:]
         let wanted: [String: String] = try spec.networkParts() ?? [:]
         return NetworkDifference.reasons(on: .aws, desired: wanted, observed: seen).map(\.field)
     }
 
-    @Test func `A cluster is created, changed and deleted under its rules, and what is the company's stays`() async throws {
+    @Test func `Create, update and delete obey the account's rules and keep the company's resources`() async throws {
         let account = try await Account()
         let company = try await prepare(account)
         let before = try await account.listing()
@@ -62,7 +62,7 @@ struct CompanyTests {
         let first = try sample(company)
         try await cloud.preflight(Cluster(name: "demo", spec: first))
         #expect(cloud.calls?["EC2.DescribeManagedPrefixLists"] == 1)
-        // A role is left without its profile, and the operator may not set its boundary.
+        // This leaves a role without its instance profile, and the operator is not allowed to set the role's boundary.
         let network = Sample.network(first)
         let interrupted = try account.cloud(lacking: "CreateInstanceProfile")
         await #expect(throws: SlipwayError.self) { try await interrupted.ensureNetwork(network) }
@@ -81,7 +81,7 @@ struct CompanyTests {
         _ = try await again.ensureNetwork(Sample.network(first))
         #expect(AWSCalls.changing(again.calls ?? [:]).isEmpty)
 
-        // A list is weighed also where no machine is to be added.
+        // Prefix lists count toward the quota even when no machine will be added.
         var crowded = first
         crowded.pools[0].count = 0
         crowded.cloud.aws?.apiPrefixLists = [company.list]
@@ -89,7 +89,7 @@ struct CompanyTests {
         let problems: [String] = try await cloud.quotaProblems(Cluster(name: "demo", spec: crowded), listSizes: sizes)
         #expect(problems.joined().contains("inbound rules in a security group"))
 
-        // A change that ends half way, and is then given up for another.
+        // This change fails halfway and is then abandoned for a different one.
         var spec = first
         spec.cloud.aws?.tags = ["team": "a", "stage": "test"]
         let halted = Sample.network(spec)
@@ -97,7 +97,7 @@ struct CompanyTests {
         await #expect(throws: SlipwayError.self) { try await lacking.ensureNetwork(halted) }
         #expect(try await differences(first, cloud) == ["own tag cost centre", "own tag stage", "own tag team"])
 
-        // One that the spec has never named.
+        // Attach a security group that the spec has never listed.
         let instance = try await cloud.id(of: Sample.worker, Sample.identity)
         let own = try #require(try await cloud.ids(Sample.identity).groups[.worker])
         let byHand = EC2.ModifyInstanceAttributeRequest(groups: [own, company.groups[0], company.groups[2]], instanceId: instance)
@@ -111,7 +111,7 @@ struct CompanyTests {
         #expect(try await differences(spec, cloud).contains("own policies nodes"))
         _ = try await cloud.ensureNetwork(Sample.network(spec))
 
-        // The operator's policy does not let its user lift a boundary.
+        // The operator's policy does not allow replacing a permissions boundary.
         spec.cloud.aws?.permissionsBoundary = company.policies[2]
         let lifted = Sample.network(spec)
         await #expect(throws: SlipwayError.self) { try await cloud.ensureNetwork(lifted) }
@@ -128,7 +128,7 @@ struct CompanyTests {
         #expect(try await account.listing() == before)
     }
 
-    @Test func `The preview refuses groups, lists and keys that are not there, and lists that are too long`() async throws {
+    @Test func `Preflight rejects missing groups, prefix lists and keys, and oversized prefix lists`() async throws {
         let account = try await Account()
         let company = try await prepare(account)
         let cloud = try account.cloud()

@@ -6,9 +6,9 @@ import Testing
 @testable import AWSAPI
 @testable import AWSCloud
 
-@Suite("Consoles of machines", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
+@Suite("Console output", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
 struct ConsoleTests {
-    @Test func `The latest text is read where the type has it`() async throws {
+    @Test func `The latest output is read if the instance type supports it`() async throws {
         let account = try await Account()
         try await account.turn("early-console")
         let cloud = try account.cloud()

@@ -7,8 +7,8 @@ import Testing
 @testable import AWSAPI
 @testable import AWSCloud
 
-/// What AWS refuses its double refuses, too (Tests/Mocks/moto_limits): otherwise the tests that talk to it prove little.
-@Suite("The double of AWS", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
+/// The mock (Tests/Mocks/moto_limits) must reject what AWS rejects. Otherwise the tests that use it prove little.
+@Suite("The AWS mock", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
 struct DoubleTests {
     /// An account with a network.
     private struct Place: Sendable {
@@ -64,7 +64,7 @@ struct DoubleTests {
             Row("an apostrophe in a group's description", "InvalidParameterValue") {
                 _ = try await $0.owner.send(EC2.CreateSecurityGroupRequest(description: "it's", groupName: "h", vpcId: $0.vpc))
             },
-            Row("a rule that stands twice", "InvalidParameterValue") {
+            Row("a duplicate rule", "InvalidParameterValue") {
                 _ = try await $0.owner.send($0.admit("10.0.0.0/8", "10.0.0.0/8"))
             },
             Row("more than 50 tags", "TagLimitExceeded") {
@@ -88,10 +88,10 @@ struct DoubleTests {
                 _ = try await $0.owner.send(
                     ELBv2.CreateLoadBalancerRequest(name: String(repeating: "b", count: 33), subnets: [$0.subnet], type: "network"))
             },
-            Row("a required member that is missing", "MissingParameter") {
+            Row("a missing required parameter", "MissingParameter") {
                 _ = try await $0.owner.send(EC2.ModifyVpcAttributeRequest(enableDnsHostnames: EC2.AttributeBooleanValue(value: true)))
             },
-            Row("a choice that there is not", "InvalidParameterValue") { _ = try await $0.owner.once($0.run("t9.huge")) },
+            Row("an unknown enum value", "InvalidParameterValue") { _ = try await $0.owner.once($0.run("t9.huge")) },
             Row("a health check each second", "ValidationError") {
                 _ = try await $0.owner.send(
                     ELBv2.CreateTargetGroupRequest(healthCheckIntervalSeconds: 1, name: "t", port: 1, protocol: "TCP", vpcId: $0.vpc))
@@ -101,42 +101,42 @@ struct DoubleTests {
                 run.userData = Data(repeating: 0x20, count: 16385).base64EncodedString()
                 _ = try await $0.owner.once(run)
             },
-            Row("other parameters under a client token", "IdempotentParameterMismatch") {
+            Row("a client token reused with other parameters", "IdempotentParameterMismatch") {
                 _ = try await $0.owner.once($0.run(token: "a"))
                 _ = try await $0.owner.once($0.run("t3.large", token: "a"))
             },
-            Row("other parameters after a want of capacity", "IdempotentParameterMismatch") { place in
+            Row("a client token reused with other parameters after a capacity error", "IdempotentParameterMismatch") { place in
                 let none = await #expect(throws: AWSError.self) { try await place.owner.once(place.run("p5.48xlarge", token: "b")) }
                 #expect(none?.code == "InsufficientInstanceCapacity" && none?.status == 500)
                 _ = try await place.owner.once(place.run(token: "b"))
             },
-            Row("the client token of an instance that has ended", "IdempotentInstanceTerminated") {
+            Row("the client token of a terminated instance", "IdempotentInstanceTerminated") {
                 let made = try await $0.owner.once($0.run(token: "c")).instances.compactMap(\.instanceId)
                 #expect(try await $0.owner.once($0.run(token: "c")).instances.map(\.instanceId) == made)
                 _ = try await $0.owner.send(EC2.TerminateInstancesRequest(instanceIds: made))
                 _ = try await $0.owner.once($0.run(token: "c"))
             },
-            Row("a spot instance that is to stop", "UnsupportedOperation") {
+            Row("stopping a spot instance", "UnsupportedOperation") {
                 let made = try await $0.owner.once($0.run(market: .spot)).instances.compactMap(\.instanceId)
                 _ = try await $0.owner.send(EC2.StopInstancesRequest(instanceIds: made))
             },
-            Row("more processors than a new account may have", "VcpuLimitExceeded") { _ = try await $0.owner.once($0.run("m5.12xlarge")) },
+            Row("more vCPUs than a new account's quota", "VcpuLimitExceeded") { _ = try await $0.owner.once($0.run("m5.12xlarge")) },
             Row("a sixth address", "AddressLimitExceeded") {
                 for _ in 1...6 { _ = try await $0.owner.send(EC2.AllocateAddressRequest(domain: "vpc")) }
             },
-            Row("what the documented policy does not permit", "UnauthorizedOperation") {
+            Row("an action that the documented policy does not allow", "UnauthorizedOperation") {
                 let limited = try AWSAccount(settings: $0.account.settings, region: "us-east-1")
                 _ = try await limited.send(EC2.DescribeVpcsRequest())
                 _ = try await limited.send(EC2.DeleteNetworkInterfaceRequest(networkInterfaceId: "eni-1"))
             },
-            Row("a role of another name than Slipway's", "AccessDenied") {
+            Row("a role name without Slipway's prefix", "AccessDenied") {
                 let limited = try AWSAccount(settings: $0.account.settings, region: "us-east-1")
                 _ = try await limited.send(IAM.CreateRoleRequest(assumeRolePolicyDocument: "{}", roleName: "admin"))
             },
         ]
     }
 
-    @Test func `Refuses what AWS refuses`() async throws {
+    @Test func `Rejects what AWS rejects`() async throws {
         let place = try await Place()
         for row in Row.all {
             let error = await #expect(throws: AWSError.self, "\(row.testDescription)") { try await row.ask(place) }
@@ -144,7 +144,7 @@ struct DoubleTests {
         }
     }
 
-    @Test func `Adds no rule of a request that holds one which is there`() async throws {
+    @Test func `Adds no rules if a request contains an existing rule`() async throws {
         let place = try await Place()
         _ = try await place.owner.send(place.admit("10.0.0.0/8"))
         let error = await #expect(throws: AWSError.self) { try await place.owner.send(place.admit("10.1.0.0/16", "10.0.0.0/8")) }
@@ -154,7 +154,7 @@ struct DoubleTests {
                 .flatMap(\.ipRanges).map(\.cidrIp)
         }
         #expect(try await ranges() == ["10.0.0.0/8"])
-        // Which Slipway gets by.
+        // Slipway works around this.
         let permissions = place.admit("10.1.0.0/16", "10.0.0.0/8", "10.2.0.0/16").ipPermissions
         try await place.account.cloud().change(permissions, unlessDone: "InvalidPermission.Duplicate") {
             _ = try await place.owner.send(EC2.AuthorizeSecurityGroupIngressRequest(groupId: place.group, ipPermissions: $0))

@@ -5,10 +5,10 @@ import TestSupport
 import Testing
 
 @Suite(
-    "Every call of AWS failing once",
+    "Each AWS call failing once",
     .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
 struct FaultTests {
-    /// How calls fail, and of which cluster.
+    /// A kind of failure, and the topology of the cluster to inject it into.
     struct Trial: CustomTestStringConvertible, Sendable {
         var kind: Faults.Kind
         var topology = AWSTopology.public
@@ -18,9 +18,10 @@ struct FaultTests {
         static let all = AWSTopology.allCases.flatMap { topology in Faults.Kind.allCases.map { Trial(kind: $0, topology: topology) } }
     }
 
-    /// All calls in the long tests. Each day a sample, the largest of lost answers: only they can make something twice.
+    /// The long tests fail every call. The regular tests fail a sample, which is largest for lost responses because only those can create
+    /// duplicates.
     @Test(arguments: Length.isLong ? Trial.all : Trial.daily)
-    func `Converges, makes nothing twice and leaves nothing behind`(_ trial: Trial) async throws {
+    func `Converges without duplicates or leaks`(_ trial: Trial) async throws {
         let account = try await Account()
         let before = try await account.listing()
         let spec = trial.topology == .private ? PrivateNetworkTests.spec(.one) : Sample.spec()
@@ -33,18 +34,17 @@ struct FaultTests {
             struck.append(hit)
         }
         if trial.kind == .lost, !struck.contains("RunInstances") {
-            // A second machine costs the most, so no sample leaves it out.
+            // A duplicate machine is the most expensive mistake, so every sample includes this call.
             let faults = Faults(.lost, at: 0, of: "RunInstances")
             try await life(account, spec, faults)
             struck.append(try #require(faults.hit))
         }
-        #expect(struck.count > 40 / step, "only \(struck.count) calls were struck")
+        #expect(struck.count > 40 / step, "only \(struck.count) calls were made to fail")
         print("AWS, one call \(trial.testDescription): \(struck.count) of \(struck.count) calls converge")
         #expect(try await account.listing() == before)
     }
 
-    /// A cluster of one control plane node and one worker, made and deleted; a step that fails is tried again by a process of its
-    /// own.
+    /// Creates and deletes a cluster with one control plane node and one worker. A failed step is retried as if by a new process.
     private func life(_ account: Account, _ spec: ClusterSpec, _ faults: Faults) async throws {
         try await again(account, faults) { _ = try await $0.ensureNetwork(Sample.network(spec)) }
         for (name, role, range) in [

@@ -7,9 +7,9 @@ import Testing
 @testable import AWSCloud
 
 @Suite(
-    "An internet gateway that is slow", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
+    "A slow internet gateway", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
 struct GatewayTests {
-    @Test func `NAT gateways and routes wait for it`() async throws {
+    @Test func `NAT gateways and routes wait for the internet gateway`() async throws {
         let account = try await Account()
         try await account.turn("new-gateway", to: "6")
         try await account.turn("new-attachment", to: "1")

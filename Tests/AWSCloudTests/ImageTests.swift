@@ -6,7 +6,7 @@ import Testing
 @testable import AWSAPI
 @testable import AWSCloud
 
-@Suite("Images of machines", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
+@Suite("Machine images", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
 struct ImageTests {
     @Test func `A new cluster gets Debian 13, and an older one keeps Debian 12`() async throws {
         let account = try await Account()
@@ -20,7 +20,7 @@ struct ImageTests {
         }
         #expect(try await image(of: "demo-nodes-1a-1").hasPrefix("ami-0deb13"))
         let workers = record.ids?["security group nodes"] ?? ""
-        // The older one is not refused for want of an image that it does not use.
+        // An older cluster must not be rejected because an image that it doesn't use is unavailable.
         try await account.turn("allowed-amis", to: "debian-12")
         var spec = Sample.spec()
         spec.cloud.aws?.image = nil
@@ -32,7 +32,7 @@ struct ImageTests {
         #expect(try await image(of: "demo-nodes-1a-2").hasPrefix("ami-0deb12"))
     }
 
-    @Test func `One that the account hides is not just called missing`() async throws {
+    @Test func `An image hidden by Allowed AMIs is reported as hidden`() async throws {
         let account = try await Account()
         try await account.turn("allowed-amis")
         let cluster = Cluster(name: "demo", spec: Sample.spec())

@@ -3,12 +3,12 @@ import ClusterModel
 @testable import AWSAPI
 @testable import AWSCloud
 
-/// A network in which something happens before each request for one operation.
+/// A transport that runs a closure before each request for one operation.
 private struct InterceptingTransport: AWSTransport {
     let operation: String
-    /// Its server lives as long as somebody may ask it.
+    /// Keeps the account's server alive as long as the transport is in use.
     let account: Account
-    /// Gives the answer, or nil to let the request through.
+    /// Returns the response, or nil to let the request through.
     let before: @Sendable () async throws -> HTTPAnswer?
     let base = HTTPTransport()
 
@@ -20,7 +20,7 @@ private struct InterceptingTransport: AWSTransport {
 }
 
 extension Account {
-    /// Slipway while others act in the account, too.
+    /// Returns a cloud that runs `happening` before each call of `operation`, to simulate other activity in the account.
     func cloud(
         before operation: String, said: @escaping @Sendable (String) -> Void = { _ in },
         _ happening: @escaping @Sendable () async throws -> HTTPAnswer?
@@ -29,7 +29,7 @@ extension Account {
         return try AWSCloud(settings: try settings, region: "us-east-1", transport: transport, context: .hurried, say: said)
     }
 
-    /// Slipway under the policy of an older release.
+    /// Returns a cloud that is denied `operation`, as under the IAM policy of an older release.
     func cloud(lacking operation: String, said: @escaping @Sendable (String) -> Void = { _ in }) throws -> AWSCloud {
         let error = "<Error><Type>Sender</Type><Code>AccessDenied</Code><Message>no policy allows it</Message></Error>"
         let denial: @Sendable () async throws -> HTTPAnswer? = {

@@ -8,7 +8,7 @@ import PKI
 import TestSupport
 import Testing
 
-/// Pods take on IAM roles with tokens that the cluster has signed.
+/// Pods assume IAM roles with tokens that the cluster has signed.
 @Suite("Roles for pods", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
 struct IssuerTests {
     private func request(_ secrets: ClusterSecrets) throws -> IssuerRequest {
@@ -18,7 +18,7 @@ struct IssuerTests {
         return try #require(IssuerRequest(Sample.identity, spec: spec, keys: keys))
     }
 
-    /// As an API server signs it.
+    /// Returns a service account token, signed the way an API server signs it.
     private func token(
         _ secrets: ClusterSecrets, issuer: String, account: String = "web", audience: String = "sts.amazonaws.com",
         end: Int = 4_000_000_000, keyID: String? = nil
@@ -36,7 +36,7 @@ struct IssuerTests {
         return signed + "." + text(try key.signature(for: Data(signed.utf8)).rawRepresentation)
     }
 
-    @Test func aPodGetsItsRoleThroughARotationUntilTheDelete() async throws {
+    @Test func podAssumesRoleAcrossKeyRotationUntilDelete() async throws {
         let account = try await Account()
         let cloud = try account.cloud()
         let now = Date()
@@ -83,7 +83,7 @@ struct IssuerTests {
         #expect(gone?.code == "NoSuchEntity")
     }
 
-    @Test func aLookFailsWithoutTheRightToReadProvidersAlsoBeforeThereAreDocuments() async throws {
+    @Test func checkFailsWithoutProviderPermissionEvenBeforePublishing() async throws {
         let account = try await Account()
         let cloud = try account.cloud(lacking: "GetOpenIDConnectProvider")
         let wanted = try request(try ClusterSecrets.generate(clusterName: "demo", now: Date()))
@@ -91,7 +91,7 @@ struct IssuerTests {
         #expect(denied?.cause.contains("AccessDenied") == true)
     }
 
-    @Test func aClosedBucketIsNamedAndAnothersProviderStays() async throws {
+    @Test func privateBucketIsReportedAndForeignProviderIsKept() async throws {
         let account = try await Account()
         let cloud = try account.cloud()
         let owner = try account.owner()

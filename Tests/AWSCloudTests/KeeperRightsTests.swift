@@ -17,7 +17,7 @@ struct KeeperRightsTests {
         return spec
     }
 
-    /// Slipway on a control plane machine.
+    /// Returns a cloud with the permissions of a control plane machine.
     private func keeper(_ account: Account) async throws -> AWSCloud {
         let request = STS.AssumeRoleRequest(roleArn: "arn:aws:iam::123456789012:role/\(Self.role)", roleSessionName: "machine")
         let lent = try await account.owner().send(request).credentials
@@ -27,7 +27,9 @@ struct KeeperRightsTests {
         return try AWSCloud(settings: try AWSSettings(environment), region: "us-east-1", context: .hurried, say: { _ in })
     }
 
-    @Test func `It repairs workers, touches no control plane machine, and goes with the field and with the cluster`() async throws {
+    @Test func `The role can repair workers but not control plane machines, and its policies are removed with the field or the cluster`()
+        async throws
+    {
         let account = try await Account()
         let before = try await account.listing()
         let cloud = try account.cloud()
@@ -64,7 +66,7 @@ struct KeeperRightsTests {
         #expect(try await account.listing() == before)
     }
 
-    @Test func `In a shared VPC it has what the spec names, and all policies fit into the role`() throws {
+    @Test func `In a shared VPC the policies cover the spec's resources and fit IAM's size limit`() throws {
         func documents(_ spec: ClusterSpec) throws -> String {
             let items: [String] = try AWSNetworkDesign(spec).permitted
             let all: [String] = items + AWSNetworkDesign.askingAddons + [AWSNetworkDesign.ecr, "backups:all/ours", "keeper-record"]
@@ -78,11 +80,11 @@ struct KeeperRightsTests {
         spec.cloud.aws?.subnets = ["us-east-1a": "subnet-1"]
         let withSubnet: String = try documents(spec)
         #expect(withSubnet.contains("subnet/subnet-1") && withSubnet.contains("route-table/*"))
-        // IAM's limit for all inline policies of a role. Long names take about 1,100 more.
+        // IAM limits the total size of a role's inline policies. Long names add about 1,100 characters.
         #expect(withSubnet.count < 10_240 - 1_100)
     }
 
-    @Test func `In others' subnets it changes the routes of that VPC, and of no other`() async throws {
+    @Test func `In existing subnets the role can change routes only in their VPC`() async throws {
         let account = try await Account()
         let foreign = try await SharedSubnetsTests.Foreign(account)
         var spec = try foreign.spec()
@@ -101,7 +103,7 @@ struct KeeperRightsTests {
         #expect(refused?.denial?.permission == "ec2:DeleteRoute")
     }
 
-    @Test func `Of store and key it has only its own cluster's part`() async throws {
+    @Test func `The role can use the store and the KMS key only for its own cluster`() async throws {
         let account = try await Account()
         let key: String = try account.server.createKMSKey()
         var spec = Self.spec
@@ -135,7 +137,7 @@ struct KeeperRightsTests {
         #expect(refused?.denial?.permission == "kms:Decrypt")
     }
 
-    @Test func `A delete waits once for a policy of somebody else, and removes one of the keeper that no run noted`() async throws {
+    @Test func `Delete waits once for a foreign policy, and removes an unrecorded keeper policy`() async throws {
         let account = try await Account()
         let before = try await account.listing()
         let owner = try account.owner()
@@ -146,7 +148,7 @@ struct KeeperRightsTests {
         }
         let cloud = try account.cloud()
         await #expect(throws: SlipwayError.self) { try await cloud.deleteNetwork(Sample.identity) }
-        // A minute's wait has ten tries.
+        // Waiting for one minute takes ten attempts.
         let tries: Int = cloud.aws.tries["IAM.DeleteRole"] ?? 0
         #expect(tries >= 10 && tries < 20)
 

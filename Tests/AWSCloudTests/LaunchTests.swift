@@ -14,8 +14,8 @@ struct LaunchTests {
         try await account.owner().instances([AWSInventory.filter("instance-state-name", "pending", "running")]).map(\.instanceId)
     }
 
-    /// As one whose volume EC2 could not make, or that somebody ended.
-    @Test func `One that has ended is launched anew, and the new one is found again`() async throws {
+    /// This happens when EC2 fails to create the volume, or when a user terminates the instance.
+    @Test func `A terminated instance is relaunched, and the new instance is found again`() async throws {
         let account = try await Account()
         let cloud = try account.cloud()
         _ = try await cloud.ensureNetwork(Sample.network())
@@ -28,8 +28,8 @@ struct LaunchTests {
         }
     }
 
-    /// A request that was not answered may have been applied, and a list does not show it yet.
-    @Test func `Whoever goes on after a kill comes to the machine that lives, by the tokens alone`() async throws {
+    /// A request that got no response may have taken effect without showing up in listings yet.
+    @Test func `A resumed run finds the live instance by client token alone`() async throws {
         let account = try await Account()
         _ = try await account.cloud().ensureNetwork(Sample.network())
         let first = try await account.cloud().launch(request)
@@ -37,15 +37,15 @@ struct LaunchTests {
         let second = try await account.cloud().launch(request)
         #expect(second.instanceId != first.instanceId)
         #expect(try await account.cloud().launch(request).instanceId == second.instanceId)
-        // As when a newer release writes other user data: what lives is taken as it is.
+        // A newer release may send different user data. The live instance is still adopted as it is.
         var other = request
         other.authorizedKeys.append("ssh-ed25519 AAAA somebody")
         #expect(try await account.cloud().launch(other).instanceId == second.instanceId)
         #expect(try await living(account) == [second.instanceId])
     }
 
-    /// As when a create was killed before it could note the machine, and the cluster was stopped to save money.
-    @Test func `One that was made, never noted and stopped is started`() async throws {
+    /// This happens when a create is killed before it records the machine, and the cluster is then stopped to save money.
+    @Test func `A stopped instance that was never recorded is started`() async throws {
         let account = try await Account()
         _ = try await account.cloud().ensureNetwork(Sample.network())
         let made = try await account.cloud().createMachine(request)
@@ -54,7 +54,7 @@ struct LaunchTests {
         #expect(found.providerID == made.providerID && found.status == .running)
     }
 
-    @Test func `One that AWS had no capacity for is launched as another type`() async throws {
+    @Test func `After a capacity error the machine can be launched with another type`() async throws {
         let account = try await Account()
         let cloud = try account.cloud()
         _ = try await cloud.ensureNetwork(Sample.network())
@@ -66,7 +66,7 @@ struct LaunchTests {
         #expect(try await living(account).count == 1)
     }
 
-    @Test func `A new account is told what keeps it from launching`() async throws {
+    @Test func `Launch restrictions of a new account are explained`() async throws {
         let account = try await Account()
         let cloud = try account.cloud()
         _ = try await cloud.ensureNetwork(Sample.network())
@@ -79,11 +79,11 @@ struct LaunchTests {
         #expect(try await cloud.createMachine(request).status == .running)
     }
 
-    @Test func `Client tokens fit, and each is another`() {
+    @Test func `Client tokens are unique and fit the length limit`() {
         let token = "0011aabb-\(String(repeating: "n", count: 63))"
         let tokens = (1...AWSCloud.mostLaunches).map { AWSCloud.clientToken(token, launch: $0) }
         #expect(Set(tokens).count == tokens.count && tokens.allSatisfy { $0.count == 64 })
-        // As releases before this one had it: what they have launched is found.
+        // The first token must match the one that earlier releases used, so that their instances are found.
         #expect(tokens[0] == String(token.suffix(64)))
     }
 }

@@ -8,12 +8,12 @@ import Testing
 @testable import AWSCloud
 
 @Suite(
-    "What others have made for a cluster",
+    "Resources that controllers created for a cluster",
     .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
 struct LeftoverTests {
     private static let named = ["kubernetes.io/cluster/demo": "owned"]
 
-    /// Makes things in a VPC as controllers do.
+    /// Creates resources in a VPC the way controllers do.
     private struct Maker {
         let aws: AWSAccount
         let vpc: String
@@ -25,7 +25,7 @@ struct LeftoverTests {
             return try await aws.send(request).groupId ?? ""
         }
 
-        /// With a group of its own, which the machines' group lets in.
+        /// Creates a classic load balancer with its own security group, which the nodes' group allows in.
         func classic(_ name: String, before nodes: String) async throws {
             let own = try await group("k8s-elb-\(name)", LeftoverTests.named)
             _ = try await aws.send(
@@ -44,7 +44,7 @@ struct LeftoverTests {
             _ = try await aws.send(EC2.AuthorizeSecurityGroupIngressRequest(groupId: nodes, ipPermissions: [rule]))
         }
 
-        /// Its endpoint, which has a group of its own.
+        /// Creates GuardDuty's VPC endpoint and its security group, and returns the endpoint's ID.
         func guardDuty() async throws -> String {
             let watched = ["GuardDutyManaged": "true"]
             let own = try await group("GuardDutyManagedSecurityGroup-\(vpc)", watched)
@@ -55,13 +55,13 @@ struct LeftoverTests {
         }
     }
 
-    /// In a new network of the cluster's own.
+    /// Creates the cluster's own VPC and returns a `Maker` for it.
     private func ownNetwork(_ account: Account) async throws -> Maker {
         let record = try await account.cloud().ensureNetwork(Sample.network())
         return Maker(aws: try account.owner(), vpc: record.id, subnet: record.ids?["subnet us-east-1a"] ?? "")
     }
 
-    @Test func `A namesake that has moved into its own VPC keeps what it has, and GuardDuty`() async throws {
+    @Test func `Resources of a same-named cluster in the VPC and of GuardDuty are kept while foreign instances run`() async throws {
         let account = try await Account()
         let maker = try await ownNetwork(account)
         let theirs = try await maker.group("eks-cluster-sg-demo", Self.named)
@@ -79,7 +79,7 @@ struct LeftoverTests {
         #expect(alone.contains("VPC endpoint \(endpoint)"))
     }
 
-    @Test func `Remarks on a delete use the observation, and the removal looks again`() async throws {
+    @Test func `Delete warnings reuse the observation, but the delete observes again`() async throws {
         let account = try await Account()
         _ = try await ownNetwork(account)
         let cloud = try account.cloud()
@@ -94,7 +94,7 @@ struct LeftoverTests {
         #expect(held?.code == .refused)
     }
 
-    @Test func `An operator who may not remove GuardDuty's endpoint removes the rest, and is told of it`() async throws {
+    @Test func `Without permission to delete GuardDuty's endpoint, delete removes the rest and reports the permission`() async throws {
         let account = try await Account()
         let before = try await account.listing()
         let maker = try await ownNetwork(account)
@@ -110,7 +110,7 @@ struct LeftoverTests {
         #expect(try await account.listing() == before)
     }
 
-    @Test func `A load balancer that goes between its listing and its tags hides no other`() async throws {
+    @Test func `A load balancer deleted between listing and reading tags does not hide the others`() async throws {
         let account = try await Account()
         let maker = try await ownNetwork(account)
         let aws = maker.aws
@@ -127,10 +127,10 @@ struct LeftoverTests {
         }
         let cloud = try account.cloud(before: "DescribeTags", deletion)
         let preview = try await cloud.remarks(onDeleting: Sample.identity).joined()
-        #expect(preview.hasSuffix("go with its network: load balancer staying"), "\(preview)")
+        #expect(preview.hasSuffix("will be deleted with its network: load balancer staying"), "\(preview)")
     }
 
-    @Test func `In its own VPC all of it is named and goes, and a stranger's group is named as the obstacle`() async throws {
+    @Test func `In the cluster's own VPC all leftovers are listed and deleted, and a foreign group is named as the blocker`() async throws {
         let account = try await Account()
         let before = try await account.listing()
         let cloud = try account.cloud()
@@ -155,7 +155,10 @@ struct LeftoverTests {
         #expect(try await account.listing() == before)
     }
 
-    @Test func `In subnets that a namesake shares, only what its own groups let in goes, also after an interruption`() async throws {
+    @Test
+    func `In subnets shared with a same-named cluster, only leftovers that this cluster's groups allow in are deleted, even on retry`()
+        async throws
+    {
         let account = try await Account()
         let foreign = try await SharedSubnetsTests.Foreign(account)
         let maker = Maker(aws: try account.owner(), vpc: foreign.vpc, subnet: foreign.edge["us-east-1a"] ?? "")
@@ -174,7 +177,7 @@ struct LeftoverTests {
         #expect(preview[0].hasSuffix(": load balancer our-network, load balancer our-classic, security group k8s-elb-our-classic"))
         #expect(preview[1].contains("load balancer their-network, load balancer their-classic") && !preview[1].contains("our-"))
 
-        // It stops the delete when the balancer and the rule are gone that proved whose the group is.
+        // Make the delete fail after it has removed the load balancer and the rule that proved who owns the group.
         let left = try await Leftovers.read(Sample.identity, try await cloud.inventory(Sample.identity), maker.aws)
         let holder = try await maker.group("holder", ["team": "data"])
         let rule = EC2.IpPermission(ipProtocol: "-1", userIdGroupPairs: [EC2.UserIdGroupPair(groupId: left.groups.first?.groupId)])

@@ -9,7 +9,7 @@ import Testing
 
 @Suite("A cluster on AWS, over HTTP", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
 struct LifeTests {
-    @Test func `A network is made of all its parts, is left alone when it has them, and leaves nothing behind`() async throws {
+    @Test func `A network is created completely and idempotently, and deleted without leaks`() async throws {
         let account = try await Account()
         let before = try await account.listing()
         let cloud = try account.cloud()
@@ -33,7 +33,7 @@ struct LifeTests {
         #expect(try await cloud.observe(Sample.identity).network == nil)
     }
 
-    @Test func `A key pair that an older release has made goes with the network`() async throws {
+    @Test func `A key pair from an older release is deleted with the network`() async throws {
         let account = try await Account()
         let before = try await account.listing()
         let cloud = try account.cloud()
@@ -44,8 +44,8 @@ struct LifeTests {
         #expect(try await account.listing() == before)
     }
 
-    /// Of a folder with a blank and an umlaut. Only EC2 takes a percent sign.
-    @Test func `The store's name is on what it is read from, whatever it holds`() async throws {
+    /// The store is a folder with a space and an umlaut in its path. Only EC2 accepts a percent sign in a tag.
+    @Test func `A long store URL with percent signs round-trips through tags`() async throws {
         let account = try await Account()
         let cloud = try account.cloud()
         var request = Sample.network()
@@ -56,7 +56,7 @@ struct LifeTests {
         try await cloud.deleteNetwork(Sample.identity)
     }
 
-    @Test func `A rule that others have made is as good as one of its own, and stays`() async throws {
+    @Test func `A manually added rule satisfies the spec and is never removed`() async throws {
         let account = try await Account()
         let cloud = try account.cloud()
         _ = try await cloud.ensureNetwork(Sample.network())
@@ -70,7 +70,7 @@ struct LifeTests {
         let parts = try #require(try await cloud.observe(Sample.identity).network?.parts)
         #expect(parts["rule nodes: tcp 22 from 10.2.0.0/16"] == "SSH")
         #expect(NetworkDifference.reasons(on: .aws, desired: try #require(try wider.networkParts()), observed: parts) == [])
-        // The spec lets nobody in from there any more; who did by hand does still.
+        // The spec no longer allows these ranges, but the manually added rules remain.
         _ = try await cloud.ensureNetwork(Sample.network())
         let left = try #require(try await cloud.observe(Sample.identity).network?.parts)
         #expect(
@@ -80,7 +80,7 @@ struct LifeTests {
         #expect(NetworkDifference.reasons(on: .aws, desired: try #require(try Sample.spec().networkParts()), observed: left) == [])
     }
 
-    @Test func `Machines of the control plane are permitted what add-ons there need, and no more`() async throws {
+    @Test func `Control plane machines get exactly the permissions that their add-ons need`() async throws {
         let account = try await Account()
         let before = try await account.listing()
         let cloud = try account.cloud()
@@ -106,7 +106,7 @@ struct LifeTests {
         #expect(try await isComplete())
         #expect(try await policies().isEmpty)
         spec.addons = [AddonSpec(name: "load-balancer")]
-        // More than one tag of IAM's holds.
+        // This path is too long for a single IAM tag.
         let folder = String(repeating: "f", count: 150)
         spec.backups = BackupSpec(store: "s3://bucket/\(folder)/\(folder)")
         _ = try await cloud.ensureNetwork(Sample.network(spec))
@@ -115,7 +115,7 @@ struct LifeTests {
         #expect(try await account.listing() == before)
     }
 
-    @Test func `More pools than the network can have tags for are refused`() async throws {
+    @Test func `More pools than the network's tag limit allows are rejected`() async throws {
         let cloud = try await Account().cloud()
         var spec = Sample.spec()
         spec.pools = (0...AWSCloud.mostPools).map { PoolSpec(name: "p\($0)", zones: ["us-east-1a"], count: 0, instanceType: "t3.medium") }
@@ -125,7 +125,7 @@ struct LifeTests {
         try await cloud.preflight(Cluster(name: "demo", spec: spec))
     }
 
-    @Test func `A spec that changes adds subnets and rules, and takes away those that it does not name any more`() async throws {
+    @Test func `A spec change adds subnets and rules, and removes those no longer listed`() async throws {
         let account = try await Account()
         let cloud = try account.cloud()
         _ = try await cloud.ensureNetwork(Sample.network())
@@ -146,7 +146,7 @@ struct LifeTests {
         #expect(after == wanted)
     }
 
-    @Test func `A machine is made once, stopped, resized, started, routed to and terminated`() async throws {
+    @Test func `A machine is created once, routed to, stopped, resized, started and terminated`() async throws {
         let account = try await Account()
         let cloud = try account.cloud()
         _ = try await cloud.ensureNetwork(Sample.network())
@@ -184,7 +184,7 @@ struct LifeTests {
         try await cloud.deleteNetwork(Sample.identity)
     }
 
-    @Test func `Machines that wait for the API's endpoint side by side share an answer`() async throws {
+    @Test func `Machines waiting for the API endpoint share one health query`() async throws {
         let cloud = try await Account().cloud()
         _ = try await cloud.ensureNetwork(Sample.network())
         let machines = [Sample.controlPlaneNode, "demo-control-plane-1a-2"]
@@ -200,7 +200,7 @@ struct LifeTests {
         #expect(try await cloud.endpointRoutes(Sample.identity, to: machines[1]))
     }
 
-    @Test func `Marks that are longer than a tag can be are read back whole`() async throws {
+    @Test func `Marks longer than the tag limit round-trip`() async throws {
         let cloud = try await Account().cloud()
         _ = try await cloud.ensureNetwork(Sample.network())
         let members = (1...7).map { "a-cluster-with-quite-a-long-name-control-plane-1a-\($0)" }
@@ -211,7 +211,7 @@ struct LifeTests {
         }
     }
 
-    @Test func `Preflight names every zone, type and image that cannot be had, at once`() async throws {
+    @Test func `Preflight reports all unavailable zones, types and images at once`() async throws {
         let cloud = try await Account().cloud()
         try await cloud.preflight(Cluster(name: "demo", spec: Sample.spec()))
         var spec = Sample.spec(zones: ["us-east-1a", "us-east-1x"])
@@ -225,15 +225,15 @@ struct LifeTests {
         }
     }
 
-    @Test func `An account's quotas are looked at before the first resource`() async throws {
+    @Test func `Preflight checks the account's quotas`() async throws {
         let account = try await Account()
         let cloud = try account.cloud()
         var spec = Sample.spec()
         spec.controlPlane.count = 3
-        // Of two vCPUs each, with the control plane nodes: 32, which is all that a new account has.
+        // With the control plane that makes 16 machines of two vCPUs each: 32, exactly the quota of a new account.
         spec.pools[0].count = 13
         try await cloud.preflight(Cluster(name: "demo", spec: spec))
-        // What the cluster has itself is no obstacle to it.
+        // The cluster's own resources don't count against it.
         _ = try await cloud.ensureNetwork(Sample.network())
         _ = try await cloud.createMachine(Sample.machine(Sample.worker, .worker))
         try await cloud.preflight(Cluster(name: "demo", spec: spec))
@@ -248,7 +248,7 @@ struct LifeTests {
         #expect(third?.cause.contains("the cluster needs 1 VPCs, and of 5 that the account may have in us-east-1 5 are in use") == true)
     }
 
-    @Test func `Pools may differ in their processors, and an image serves those that it was made for`() async throws {
+    @Test func `Preflight rejects an image that does not match a pool's architecture`() async throws {
         let cloud = try await Account().cloud()
         #expect(try await cloud.architecture(of: "t4g.medium") == .arm64)
         #expect(try await cloud.architecture(of: "t3.medium") == .amd64)
@@ -258,7 +258,7 @@ struct LifeTests {
         #expect(refused?.cause == "the image \(Sample.image) is for x86_64, and t4g.medium has arm64 processors")
     }
 
-    @Test func `What controllers have left goes with the cluster, and what is somebody else's stays`() async throws {
+    @Test func `Controller leftovers are deleted with the cluster, and foreign resources are kept`() async throws {
         let account = try await Account()
         let before = try await account.listing()
         let said = Shared<[String]>([])
@@ -281,7 +281,7 @@ struct LifeTests {
             EC2.CreateSecurityGroupRequest(
                 description: "of a Service", groupName: "k8s-service", tagSpecifications: [AWSTags.spec("security-group", [mark: "owned"])],
                 vpcId: record.id))
-        // What stays of others is in the way on AWS; its double lets the network go all the same.
+        // On AWS the foreign load balancer would block this. The mock deletes the network anyway.
         try await cloud.deleteNetwork(Sample.identity)
         let lines = said.value.withLock { $0 }
         #expect(

@@ -7,7 +7,7 @@ import Testing
 @testable import AWSAPI
 @testable import AWSCloud
 
-@Suite("Rights to pull from ECR", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
+@Suite("ECR pull permissions", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
 struct NodeRightsTests {
     private func rolesWithPolicy(_ account: Account) async throws -> Int {
         var count = 0
@@ -25,7 +25,7 @@ struct NodeRightsTests {
         return NetworkDifference.reasons(on: .aws, desired: wanted, observed: seen).map(\.field)
     }
 
-    @Test func `They are given, taken away after a run that broke off, and deleted`() async throws {
+    @Test func `Permissions are granted, revoked after an interrupted run, and deleted with the cluster`() async throws {
         let account = try await Account()
         let before = try await account.listing()
         let cloud = try account.cloud()

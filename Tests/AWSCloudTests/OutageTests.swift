@@ -6,9 +6,9 @@ import Testing
 @testable import AWSAPI
 @testable import AWSCloud
 
-@Suite("A zone that is out", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
+@Suite("A zone outage", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
 struct OutageTests {
-    @Test func `Its machines are unknown, and the others are seen as they are`() async throws {
+    @Test func `Machines in the zone have unknown status, and the others are observed normally`() async throws {
         let account = try await Account()
         let cloud = try account.cloud()
         _ = try await cloud.ensureNetwork(Sample.network())

@@ -19,7 +19,7 @@ struct PrivateNetworkTests {
     static let bastion = "demo-bastion-1a-1"
 
     @Test(arguments: AWSNATGateways.allCases)
-    func `They lead out by NAT gateways, nobody has an address outside but the bastion, and nothing stays behind`(
+    func `Egress uses NAT gateways, only the bastion has a public address, and delete leaks nothing`(
         _ gateways: AWSNATGateways
     ) async throws {
         let account = try await Account()
@@ -43,7 +43,7 @@ struct PrivateNetworkTests {
         #expect(bastion.accessAddress != nil && Fixtures.cidr("172.20.240.0/24").contains(bastion.address))
         #expect(bastion.role == .bastion)
 
-        // Pods are led to from every private subnet, whichever table it uses.
+        // Every private subnet has routes to the pods, whichever route table it uses.
         let range = Fixtures.cidr("10.244.3.0/24")
         try await cloud.setRoute(Sample.identity, podCIDR: range, machine: Sample.worker)
         #expect(try await cloud.observe(Sample.identity).routes == ["10.244.3.0/24": Sample.worker])
@@ -51,7 +51,7 @@ struct PrivateNetworkTests {
         #expect(tables.count == (gateways == .one ? 1 : 2))
         let one = try #require(tables.first?.routeTableId)
         _ = try await cloud.aws.send(EC2.DeleteRouteRequest(destinationCidrBlock: "\(range)", routeTableId: one))
-        #expect(try await cloud.observe(Sample.identity).routes.isEmpty, "a route that some machines lack is none")
+        #expect(try await cloud.observe(Sample.identity).routes.isEmpty, "a route that is missing from one table counts as missing")
         try await cloud.setRoute(Sample.identity, podCIDR: range, machine: Sample.worker)
         #expect(try await cloud.observe(Sample.identity).routes == ["10.244.3.0/24": Sample.worker])
         try await cloud.deleteRoute(Sample.identity, podCIDR: range)
@@ -63,7 +63,7 @@ struct PrivateNetworkTests {
         #expect(try await account.listing() == before)
     }
 
-    @Test func `A gateway that is gone is missed and made again with the address that it had`() async throws {
+    @Test func `A deleted NAT gateway is detected and recreated with the same address`() async throws {
         let account = try await Account()
         let cloud = try account.cloud()
         let request = Sample.network(Self.spec(.one))
@@ -83,7 +83,7 @@ struct PrivateNetworkTests {
         #expect(fixed.natGateways.first?.natGatewayAddresses.first?.allocationId == address)
     }
 
-    @Test func `The preview says what a way out costs`() async throws {
+    @Test func `The preview lists NAT gateways and the bastion among the charges`() async throws {
         let cloud = try await Account().cloud()
         let remark = try await cloud.remarks(on: Cluster(name: "demo", spec: Self.spec())).first
         #expect(

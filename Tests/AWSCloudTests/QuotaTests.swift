@@ -6,9 +6,9 @@ import Testing
 @testable import AWSAPI
 @testable import AWSCloud
 
-@Suite("Quotas of an account", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
+@Suite("Account quotas", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
 struct QuotaTests {
-    @Test func `The default of vCPUs is a remark and no refusal, and any number of types is counted`() async throws {
+    @Test func `Exceeding a default vCPU quota only warns, and any number of instance types is counted`() async throws {
         let account = try await Account()
         let cloud = try account.cloud()
         let cluster = Cluster(name: "demo", spec: Sample.spec())
@@ -31,7 +31,7 @@ struct QuotaTests {
         #expect(processors.count == 105 && processors["r6i.xlarge"] == 4)
     }
 
-    @Test func `More nodes than a route table has routes for are refused`() async throws {
+    @Test func `More nodes than the route quota allows are rejected`() async throws {
         let cloud = try await Account().cloud()
         func cause(workers: Int) async -> String {
             var spec = Sample.spec()
@@ -46,10 +46,10 @@ struct QuotaTests {
         #expect(never.hasSuffix("(at most 998 nodes)"))
     }
 
-    @Test func `More ranges than a security group has rules for are refused, unless the quota may have been raised`() async throws {
+    @Test func `More ranges than the security group rule quota allows are rejected, unless the quota may have been raised`() async throws {
         let account = try await Account()
         let cloud = try account.cloud()
-        // The control plane's group has two rules for each.
+        // The control plane's group has two rules for each range.
         let cluster = Cluster(name: "demo", spec: Sample.spec(access: (1...30).map { "10.\($0).0.0/16" }))
         let refused = await #expect(throws: SlipwayError.self) { try await cloud.preflight(cluster) }
         #expect(refused?.cause.contains("inbound rules in a security group, and of 60") == true)

@@ -7,7 +7,7 @@ import Testing
 @testable import AWSCloud
 
 @Suite(
-    "The API's record of Route 53, over HTTP",
+    "The API's Route 53 record, over HTTP",
     .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
 struct RecordLifeTests {
     private static let name = "api.demo.example.com"
@@ -20,7 +20,7 @@ struct RecordLifeTests {
         return spec
     }
 
-    @Test func `It is made in the longest zone, seen, left alone, and goes with the cluster`() async throws {
+    @Test func `The record is created once in the most specific zone, observed, and deleted with the cluster`() async throws {
         let account = try await Account()
         let before = try await account.listing()
         _ = try await account.zones("make", "example.com")
@@ -42,7 +42,7 @@ struct RecordLifeTests {
         let second = try account.cloud()
         #expect(try await second.ensureNetwork(Sample.network(spec())) == record)
         #expect(AWSCalls.changing(second.calls ?? [:]).isEmpty, "\(String(describing: second.calls))")
-        #expect(second.calls?["Route53.ListHostedZonesByName"] == nil, "the VPC's tag says where it is")
+        #expect(second.calls?["Route53.ListHostedZonesByName"] == nil, "the zone is read from the VPC's tag")
         try await second.preflight(Cluster(name: "demo", spec: spec()))
 
         try await cloud.deleteNetwork(Sample.identity)
@@ -51,7 +51,7 @@ struct RecordLifeTests {
         #expect(try await account.listing() == before)
     }
 
-    @Test func `A cluster without one asks Route 53 for nothing`() async throws {
+    @Test func `A cluster without a DNS name never calls Route 53`() async throws {
         let account = try await Account()
         let cloud = try account.cloud()
         try await cloud.preflight(Cluster(name: "demo", spec: Sample.spec()))
@@ -61,7 +61,7 @@ struct RecordLifeTests {
         #expect((cloud.calls ?? [:]).keys.filter { $0.hasPrefix("Route53") }.isEmpty)
     }
 
-    @Test func `It can come later, be another one, and go again`() async throws {
+    @Test func `The record can be added later, renamed and removed`() async throws {
         let account = try await Account()
         let zone = try await account.zones("make", "example.com")
         let cloud = try account.cloud()
@@ -84,7 +84,7 @@ struct RecordLifeTests {
         #expect(left.parts == wanted && left.tags[APIRecord.tag] == nil)
     }
 
-    @Test func `What others have made under the name is refused, and stays when the cluster goes`() async throws {
+    @Test func `A foreign record with the same name is refused, and survives the delete`() async throws {
         let account = try await Account()
         let zone = try await account.zones("make", "example.com")
         _ = try await account.zones("put", zone, Self.name, "CNAME", "elsewhere.example.net")
@@ -98,7 +98,7 @@ struct RecordLifeTests {
         #expect(try await account.zones("list") == "\(zone) api.demo.example.com. CNAME elsewhere.example.net")
     }
 
-    @Test func `That of another cluster is refused, of the same name, too`() async throws {
+    @Test func `Another cluster's record is refused, even if that cluster has the same name`() async throws {
         let account = try await Account()
         let zone = try await account.zones("make", "example.com")
         let text = #""slipway.dev/cluster=demo,slipway.dev/cluster-uid=ffffffff""#
@@ -106,14 +106,14 @@ struct RecordLifeTests {
         _ = try await account.zones("put", zone, Self.name, "A", "192.0.2.7")
         let cloud = try account.cloud()
         let late = await #expect(throws: SlipwayError.self) { try await cloud.ensureNetwork(Sample.network(spec())) }
-        #expect(late?.cause == "api.demo.example.com in the hosted zone \(zone) is of the cluster 'demo' (ffffffff)")
+        #expect(late?.cause == "api.demo.example.com in the hosted zone \(zone) belongs to the cluster 'demo' (ffffffff)")
         let other = await #expect(throws: SlipwayError.self) { try await cloud.preflight(Cluster(name: "another", spec: spec())) }
-        #expect(other?.cause.contains("is of the cluster 'demo'") == true)
+        #expect(other?.cause.contains("belongs to the cluster 'demo'") == true)
         try await cloud.deleteNetwork(Sample.identity)
         #expect(try await account.zones("list").split(separator: "\n").count == 2)
     }
 
-    @Test func `One that was led elsewhere or taken away is put back`() async throws {
+    @Test func `A record that points elsewhere is restored`() async throws {
         let account = try await Account()
         let zone = try await account.zones("make", "example.com")
         let cloud = try account.cloud()
@@ -125,7 +125,7 @@ struct RecordLifeTests {
         #expect(try await cloud.observe(Sample.identity).network?.parts?["record \(Self.name)"] == "points to the API")
     }
 
-    @Test func `An API inside of the VPC has its name in a private zone, and one that faces the internet in a public one`() async throws {
+    @Test func `An internal API uses a private zone, and an internet-facing API a public zone`() async throws {
         let account = try await Account()
         let outside = try await account.zones("make", "example.com")
         let inside = try await account.zones("make", "example.com", "private")
@@ -145,7 +145,7 @@ struct RecordLifeTests {
         )
         let record = try await cloud.ensureNetwork(Sample.network(spec(exposure: .internal)))
         #expect(try await account.zones("list").contains("\(inside) api.demo.example.com. A \(record.apiAddress)"))
-        // Without it the zone answers nobody in the VPC.
+        // Without this attribute the private zone does not resolve in the VPC.
         let names = try await account.owner().send(EC2.DescribeVpcAttributeRequest(attribute: "enableDnsHostnames", vpcId: record.id))
         #expect(names.enableDnsHostnames?.value == true)
         let second = try account.cloud()
@@ -161,7 +161,7 @@ struct RecordLifeTests {
 }
 
 struct RecordTextTests {
-    @Test func `Tags and owners are read back as they were written`() {
+    @Test func `Tags and owners round-trip`() {
         let record = APIRecord(name: "api.demo.example.com", zone: "Z1", suffix: "public")
         #expect(APIRecord(tag: record.tag) == record && APIRecord(tag: "api.demo.example.com") == nil)
         let owner = RecordOwner(Sample.identity)

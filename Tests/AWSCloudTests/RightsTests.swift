@@ -8,7 +8,7 @@ import Testing
 @testable import AWSAPI
 @testable import AWSCloud
 
-@Suite("Rights on AWS", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
+@Suite("AWS permissions", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
 struct RightsTests {
     private static let reading: [String] = [
         "ec2:Describe*", "elasticloadbalancing:Describe*", "route53:List*", "iam:GetInstanceProfile", "iam:GetRole",
@@ -21,7 +21,7 @@ struct RightsTests {
         return #"{"Effect":"\#(effect)","Action":[\#(list)],"Resource":"\#(resource)"\#(tail)}"#
     }
 
-    /// Slipway in a session of a role with a path, which may read and do what `statements` say.
+    /// Returns a cloud that has assumed a role with a path. The role has read access plus `statements`.
     private func session(_ account: Account, role name: String, _ statements: [String]) async throws -> AWSCloud {
         let owner = try account.owner()
         let role = try await owner.send(IAM.CreateRoleRequest(assumeRolePolicyDocument: "{}", path: "/people/", roleName: name)).role
@@ -41,7 +41,7 @@ struct RightsTests {
         try await cloud.checkRights(toCreate: Cluster(name: "demo", spec: spec), as: Sample.identity)
     }
 
-    /// With every feature that needs a right of its own.
+    /// Returns a spec with every feature that needs an extra permission.
     private func rich(policy: String) -> ClusterSpec {
         var spec = Sample.spec(zones: ["us-east-1a"])
         spec.cloud.aws?.topology = .private
@@ -53,14 +53,14 @@ struct RightsTests {
         return spec
     }
 
-    @Test func `The documented policy allows all that is listed, which a few calls find out`() async throws {
+    @Test func `The documented policy passes the check, which takes only a few calls`() async throws {
         let cloud = try await Account().cloud()
         #expect(try await check(cloud) == [])
         #expect(cloud.calls == ["STS.GetCallerIdentity": 1, "IAM.SimulatePrincipalPolicy": 3])
         #expect(try await check(cloud, rich(policy: "arn:aws:iam::123456789012:policy/a")) == [])
     }
 
-    @Test func `The listed rights are enough for a create, and it uses each`() async throws {
+    @Test func `The required permissions are sufficient for a create, and all are used`() async throws {
         let account = try await Account()
         let home = try await account.owner().send(EC2.DescribeVpcsRequest()).vpcs.first?.vpcId
         let lines = try await account.company("prepare", home ?? "")
@@ -80,13 +80,13 @@ struct RightsTests {
         let called: [String] = calls.keys.map { name in
             name.replacingOccurrences(of: "ELBv2", with: "elasticloadbalancing").replacingOccurrences(of: ".", with: ":").lowercased()
         }
-        // AWS asks for these within other calls.
+        // AWS checks these permissions as part of other calls.
         let implied: Set<String> = ["ec2:CreateTags", "elasticloadbalancing:AddTags", "iam:PassRole", "iam:TagRole"]
         let unused: Set<String> = listed.subtracting(implied).filter { !called.contains($0.lowercased()) }
         #expect(unused.isEmpty, "\(unused)")
     }
 
-    @Test func `Rights that no policy allows are refused, and a policy for certain resources or a condition is not`() async throws {
+    @Test func `Missing permissions are refused, but resource-scoped and conditional ones are not`() async throws {
         let account = try await Account()
         let listed = try NeededRights(Sample.spec(), cluster: Sample.identity).allActions
         func all(but some: String...) -> String { statement("Allow", listed.subtracting(some).sorted()) }
@@ -116,13 +116,13 @@ struct RightsTests {
         ]
         let tagged = try await session(account, role: "tagged", conditions)
         let doubts: [String] = [
-            "IAM does not confirm your right to ec2:CreateSubnet: a statement may deny it",
-            "IAM does not confirm your right to ec2:CreateVpc: it may depend on aws:RequestTag/team",
+            "IAM does not confirm your permission for ec2:CreateSubnet: a statement may deny it",
+            "IAM does not confirm your permission for ec2:CreateVpc: it may depend on aws:RequestTag/team",
         ]
         #expect(try await check(tagged) == doubts)
     }
 
-    @Test func `ECR needs both roles, and an issuer its provider unless that is there`() async throws {
+    @Test func `ECR needs permissions on both roles, and an issuer needs provider permissions unless the provider exists`() async throws {
         let account = try await Account()
         var spec = Sample.spec()
         spec.cloud.aws?.pullFromECR = true
@@ -144,10 +144,10 @@ struct RightsTests {
         _ = try await account.owner().send(IAM.CreateOpenIDConnectProviderRequest(clientIDList: [TokenIssuer.audience], url: url))
         spec.cloud.aws?.pullFromECR = nil
         let remarks = try await check(cloud, spec)
-        #expect(remarks == ["IAM does not confirm your right to s3:PutObject: it may be allowed on certain resources only"])
+        #expect(remarks == ["IAM does not confirm your permission for s3:PutObject: it may be allowed on certain resources only"])
     }
 
-    @Test func `Whoever the simulator cannot judge is told so, and goes on`() async throws {
+    @Test func `An inconclusive policy simulation warns without failing`() async throws {
         let account = try await Account()
         let closed = try await check(try account.cloud(lacking: "SimulatePrincipalPolicy"))
         #expect(closed.count == 1 && closed.joined().hasSuffix("that needs iam:SimulatePrincipalPolicy"))
@@ -164,7 +164,7 @@ struct RightsTests {
         #expect(try await check(cloud) == [])
     }
 
-    @Test func `The control plane's role may make a Service's load balancer, and only what its policies allow`() async throws {
+    @Test func `The control plane role can create a Service's load balancer, but only what its policies allow`() async throws {
         let account = try await Account()
         var spec = Sample.spec()
         spec.addons = [AddonSpec(name: "load-balancer")]
@@ -176,7 +176,7 @@ struct RightsTests {
         #expect(try await account.controller(of: "demo") == outcomes)
     }
 
-    @Test func `A delete does not wait for a role that is gone`() async throws {
+    @Test func `Delete does not wait for a role that no longer exists`() async throws {
         let account = try await Account()
         let name = AWSNames(cluster: Sample.identity).profile(.worker)
         let tags = AWSTags.iam([AWSTags.ownPolicies: TagNote(["arn:aws:iam::123456789012:policy/a"]).iamText])
@@ -199,8 +199,8 @@ struct SimulatedDenialTests {
         RightsSimulation.denial(result, on: resource)
     }
 
-    @Test func `A no is certain only without a boundary's part in it, and for what Slipway creates`() {
-        // What the conditions of the documented policy ask for.
+    @Test func `A denial is certain only for resources that Slipway creates, and only if no boundary is involved`() {
+        // The context keys that the conditions of the documented policy use.
         let keys: [String] = [
             "aws:ResourceTag/GuardDutyManaged", "aws:ResourceTag/slipway.dev/cluster-uid", "iam:AWSServiceName",
             "kms:EncryptionContext:slipway:cluster", "kms:ViaService",

@@ -7,10 +7,10 @@ import Testing
 @testable import AWSCloud
 
 @Suite(
-    "A cluster in subnets that are there",
+    "A cluster in existing subnets",
     .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
 struct SharedSubnetsTests {
-    /// Somebody else's network: a private and a public subnet in each of two zones, the private ones behind a NAT gateway.
+    /// A network that Slipway did not create: a private and a public subnet in each of two zones, the private ones behind a NAT gateway.
     struct Foreign {
         var vpc: String
         var machines: [String: String] = [:]
@@ -63,7 +63,7 @@ struct SharedSubnetsTests {
         }
     }
 
-    @Test func `Machines are in them, pods are led to from their tables, and they are left as they were`() async throws {
+    @Test func `Machines and pod routes use the existing subnets, which delete leaves unchanged`() async throws {
         let account = try await Account()
         let foreign = try await Foreign(account)
         let before = try await account.listing()
@@ -91,14 +91,14 @@ struct SharedSubnetsTests {
         try await cloud.preflight(Cluster(name: "demo", spec: spec))
 
         for name in [Sample.worker, PrivateNetworkTests.bastion] { try await cloud.deleteMachine(Sample.identity, name: name) }
-        // Its route is still there.
+        // The deleted worker's route still exists.
         try await cloud.preflight(Cluster(name: "demo", spec: spec))
         try await cloud.deleteNetwork(Sample.identity)
         try await account.cloud().deleteNetwork(Sample.identity)
         #expect(try await account.listing() == before)
     }
 
-    @Test func `What makes them unfit is named before anything is made, all of it`() async throws {
+    @Test func `Preflight reports all problems with the subnets before creating anything`() async throws {
         let account = try await Account()
         let foreign = try await Foreign(account)
         let cloud = try account.cloud()
@@ -116,12 +116,12 @@ struct SharedSubnetsTests {
         let inside = foreign.machines["us-east-1a"] ?? ""
         for part in [
             "\(foreign.vpc) has no subnet subnet-00000000", "\(inside), 10.9.10.0/24, is not within vpcCIDR, 10.9.0.0/21",
-            "\(inside) is not a public subnet", "the route table of \(inside) has a route to 10.244.0.0/24 already",
+            "\(inside) is not a public subnet", "the route table of \(inside) already has a route to 10.244.0.0/24",
         ] { #expect(cause.contains(part), "\(cause)") }
         #expect(try await account.listing() == before)
     }
 
-    @Test func `Which they are is noted in a tag that is read back whole`() throws {
+    @Test func `The subnet IDs round-trip through a tag`() throws {
         var spec = PrivateNetworkTests.spec()
         spec.cloud.aws?.subnets = ["us-east-1a": "subnet-b", "us-east-1b": "subnet-a"]
         spec.cloud.aws?.publicSubnets = ["us-east-1a": "subnet-c"]

@@ -7,9 +7,9 @@ import Testing
 @testable import AWSCloud
 
 @Suite(
-    "A cluster in a VPC that is there", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
+    "A cluster in an existing VPC", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
 struct SharedVPCTests {
-    /// One with a gateway and a subnet, of somebody else.
+    /// Creates a VPC that Slipway does not own, with a subnet and optionally an internet gateway.
     private func shared(_ account: Account, gateway: Bool = true) async throws -> String {
         let aws = try account.owner()
         let vpc = try #require(try await aws.send(EC2.CreateVpcRequest(cidrBlock: "10.9.0.0/16")).vpc?.vpcId)
@@ -29,7 +29,7 @@ struct SharedVPCTests {
         return spec
     }
 
-    @Test func `It has subnets, routes and groups of its own there, and leaves the rest as it was`() async throws {
+    @Test func `The cluster creates its own subnets, routes and groups, and leaves the rest unchanged`() async throws {
         let account = try await Account()
         let vpc = try await shared(account)
         let before = try await account.listing()
@@ -42,7 +42,7 @@ struct SharedVPCTests {
         let wanted = try #require(try spec.networkParts())
         #expect(seen.parts == wanted && wanted["vpc"] == "\(vpc), shared")
         #expect(wanted["subnet us-east-1b"] == "10.9.136.0/21")
-        // As an older release has left it.
+        // Simulate an older release, which did not set these tags.
         let roles = ["kubernetes.io/role/elb", "kubernetes.io/role/internal-elb"]
         let older = [record.ids?["subnet us-east-1a"] ?? ""]
         func untagged() async throws -> [String] {
@@ -54,7 +54,7 @@ struct SharedVPCTests {
         #expect(try await cloud.ensureNetwork(Sample.network(spec)) == record)
         #expect(try await untagged() == [])
 
-        // What is known of the cluster as a whole is on something of its own.
+        // Cluster-wide tags are stored on a resource that the cluster owns.
         try await cloud.tagNetwork(Sample.identity, tags: [Tag.etcdMark: "initialised t"])
         #expect(try await cloud.observe(Sample.identity).network?.tags[Tag.etcdMark] == "initialised t")
         #expect(try await account.cloud().tags(Sample.identity, machine: nil)?[Tag.store] == "file:///test")
@@ -72,7 +72,7 @@ struct SharedVPCTests {
         #expect(try await cloud.observe(Sample.identity).network == nil)
     }
 
-    @Test func `What makes a VPC unfit is named before anything is made, all of it`() async throws {
+    @Test func `Preflight reports all problems with the VPC before creating anything`() async throws {
         let account = try await Account()
         let vpc = try await shared(account, gateway: false)
         let before = try await account.listing()
@@ -98,10 +98,10 @@ struct SharedVPCTests {
         #expect(try await account.listing() == before)
     }
 
-    @Test func `Pods cannot have addresses of the VPC`() throws {
+    @Test func `The pod range must not overlap the VPC`() throws {
         let design = try AWSNetworkDesign(try spec(in: "vpc-00000000"))
         let problems = SharedVPC.problems(
             design, id: "vpc-00000000", ranges: [design.vpcCIDR], subnets: [:], hasGateway: true, podCIDR: Fixtures.cidr("10.9.192.0/18"))
-        #expect(problems == ["pods, 10.9.192.0/18, would have addresses of vpc-00000000, 10.9.128.0/17"])
+        #expect(problems == ["the pod range 10.9.192.0/18 overlaps vpc-00000000, 10.9.128.0/17"])
     }
 }

@@ -7,7 +7,7 @@ import Testing
 
 @Suite("Spot instances, over HTTP", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
 struct SpotLifeTests {
-    @Test func `A spot instance is seen as one, is not made twice, and ends where another would stop`() async throws {
+    @Test func `A spot instance is observed as spot, created once, and terminated instead of stopped`() async throws {
         let account = try await Account()
         let cloud = try account.cloud()
         _ = try await cloud.ensureNetwork(Sample.network())
@@ -28,7 +28,7 @@ struct SpotLifeTests {
         try await cloud.deleteNetwork(Sample.identity)
     }
 
-    @Test func `Want of capacity is told by type and zone, and each type has its own tokens`() async throws {
+    @Test func `Capacity errors are per type and zone, and each type has its own client tokens`() async throws {
         let account = try await Account()
         let cloud = try account.cloud()
         _ = try await cloud.ensureNetwork(Sample.network())
@@ -41,12 +41,12 @@ struct SpotLifeTests {
         #expect(refused?.lacksCapacity == true)
         let made = try await cloud.createMachine(second)
         #expect(made.instanceType == "t3.large" && cloud.calls?["EC2.RunInstances"] == 2)
-        // By the token alone, as when no list shows it yet.
+        // The client token alone finds the instance, as it must before listings show it.
         let again = try await account.cloud().launch(second)
         #expect(again.record?.providerID == made.providerID)
     }
 
-    @Test func `All types of a pool have one architecture, and the largest counts for the quota`() async throws {
+    @Test func `A pool's types must share an architecture, and the largest counts toward the quota`() async throws {
         let cloud = try await Account().cloud()
         var spec = Sample.spec()
         spec.pools[0].spot = true
@@ -63,7 +63,7 @@ struct SpotLifeTests {
         #expect(most[running] == 1 && most[AWSCloud.InstanceKind(type: "m5.24xlarge", isSpot: true)] == 1)
     }
 
-    @Test func `The preview says which machines are spot instances, and is silent where none are`() async throws {
+    @Test func `The preview names spot pools, and does not mention spot without them`() async throws {
         let cloud = try await Account().cloud()
         var spec = Sample.spec()
         #expect(try await !cloud.remarks(on: Cluster(name: "demo", spec: spec)).joined().contains("spot"))
@@ -83,13 +83,13 @@ struct SpotRefusalTests {
         ("MaxSpotInstanceCountExceeded", "the account may not have more spot instances", "Service Quotas"),
         ("AuthFailure.ServiceLinkedRoleCreationNotPermitted", "no role for spot instances yet", "create-service-linked-role"),
     ])
-    func `A refusal that only spot instances meet says what can be done`(code: String, cause: String, hint: String) throws {
+    func `Spot-specific errors come with a hint`(code: String, cause: String, hint: String) throws {
         let error = try #require(
             AWSError(status: 400, code: code, message: "words of AWS").spotRefusal(type: "t3.medium", zone: "us-east-1a"))
         #expect(error.cause.contains(cause) && error.cause.contains("words of AWS") && error.hint?.contains(hint) == true)
     }
 
-    @Test func `Any other refusal stays what it is`() {
+    @Test func `Other errors are not treated as spot errors`() {
         #expect(AWSError(status: 400, code: "InvalidParameterValue", message: "").spotRefusal(type: "t3.medium", zone: "us-east-1a") == nil)
     }
 }

@@ -10,19 +10,19 @@ import TestSupport
 @testable import AWSAPI
 @testable import AWSCloud
 
-/// An account of AWS of the test's own, over HTTP.
+/// A mock AWS account for a single test, served over HTTP.
 struct Account: Sendable {
     let server: S3Server
 
     init() async throws { server = try await S3Server.started() }
 
-    /// Slipway's, with the policy that docs/reference/aws.md shows.
+    /// The settings of an operator with the IAM policy from docs/reference/aws.md.
     var settings: AWSSettings { get throws { try settings(key: S3Server.operatorKey) } }
 
-    /// Of somebody who may do everything.
+    /// Returns a client with full permissions.
     func owner() throws -> AWSAccount { try AWSAccount(settings: try settings(key: "AKIDEXAMPLE"), region: "us-east-1") }
 
-    /// Slipway in the hands of such a one.
+    /// Returns a cloud with full permissions.
     func ownersCloud() throws -> AWSCloud {
         try AWSCloud(settings: try settings(key: "AKIDEXAMPLE"), region: "us-east-1", context: .hurried, say: { _ in })
     }
@@ -31,7 +31,7 @@ struct Account: Sendable {
         try AWSSettings(server.environment.merging(["AWS_ENDPOINT_URL": server.url, "AWS_ACCESS_KEY_ID": key]) { $1 })
     }
 
-    /// Slipway as a process of its own would have it.
+    /// Returns a new cloud with empty caches, as a new process would have.
     func cloud(_ faults: Faults? = nil, said: @escaping @Sendable (String) -> Void = { _ in }) throws -> AWSCloud {
         let settings = try settings
         return try AWSCloud(
@@ -40,44 +40,43 @@ struct Account: Sendable {
             say: said)
     }
 
-    /// Sets one of the double's switches (Tests/Mocks/moto_limits/switches.py). An empty value turns it off.
+    /// Sets one of the mock's switches (Tests/Mocks/moto_limits/switches.py). An empty value turns it off.
     func turn(_ name: String, to value: String = "on") async throws {
         let aws = try owner()
         let home = try await aws.send(EC2.DescribeVpcsRequest()).vpcs.filter { $0.isDefault == true }.compactMap(\.vpcId)
         _ = try await aws.send(EC2.CreateTagsRequest(resources: home, tags: [EC2.Tag(key: "double/\(name)", value: value)]))
     }
 
-    /// All that the account holds, by a reader that knows nothing of Slipway.
+    /// Lists every resource in the account, using a script that is independent of Slipway.
     func listing() async throws -> String { try await script("account.py") }
 
-    /// What `zones.py` says, without the end of its last line.
+    /// Returns the output of `zones.py` without the trailing newline.
     func zones(_ arguments: String...) async throws -> String {
         let text = try await script("zones.py", arguments)
         return text.hasSuffix("\n") ? String(text.dropLast()) : text
     }
 
-    /// The lines that `company.py` prints.
+    /// Returns the lines that `company.py` prints.
     func company(_ arguments: String...) async throws -> [String] {
         try await script("company.py", arguments).split(separator: "\n").map { String($0) }
     }
 
-    /// Makes a volume, as a driver of the cluster does.
+    /// Creates a volume the way the cluster's storage driver does.
     func volume(_ gibibytes: Int, _ tags: [String: String]) async throws -> String {
         let text = try await script("volume.py", ["\(gibibytes)"] + tags.map { "\($0.key)=\($0.value)" })
         return String(text.dropLast())
     }
 
-    /// The lines that `controller.py` prints.
+    /// Returns the lines that `controller.py` prints.
     func controller(of cluster: String) async throws -> [String] {
         try await script("controller.py", [cluster]).split(separator: "\n").map { String($0) }
     }
 
-    /// The lines that `pod_role.py` prints.
+    /// Returns the lines that `pod_role.py` prints.
     func podRole(_ arguments: [String]) async throws -> [String] {
         try await script("pod_role.py", arguments).split(separator: "\n").map { String($0) }
     }
 
-    /// Makes a key pair of this name.
     func keyPair(_ name: String) async throws { _ = try await script("key_pair.py", [name]) }
 
     private func script(_ name: String, _ arguments: [String] = []) async throws -> String {
@@ -95,7 +94,7 @@ struct Problem: Error, CustomStringConvertible {
 }
 
 extension RunContext {
-    /// A clock that moves only by sleeping, and then at once.
+    /// A context whose clock advances only by sleeping. Sleeps return immediately.
     static var hurried: RunContext {
         let clock = Shared(Date())
         return RunContext(
@@ -115,21 +114,21 @@ final class Shared<Value: Sendable>: Sendable {
     init(_ value: Value) { self.value = Mutex(value) }
 }
 
-/// Which request fails, and how.
+/// Specifies which request fails, and how.
 final class Faults: Sendable {
     enum Kind: String, CaseIterable, Sendable {
-        /// Refused before it took effect.
+        /// The request is throttled before it takes effect.
         case throttled
-        /// A failure of the service before it took effect.
+        /// The service fails before the request takes effect.
         case failed
-        /// It took effect, and the answer never came.
+        /// The request takes effect, but the response is lost.
         case lost
     }
 
     let kind: Kind
-    /// Counted from 0, over mutating requests only.
+    /// The zero-based index of the failing request, counting only mutating requests.
     let number: Int
-    /// The only operation whose requests count; nil for all.
+    /// The only operation whose requests are counted, or nil to count all.
     private let only: String?
     private let state = Mutex((count: 0, hit: String?.none))
 
@@ -139,7 +138,7 @@ final class Faults: Sendable {
         self.only = only
     }
 
-    /// The operation that failed; nil while none has.
+    /// The operation that failed, or nil if none has yet.
     var hit: String? { state.withLock { $0.hit } }
     var count: Int { state.withLock { $0.count } }
 
@@ -154,9 +153,9 @@ final class Faults: Sendable {
     }
 }
 
-/// A network that fails as it is told.
+/// A transport that injects `faults`.
 struct FaultyTransport: AWSTransport {
-    /// Lives as long as somebody may ask it.
+    /// Keeps the server alive as long as the transport is in use.
     let server: S3Server
     let base: any AWSTransport
     let faults: Faults?
@@ -175,11 +174,11 @@ struct FaultyTransport: AWSTransport {
             return HTTPAnswer(status: 500, body: Array(body.utf8))
         case .lost:
             _ = try await base.send(message, within: time)
-            throw TransportFailure("the answer was lost", isTimeout: true)
+            throw TransportFailure("the response was lost", isTimeout: true)
         }
     }
 
-    /// The query protocols name it in the body.
+    /// Returns the operation's name, which the query protocols put in the body.
     private static func operation(of message: HTTPMessage) -> String {
         let fields = String(decoding: message.body, as: UTF8.self).split(separator: "&")
         return fields.first { $0.hasPrefix("Action=") }.map { String($0.dropFirst("Action=".count)) } ?? "?"
@@ -202,7 +201,7 @@ enum Sample {
             deletionProtection: false)
     }
 
-    /// One that every account of the double has.
+    /// An image that exists in every mock account.
     static let image = "ami-12c6146b"
 
     static func network(_ spec: ClusterSpec = spec()) -> NetworkRequest {

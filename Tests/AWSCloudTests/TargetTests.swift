@@ -7,10 +7,10 @@ import Testing
 @testable import AWSCloud
 
 @Suite(
-    "Load balancers that lead to machines on AWS",
+    "Load balancer targets on AWS",
     .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
 struct TargetTests {
-    @Test func `Machines are known as targets for the API and for Services, and nobody else's are`() async throws {
+    @Test func `Targets of the API and of Services are observed, and those of foreign load balancers are ignored`() async throws {
         let account = try await Account()
         let cloud = try account.cloud()
         let network = try await cloud.ensureNetwork(Sample.network())
@@ -24,7 +24,7 @@ struct TargetTests {
         let mark = "kubernetes.io/cluster/demo"
         let group = try await service("mine", ELBv2.Tag(key: mark, value: "owned"), in: subnet, of: network.id, to: instance, account)
         _ = try await service("theirs", ELBv2.Tag(key: mark, value: "shared"), in: subnet, of: network.id, to: instance, account)
-        /// As a process of its own: this one remembers for a moment.
+        /// Uses a new cloud each time, because a cloud caches the result briefly.
         func targets() async throws -> [String: TargetState] {
             let cloud = try account.cloud()
             _ = try await cloud.observe(Sample.identity)
@@ -37,7 +37,7 @@ struct TargetTests {
         #expect(try await targets() == [:])
     }
 
-    /// A load balancer as a controller makes one; its target group.
+    /// Creates a load balancer the way a controller does, and returns its target group.
     private func service(
         _ name: String, _ tag: ELBv2.Tag, in subnet: String, of vpc: String, to target: ELBv2.TargetDescription, _ account: Account
     ) async throws -> String? {
@@ -57,8 +57,8 @@ struct TargetTests {
         return group
     }
 
-    /// AWS then lets go of it later.
-    @Test func `An operator whose policy is from an older release replaces control plane nodes all the same`() async throws {
+    /// Without this permission, AWS just takes longer to deregister the target.
+    @Test func `Control plane nodes can be replaced under an older release's IAM policy`() async throws {
         let account = try await Account()
         let cloud = try account.cloud(lacking: "ModifyTargetGroupAttributes")
         _ = try await cloud.ensureNetwork(Sample.network())
@@ -66,7 +66,7 @@ struct TargetTests {
         try await cloud.joinEndpoint(Sample.identity, machine: Sample.controlPlaneNode)
         try await cloud.leaveEndpoint(Sample.identity, machine: Sample.controlPlaneNode)
         #expect(try await !cloud.endpointRoutes(Sample.identity, to: Sample.controlPlaneNode))
-        #expect(cloud.calls?["ELBv2.ModifyTargetGroupAttributes"] == 2, "it was refused for each load balancer")
+        #expect(cloud.calls?["ELBv2.ModifyTargetGroupAttributes"] == 2, "the call was denied for each load balancer")
     }
 }
 
@@ -75,6 +75,6 @@ struct TargetTests {
         ("draining", .draining), ("initial", .initial), ("healthy", .registered), ("unhealthy", .registered), ("unused", nil),
         ("unhealthy.draining", .draining),
     ] as [(String, TargetState?)])
-func `A target's state on AWS says whether somebody is led to it`(state: String, expected: TargetState?) {
+func `AWS target health maps to a target state`(state: String, expected: TargetState?) {
     #expect(TargetState(ELBv2.TargetHealth(state: state)) == expected)
 }

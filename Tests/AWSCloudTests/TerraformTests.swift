@@ -9,13 +9,13 @@ import Testing
 @testable import AWSAPI
 @testable import AWSCloud
 
-/// Runs Terraform or OpenTofu with its AWS provider, which it may not ask anybody for: a folder has it.
+/// Runs Terraform or OpenTofu. The AWS provider comes from a local folder and is never downloaded.
 @Suite(
-    "A network by Terraform",
+    "A network created by Terraform",
     .enabled(if: S3Server.python != nil && Terraform.plugins != nil, "SLIPWAY_BENCH_TERRAFORM_PLUGINS names no folder"))
 struct TerraformTests {
     @Test(arguments: [AWSTopology.public, .private])
-    func `A cluster lives in it, and Terraform finds nothing to change`(_ topology: AWSTopology) async throws {
+    func `A cluster runs in the network without causing Terraform drift`(_ topology: AWSTopology) async throws {
         let account = try await Account()
         let before = try await account.listing()
         let wanted = Cluster(name: "demo", spec: topology == .public ? Sample.spec() : PrivateNetworkTests.spec())
@@ -25,7 +25,7 @@ struct TerraformTests {
         #expect(try await terraform("fmt", "-check", "-diff") == "")
         try await terraform("validate")
         try await terraform("apply", "-auto-approve")
-        // 2 for something to do.
+        // Exits with 2 if there are changes.
         try await terraform("plan", "-detailed-exitcode")
 
         let spec = try SpecDecoder.decode(Array(try await terraform("output", "-json", "cluster").utf8), file: "output").get().cluster
@@ -44,9 +44,9 @@ struct TerraformTests {
     }
 }
 
-/// A folder that Terraform works in, for an account of the double.
+/// A Terraform working directory for a mock account.
 struct Terraform {
-    /// As `terraform providers mirror` fills it.
+    /// The plugin folder, as populated by `terraform providers mirror`.
     static let plugins = ProcessInfo.processInfo.environment["SLIPWAY_BENCH_TERRAFORM_PLUGINS"].flatMap { $0.isEmpty ? nil : $0 }
 
     /// `make test-long` uses OpenTofu unless it is given Terraform's provider.
@@ -58,7 +58,7 @@ struct Terraform {
     init(_ configuration: String, _ account: Account) throws {
         let variables = account.server.environment.merging([
             "AWS_ENDPOINT_URL": account.server.url, "AWS_ACCESS_KEY_ID": "AKIDEXAMPLE", "AWS_EC2_METADATA_DISABLED": "true",
-            // Nothing is asked of anybody but the server.
+            // Keep Terraform from contacting anything but the mock server.
             "CHECKPOINT_DISABLE": "1", "PATH": ProcessInfo.processInfo.environment["PATH"] ?? "", "HOME": folder,
         ]) { $1 }
         environment = Dictionary(uniqueKeysWithValues: variables.map { (Environment.Key(stringLiteral: $0.key), $0.value) })
@@ -68,7 +68,7 @@ struct Terraform {
 
     func remove() { try? FileManager.default.removeItem(atPath: folder) }
 
-    /// - Throws: what it says when it fails.
+    /// - Throws: Terraform's output if the command fails.
     @discardableResult func callAsFunction(_ command: String, _ options: String...) async throws -> String {
         let quiet = ["fmt", "validate", "output"].contains(command) ? [] : ["-input=false"]
         let colorless = command == "fmt" ? [] : ["-no-color"]

@@ -16,25 +16,25 @@ struct UserDataTests {
             authorizedKeys: ["ssh-ed25519 AAAA it's mine"], toolsCheck: RequiredTools.check(for: role, sharesAPIAddress: false))
     }
 
-    @Test func `User data holds the seed, the keys that may log in, and nothing else of the cluster`() throws {
+    @Test func `User data contains the initial host key and the authorized keys, but no other cluster data`() throws {
         let data = Self.data()
         #expect(data.text.hasPrefix("#cloud-config\nhostname: demo-nodes-1a-1\n"))
         #expect(data.text.contains("  ed25519_private: |\n    -----BEGIN KEY-----\n    seed\n    -----END KEY-----\n"))
         #expect(data.text.contains("      - 'ssh-ed25519 AAAA it''s mine'\n"))
         #expect(data.text.contains("slipway-packages") && !data.text.contains("sshd_config.d"))
-        // EC2 takes 16 KiB.
+        // EC2 allows 16 KiB.
         #expect(data.text.utf8.count < 8192)
     }
 
-    /// The very text that the machine is checked with later, so that there is no other list and no other way to look.
-    @Test(arguments: MachineRole.ofNodes) func `The check is in user data as it is`(_ role: MachineRole) throws {
+    /// The machine is later checked with exactly the same script, so there is only one list of tools and one way to check them.
+    @Test(arguments: MachineRole.ofNodes) func `User data contains the tools check verbatim`(_ role: MachineRole) throws {
         let data = Self.data(role)
         let script = try #require(data.text.split(separator: "    content: |\n").last?.split(separator: "runcmd:").first)
         let plain = script.split(separator: "\n", omittingEmptySubsequences: false).map { $0.hasPrefix("      ") ? $0.dropFirst(6) : $0 }
         #expect(plain.joined(separator: "\n").contains("lacking() (\n\(data.toolsCheck ?? "")\n)\n"))
     }
 
-    @Test func `A plain Debian gets what it lacks, once, and nothing starts by itself`() async throws {
+    @Test func `Plain Debian gets missing packages once, and no service starts automatically`() async throws {
         try await Image.with(.worker) { image in
             try image.bring(["tar", "sha256sum", "ip", "mount", "ps", "ping", "modprobe", "getent"])
             #expect(try await image.boot() == 0)
@@ -49,11 +49,11 @@ struct UserDataTests {
                 ])
             try image.bring(RequiredTools.all(for: .worker).map(\.program))
             #expect(try await image.boot() == 0)
-            #expect(try image.calls() == [], "nothing is lacking any more")
+            #expect(try image.calls() == [], "nothing is missing any more")
         }
     }
 
-    @Test func `An image that lacks one program of a controlPlaneNode gets that one`() async throws {
+    @Test func `A control plane image that lacks one program gets only that package`() async throws {
         try await Image.with(.controlPlane) { image in
             try image.bring(RequiredTools.all(for: .controlPlane, sharesAPIAddress: false).map(\.program).filter { $0 != "etcdctl" })
             #expect(try await image.boot() == 0)
@@ -61,8 +61,8 @@ struct UserDataTests {
         }
     }
 
-    /// What the packages would start is let go again, or it would never start.
-    @Test func `An archive that cannot be reached is asked again, and is a failure in the end`() async throws {
+    /// The masked services must be unmasked again, or they could never start.
+    @Test func `An unreachable package archive is retried, then fails`() async throws {
         try await Image.with(.worker) { image in
             try image.write("#!/bin/sh\nexit 100\n", to: "bin/apt-get")
             #expect(try await image.boot() == 100)
@@ -72,7 +72,7 @@ struct UserDataTests {
         }
     }
 
-    @Test func `An image without apt-get fails at once, and is left as it is`() async throws {
+    @Test func `An image without apt-get fails immediately and is left unchanged`() async throws {
         try await Image.with(.worker) { image in
             try FileManager.default.removeItem(atPath: "\(image.folder)/bin/apt-get")
             #expect(try await image.boot() == 1)
@@ -80,7 +80,7 @@ struct UserDataTests {
         }
     }
 
-    @Test func `A lock that others hold for a moment is no failure`() async throws {
+    @Test func `A briefly held apt lock is retried`() async throws {
         try await Image.with(.worker) { image in
             let once = "[ -e '\(image.folder)/asked' ] || { : >'\(image.folder)/asked'; exit 100; }"
             try image.write("#!/bin/sh\n\(once)\necho \"apt-get $*\" >>'\(image.folder)/calls'\n", to: "bin/apt-get")
@@ -89,8 +89,8 @@ struct UserDataTests {
         }
     }
 
-    /// As on a node that runs already, and lost a program.
-    @Test func `What it is told to install it installs, and services that have their configuration stay as they are`() async throws {
+    /// This is the case of a running node that has lost a program.
+    @Test func `Requested packages are installed without touching configured services`() async throws {
         try await Image.with(.worker) { image in
             for name in ["containerd", "etcd", "keepalived"] { try image.write("[Service]\n", to: "units/\(name).service") }
             #expect(try await image.boot("socat", "conntrack") == 0)
@@ -99,7 +99,7 @@ struct UserDataTests {
     }
 }
 
-/// The system of a machine at its first boot: nothing but what a test gives it.
+/// A fake system at first boot, which contains only what the test adds.
 private struct Image {
     let folder: String
     let check: String
@@ -107,7 +107,7 @@ private struct Image {
     static func with(_ role: MachineRole, _ body: (Image) async throws -> Void) async throws {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-image-\(UUID().uuidString)").path
         defer { try? FileManager.default.removeItem(atPath: folder) }
-        // Paths of its own, and no program of this host.
+        // Redirect the paths so that none of this host's programs are found.
         let check = RequiredTools.check(for: role, sharesAPIAddress: false)
             .replacing("/usr/lib/", with: "\(folder)/usr/lib/").replacing("/usr/bin/", with: "\(folder)/usr/bin/")
             .replacing("PATH=$PATH", with: "PATH=$PATH #")
@@ -119,7 +119,7 @@ private struct Image {
         for tool in ["apt-get", "sleep"] {
             try image.write("#!/bin/sh\necho \"\(tool) $*\" >>'\(folder)/calls'\n", to: "bin/\(tool)")
         }
-        // Of the services only containerd is there.
+        // containerd is the only service that exists.
         try image.write(
             """
             #!/bin/sh
@@ -146,14 +146,14 @@ private struct Image {
         try ProgramFile.finish(path)
     }
 
-    /// Programs by their names, or by their paths.
+    /// Adds stub programs, given by name or by path.
     func bring(_ programs: [String]) throws {
         for program in programs where program != "systemctl" {
             try write("#!/bin/sh\n", to: program.hasPrefix("/") ? program : "bin/\(program)")
         }
     }
 
-    /// The status of the script that cloud-init runs.
+    /// Runs the script that cloud-init runs, and returns its exit status.
     func boot(_ packages: String...) async throws -> Int32 {
         try? FileManager.default.removeItem(atPath: "\(folder)/calls")
         let result = try await run(
@@ -165,7 +165,7 @@ private struct Image {
         return status
     }
 
-    /// What it asked of others, in order.
+    /// Returns the commands that the script ran, in order.
     func calls() throws -> [String] {
         guard let data = FileManager.default.contents(atPath: "\(folder)/calls") else { return [] }
         return String(decoding: data, as: UTF8.self).split(separator: "\n").map(String.init)
@@ -173,7 +173,7 @@ private struct Image {
 }
 
 extension UserDataTests {
-    @Test func `A bastion installs nothing, and lets many logins come at once`() {
+    @Test func `A bastion installs nothing and allows many concurrent logins`() {
         let text = UserData(
             machine: "demo-bastion-1a-1", hostKey: Secret(Array("seed".utf8)), authorizedKeys: [], toolsCheck: nil
         ).text
@@ -182,7 +182,7 @@ extension UserDataTests {
 }
 
 struct TagsTests {
-    @Test func `Long values go on in tags of their own, and a shorter one that was written over them is whole`() {
+    @Test func `Long values are split across tags, and overwriting them with a shorter value works`() {
         let long = String(repeating: "a", count: 256) + String(repeating: "b", count: 256) + "c"
         let pieces = AWSTags.pieces(["mark": long])
         #expect(pieces.map(\.key) == ["mark", "mark~2", "mark~3"] && pieces.allSatisfy { $0.value.count <= 256 })
@@ -193,7 +193,7 @@ struct TagsTests {
         #expect(AWSTags.read(AWSTags.ec2(["mark": long]) + AWSTags.ec2(["mark": full])) == ["mark": full])
     }
 
-    @Test func `Names fit where AWS has little room for them`() {
+    @Test func `Names fit AWS' length limits`() {
         let names = AWSNames(cluster: ClusterIdentity(name: String(repeating: "n", count: 40), uid: "0011aabb"))
         for suffix in AWSInventory.suffixes { #expect(names.loadBalancer(suffix).count <= 32) }
         for role in MachineRole.allCases { #expect(names.profile(role).count <= 64 && names.group(role).count <= 255) }

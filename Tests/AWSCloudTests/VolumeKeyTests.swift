@@ -10,7 +10,7 @@ import Testing
     "An account with its own key for volumes",
     .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
 struct VolumeKeyTests {
-    @Test func `The key is named before, and is named as the cause of a launch that ends`() async throws {
+    @Test func `The key is named in the preview and in the error of a failed launch`() async throws {
         let account = try await Account()
         let cloud = try account.cloud()
         let cluster = Cluster(name: "demo", spec: Sample.spec())
@@ -35,7 +35,7 @@ struct VolumeKeyTests {
         #expect(refused?.code == .refused && refused?.cause.hasSuffix("is Disabled") == true)
     }
 
-    @Test func `The driver of volumes may use keys, through EC2 alone`() throws {
+    @Test func `The storage driver may use keys only through EC2`() throws {
         let policy = try RolePermissions.document(for: "storage", cluster: Sample.identity, region: "us-east-1")
         #expect(policy.contains(#""kms:ReEncrypt*"],"Condition":{"StringLike":{"kms:ViaService":"ec2.*.amazonaws.com"}}"#))
     }

@@ -6,9 +6,9 @@ import Testing
 @testable import AWSAPI
 @testable import AWSCloud
 
-@Suite("Volumes of claims", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
+@Suite("Persistent volumes", .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
 struct VolumeTests {
-    @Test func `A delete leaves them, and of those that are named only the cluster's own can go`() async throws {
+    @Test func `Volumes survive a cluster delete, and only the cluster's own can be deleted`() async throws {
         let account = try await Account()
         let cloud = try account.cloud()
         _ = try await cloud.ensureNetwork(Sample.network())
