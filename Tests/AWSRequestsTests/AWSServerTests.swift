@@ -5,9 +5,9 @@ import Foundation
 import TestSupport
 import Testing
 
-/// The same requests to a server of all services, which reads them by AWS' own models.
+/// Sends the requests to a mock of all services, which parses them with AWS' own API models.
 @Suite(.enabled(if: S3Server.python != nil, "$SLIPWAY_TEST_S3_PYTHON names a Python with the server")) struct AWSServerTests {
-    /// Of its own: services that are slow to begin would hold up those who share a server.
+    /// This suite has its own server, because services that start slowly would block other tests on a shared one.
     private static let server = Result { try S3Server() }
 
     private func account() throws -> AWSAccount {
@@ -20,7 +20,7 @@ import Testing
         [EC2.TagSpecification(resourceType: type, tags: [EC2.Tag(key: "Name", value: name), EC2.Tag(key: "a/b", value: "é & <x>")])]
     }
 
-    @Test func aNetworkIsMadeAndTakenDown() async throws {
+    @Test func networkIsCreatedAndDeleted() async throws {
         let account = try account()
         let name = UUID().uuidString
         let zones = try await account.send(EC2.DescribeAvailabilityZonesRequest()).availabilityZones.compactMap(\.zoneName)
@@ -57,7 +57,7 @@ import Testing
                 ]))
         let rules = try await account.send(EC2.DescribeSecurityGroupsRequest(groupIds: [group])).securityGroups.first?.ipPermissions
         #expect(rules?.first?.ipRanges == [EC2.IpRange(cidrIp: "192.0.2.0/24", description: "x")] && rules?.first?.toPort == 22)
-        // Down again, in order; too early once.
+        // Delete everything in order, after one premature attempt to delete the VPC.
         let early = await #expect(throws: AWSError.self) { try await account.send(EC2.DeleteVpcRequest(vpcId: vpc), patience: .zero) }
         #expect(early?.code == "DependencyViolation" && early?.isTransient == true)
         _ = try await account.send(EC2.DisassociateRouteTableRequest(associationId: association))
@@ -72,7 +72,7 @@ import Testing
         #expect(gone?.code == "InvalidVpcID.NotFound" && gone?.isNotFound == true)
     }
 
-    @Test func instancesRunAndEnd() async throws {
+    @Test func instancesAreLaunchedAndTerminated() async throws {
         let account = try account()
         let image = try #require(try await account.send(EC2.DescribeImagesRequest(owners: ["amazon"])).images.first?.imageId)
         let name = UUID().uuidString
@@ -100,7 +100,7 @@ import Testing
         #expect(types.first?.vCpuInfo?.defaultVCpus == 2 && types.first?.memoryInfo?.sizeInMiB == 2048)
     }
 
-    @Test func rolesAndTheirPolicies() async throws {
+    @Test func rolesAndPoliciesAreCreatedAndDeleted() async throws {
         let account = try account()
         let name = "r-\(UUID().uuidString)"
         let trust =
@@ -138,7 +138,7 @@ import Testing
         #expect(lent?.accessKeyId != nil && (lent?.expiration ?? .distantPast) > Date())
     }
 
-    @Test func aLoadBalancerAndItsTargets() async throws {
+    @Test func loadBalancerAndTargetsAreCreatedAndDeleted() async throws {
         let account = try account()
         let name = "n\(UUID().uuidString.prefix(12).lowercased())"
         let vpc = try #require(try await account.send(EC2.CreateVpcRequest(cidrBlock: "10.8.0.0/16")).vpc?.vpcId)
@@ -178,7 +178,7 @@ import Testing
         #expect(gone?.code == "LoadBalancerNotFound")
     }
 
-    @Test func parametersKeysAndNames() async throws {
+    @Test func ssmKMSAndRoute53RequestsAreUnderstood() async throws {
         let account = try account()
         let image = try await account.send(
             SSM.GetParameterRequest(name: "/aws/service/ami-amazon-linux-latest/al2023-ami-kernel-default-x86_64")

@@ -5,7 +5,7 @@ import Testing
 
 @testable import AWSAPI
 
-/// What services answer, as their documentation shows it, and what is read of it.
+/// Decodes sample responses from AWS' documentation and compares the results with golden files.
 @Suite struct DecodingTests {
     private func expect<Operation: AWSOperation>(_ operation: Operation.Type, _ ending: String = "xml") throws {
         let name = "answers/\(Operation.service.name).\(Operation.name)"
@@ -36,7 +36,7 @@ import Testing
         try expect(STS.AssumeRoleRequest.self)
     }
 
-    @Test func names() throws { try expect(Route53.ListResourceRecordSetsRequest.self) }
+    @Test func dnsRecords() throws { try expect(Route53.ListResourceRecordSetsRequest.self) }
 
     @Test func parametersAndKeys() throws {
         try expect(SSM.GetParameterRequest.self, "json")
@@ -44,7 +44,7 @@ import Testing
         try expect(KMS.GenerateDataKeyRequest.self, "json")
     }
 
-    @Test func anAnswerWithoutContentIsOne() throws {
+    @Test func emptyResponseIsValid() throws {
         #expect(
             EC2.DeleteVpcRequest.decode(
                 try EC2.service.node(
@@ -55,17 +55,17 @@ import Testing
     }
 
     @Test(arguments: ["", "<DescribeVpcsResponse><vpcSet>", "<html/>", "{}", "<DescribeSubnetsResponse/>"])
-    func whatIsNoAnswerIsRefused(_ text: String) {
+    func invalidXMLResponseIsRejected(_ text: String) {
         #expect(throws: TransportFailure.self) { try EC2.service.node(of: FakeTransport.text(200, text), operation: "DescribeVpcs") }
     }
 
     @Test(arguments: ["{", "[]", "<x/>", #"{"a""#])
-    func whatIsNoJSONAnswerIsRefused(_ text: String) {
+    func invalidJSONResponseIsRejected(_ text: String) {
         #expect(throws: TransportFailure.self) { try KMS.service.node(of: FakeTransport.text(200, text), operation: "Decrypt") }
     }
 
-    /// A type that is not what was expected is as good as missing.
-    @Test func otherTypesAreNil() throws {
+    /// A value of an unexpected type is treated as missing.
+    @Test func valuesOfWrongTypeDecodeAsNil() throws {
         let text =
             "<DescribeSubnetsResponse><subnetSet><item><availableIpAddressCount>many</availableIpAddressCount></item></subnetSet></DescribeSubnetsResponse>"
         let node = try EC2.service.node(of: FakeTransport.text(200, text), operation: "DescribeSubnets")

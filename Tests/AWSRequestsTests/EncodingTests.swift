@@ -5,7 +5,7 @@ import Testing
 
 @testable import AWSAPI
 
-/// What goes over the wire, a file for each family of operations.
+/// Compares encoded requests with golden files, one for each family of operations.
 @Suite struct EncodingTests {
     private func expect(_ requests: [any AWSOperation], equal name: String) throws {
         let texts = try requests.map { try Self.text($0) }
@@ -110,7 +110,7 @@ import Testing
             ], equal: "iam-sts")
     }
 
-    @Test func names() throws {
+    @Test func dnsRecords() throws {
         try expect(
             [
                 Route53.ListHostedZonesByNameRequest(dnsName: "example.org", maxItems: "1"),

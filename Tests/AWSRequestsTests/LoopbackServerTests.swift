@@ -3,10 +3,10 @@ import Glibc
 import TestSupport
 import Testing
 
-/// The server that other tests ask hears all that it is asked.
+/// Checks that the server used by other tests receives requests completely.
 @Suite struct LoopbackServerTests {
-    /// As a busy machine sends it: the body some time after the head, and in pieces.
-    @Test func aBodyThatComesAfterItsHeadIsReadWhole() async throws {
+    /// On a busy machine the body can arrive in pieces, some time after the headers.
+    @Test func delayedBodyIsReadCompletely() async throws {
         let server = try LoopbackServer { .ok(String(decoding: $0.body, as: UTF8.self)) }
         defer { server.stop() }
         let connection = try Self.connect(to: server.url)

@@ -6,7 +6,7 @@ import Testing
 
 @testable import AWSAPI
 
-/// Requests over HTTP, to a server that does wrong on purpose.
+/// Sends HTTP requests to a server that misbehaves on purpose.
 @Suite struct MisbehavingServerTests {
     private typealias Answer = LoopbackServer.Answer
 
@@ -28,7 +28,7 @@ import Testing
         return Answer(head: "\(status)\r\nContent-Length: \(body.count)\(headers)", body: body)
     }
 
-    @Test func whatIsAskedArrivesSigned() async throws {
+    @Test func requestsArriveSigned() async throws {
         try await with({ _ in .ok(Self.vpcs) }) { account, server in
             let vpcs = try await account.send(EC2.DescribeVpcsRequest(filters: [EC2.Filter(name: "tag:a b", values: ["&=é"])]))
             #expect(vpcs.vpcs.map(\.vpcId) == ["vpc-1"])
@@ -42,9 +42,9 @@ import Testing
         }
     }
 
-    /// In the first answer something is wrong; the second is whole.
+    /// The first response is faulty, and the second is valid.
     @Test(arguments: ["half", "reset", "nothing", "500", "503", "garbage", "throttled", "unfinished"])
-    func whatWentWrongIsAskedAgain(_ fault: String) async throws {
+    func faultyResponseIsRetried(_ fault: String) async throws {
         try await with(
             { request in
                 guard request.count == 1 else { return .ok(Self.vpcs) }
@@ -56,7 +56,7 @@ import Testing
                 case "503": return Answer(head: "503 Busy\r\nContent-Type: text/html\r\nContent-Length: 6", body: Array("<html>".utf8))
                 case "garbage": return .ok("{}")
                 case "throttled": return Self.refusal("503 Slow", "RequestLimitExceeded")
-                // Whole for HTTP, but not the whole answer.
+                // A complete HTTP response with a truncated document.
                 default: return .ok(Array(Self.vpcs.utf8.prefix(40)))
                 }
             }
@@ -68,8 +68,8 @@ import Testing
         }
     }
 
-    /// A request that makes something is the same request when it is tried again.
-    @Test func aTryAgainIsTheSameRequest() async throws {
+    /// A retried create must be identical to the first attempt, including its client token.
+    @Test func retrySendsIdenticalRequest() async throws {
         try await with({ $0.count == 1 ? .status("500 Oops") : .ok("<RunInstancesResponse/>") }) { account, server in
             _ = try await account.send(EC2.RunInstancesRequest(maxCount: 1, minCount: 1))
             let bodies = server.requests.map(\.body)
@@ -80,7 +80,7 @@ import Testing
         }
     }
 
-    @Test(arguments: [true, false]) func whoIsSlowIsNotWaitedForForEver(_ trickles: Bool) async throws {
+    @Test(arguments: [true, false]) func slowServerTimesOut(_ trickles: Bool) async throws {
         try await with(
             timeout: .seconds(3),
             { _ in
@@ -95,7 +95,7 @@ import Testing
         }
     }
 
-    @Test func bytesThatComeSlowlyAreRead() async throws {
+    @Test func slowlyArrivingResponseIsRead() async throws {
         try await with({ _ in
             var answer = Answer.ok(Self.vpcs)
             answer.pace = (7, 0.01)
@@ -106,7 +106,7 @@ import Testing
         }
     }
 
-    @Test func aServiceThatStaysDownIsSaid() async throws {
+    @Test func persistentOutageIsReported() async throws {
         try await with({ _ in .status("500 Oops") }) { account, server in
             let error = await #expect(throws: AWSError.self) { try await account.send(EC2.DescribeVpcsRequest()) }
             #expect(error?.status == 500 && error?.operation == "EC2.DescribeVpcs" && error?.isTransient == true)
@@ -114,14 +114,14 @@ import Testing
         }
         let account = try Sample.account(nil, TestClock(), ["AWS_ENDPOINT_URL": "http://127.0.0.1:1"])
         let error = await #expect(throws: SlipwayError.self) { try await account.send(EC2.DescribeVpcsRequest()) }
-        #expect(error?.cause.contains("127.0.0.1:1") == true && error?.doing == "asking for EC2.DescribeVpcs")
+        #expect(error?.cause.contains("127.0.0.1:1") == true && error?.doing == "calling EC2.DescribeVpcs")
     }
 
     // MARK: Signatures
 
-    /// This machine's clock is an hour behind; the service's date mends it, for all that follow, too.
+    /// This machine's clock is an hour behind. The service's Date header corrects it for this and all later requests.
     @Test(arguments: ["RequestExpired", "SignatureDoesNotMatch", "AuthFailure", "RequestTimeTooSkewed"])
-    func aWrongClockIsMended(_ code: String) async throws {
+    func clockSkewIsCorrected(_ code: String) async throws {
         let clock = TestClock(start: Date(timeIntervalSince1970: 1_800_000_000 - 3600))
         try await with(
             clock: clock,
@@ -138,13 +138,13 @@ import Testing
         }
     }
 
-    @Test func aSignatureThatIsWrongIsNotTheClocksFault() async throws {
+    @Test func wrongSignatureIsNotBlamedOnClockSkew() async throws {
         try await with({ _ in Self.refusal("403 No", "SignatureDoesNotMatch", headers: "\r\nDate: Fri, 15 Jan 2027 08:01:00 GMT") }) {
             account, server in
             let error = await #expect(throws: AWSError.self) { try await account.send(EC2.DescribeVpcsRequest()) }
             #expect(error?.code == "SignatureDoesNotMatch" && server.requests.count == 1)
         }
-        // A clock that stays wrong is mended once, not for ever.
+        // If the skew error persists, the clock is corrected only once.
         try await with({ _ in Self.refusal("403 No", "RequestTimeTooSkewed", headers: "\r\nDate: Fri, 15 Jan 2027 18:00:00 GMT") }) {
             account, server in
             let error = await #expect(throws: AWSError.self) { try await account.send(EC2.DescribeVpcsRequest()) }
@@ -152,8 +152,8 @@ import Testing
         }
     }
 
-    /// Keys that have ended are looked for again, once.
-    @Test(arguments: ["ExpiredToken", "RequestExpired"]) func keysThatEndedAreReplaced(_ code: String) async throws {
+    /// Expired credentials are reloaded once.
+    @Test(arguments: ["ExpiredToken", "RequestExpired"]) func expiredCredentialsAreReplaced(_ code: String) async throws {
         let server = try LoopbackServer { request in
             if request.path == "/creds" {
                 return .ok(#"{"AccessKeyId":"K\#(request.count)","SecretAccessKey":"s","Token":"t","Expiration":"2028-01-01T00:00:00Z"}"#)
@@ -176,7 +176,7 @@ import Testing
             let body = String(decoding: request.body, as: UTF8.self)
             let number = body.firstMatch(of: /NextToken=t([0-9]+)/).flatMap { Int($0.1) } ?? 1
             let next = number < 5 ? "<nextToken>t\(number + 1)</nextToken>" : ""
-            // One page is asked for twice.
+            // One page has to be requested twice.
             if request.count == 3 { return .status("500 Oops") }
             return .ok(
                 "<DescribeVpcsResponse><vpcSet><item><vpcId>vpc-\(number)</vpcId></item></vpcSet>\(next)</DescribeVpcsResponse>")
@@ -187,17 +187,17 @@ import Testing
         }
     }
 
-    @Test func pagesThatGoInACircleAreRefused() async throws {
+    @Test func paginationLoopIsRejected() async throws {
         try await with({ _ in .ok("<DescribeVpcsResponse><nextToken>t</nextToken></DescribeVpcsResponse>") }) { account, server in
             let error = await #expect(throws: SlipwayError.self) { try await account.pages(EC2.DescribeVpcsRequest()) }
-            #expect(error?.cause == "page 2 is followed by itself" && server.requests.count == 2)
+            #expect(error?.cause == "page 2 names itself as the next page" && server.requests.count == 2)
         }
     }
 
     // MARK: Limits
 
-    /// Refused for five seconds: the client's own three tries are over by then.
-    @Test func aLimitIsWaitedFor() async throws {
+    /// The server throttles for five seconds, which outlasts the client's three standard attempts.
+    @Test func throttlingIsWaitedOut() async throws {
         let clock = TestClock()
         let start = clock.now
         try await with(
@@ -210,7 +210,7 @@ import Testing
         }
     }
 
-    @Test func withoutARegionNothingIsAsked() throws {
+    @Test func missingRegionIsAUsageError() throws {
         let error = #expect(throws: SlipwayError.self) { try Sample.account(nil, TestClock(), ["AWS_REGION": ""]) }
         #expect(error?.code == .usage && error?.hint?.contains("$AWS_REGION") == true)
     }

@@ -7,9 +7,9 @@ import Testing
 
 @testable import AWSAPI
 
-/// Each refusal that passes by itself, put in the way of an operation once.
+/// Injects each transient error into the operations that it applies to.
 @Suite struct TransientRefusalTests {
-    /// Sends an operation.
+    /// A type-erased operation, and its success response.
     private struct Sender: Sendable {
         var service: AWSService
         var yes: HTTPAnswer
@@ -50,11 +50,11 @@ import Testing
             named(Route53.ChangeResourceRecordSetsRequest()),
         ])
 
-    /// Of every rule every operation with every code, three times, and then yes.
-    @Test func eachPassesAfterAWhile() async throws {
+    /// For every rule, operation and error code, the request fails three times and then succeeds.
+    @Test func everyTransientErrorIsRetried() async throws {
         for rule in TransientRefusal.all {
             for operation in rule.operations.isEmpty ? ["EC2.DescribeVpcs"] : rule.operations.sorted() {
-                let sender = try #require(Self.senders[operation], "\(operation) is no operation, or not listed here")
+                let sender = try #require(Self.senders[operation], "\(operation) is not an operation, or is not listed here")
                 for code in rule.codes.sorted() {
                     let clock = TestClock()
                     let start = clock.now
@@ -77,8 +77,8 @@ import Testing
         AWSError(status: 400, code: code, message: rule.mentioning ?? "", operation: operation)
     }
 
-    /// What lasts longer than it may is a no. It says how long it was waited for.
-    @Test func noneIsWaitedForForEver() async throws {
+    /// An error that outlasts its timeout is thrown, and records how long the client waited.
+    @Test func everyTransientErrorHasATimeout() async throws {
         for rule in TransientRefusal.all {
             let operation = rule.operations.min() ?? "EC2.DescribeVpcs"
             let sender = try #require(Self.senders[operation])
@@ -99,8 +99,8 @@ import Testing
         }
     }
 
-    /// What is asked for or removed may really be gone, and what is wrong does not become right.
-    @Test func othersAreNotWaitedFor() async throws {
+    /// A resource that is being read or deleted may really be gone, and an invalid request never becomes valid.
+    @Test func otherErrorsFailImmediately() async throws {
         func expectAtOnce<Operation: AWSOperation>(_ operation: Operation, _ status: Int, _ code: String, _ message: String = "no")
             async throws
         {

@@ -4,7 +4,7 @@ import Foundation
 import Synchronization
 import TestSupport
 
-/// Answers as a test says.
+/// A transport that returns the responses a test specifies.
 final class FakeTransport: AWSTransport {
     private let answer: @Sendable (HTTPMessage, Int) throws -> HTTPAnswer
     private let log = Mutex<[HTTPMessage]>([])
@@ -23,7 +23,7 @@ final class FakeTransport: AWSTransport {
 
     static func text(_ status: Int, _ body: String) -> HTTPAnswer { HTTPAnswer(status: status, body: Array(body.utf8)) }
 
-    /// A no, as the service says it.
+    /// Returns an error response in the service's format.
     static func error(_ service: AWSService, _ status: Int, _ code: String, _ message: String = "no") -> HTTPAnswer {
         switch service.wire {
         case .ec2:
@@ -39,7 +39,7 @@ final class FakeTransport: AWSTransport {
         }
     }
 
-    /// A yes that says nothing more.
+    /// Returns an empty success response.
     static func yes<Operation: AWSOperation>(_ operation: Operation.Type) -> HTTPAnswer {
         if case .json = Operation.service.wire { return text(200, "{}") }
         return text(200, "<\(Operation.name)Response/>")

@@ -1,6 +1,6 @@
 import Foundation
 
-/// An answer as lines, without what is nil or empty.
+/// Renders a decoded response as lines, omitting nil and empty values.
 enum Shown {
     static func text(_ value: Any) -> String { lines(value, indent: "").joined(separator: "\n") + "\n" }
 
