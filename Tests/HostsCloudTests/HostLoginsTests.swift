@@ -6,12 +6,13 @@ import Testing
 
 @testable import HostsCloud
 
-/// The user's name says what sudo does: `free` needs no password, `banned` may not, and all others have the password `right`.
+/// Mock hosts on which sudo depends on the user name: `free` needs no password, `banned` is not allowed, and all other users have the
+/// password `right`.
 private final class Sudoers: HostAccess {
     private let sent = Mutex<[IPv4Address]>([])
     private let questions = Mutex(0)
 
-    /// Those that were sent any input, once for each time.
+    /// The hosts that received any input, with one entry per call.
     var gotPassword: [IPv4Address] { sent.withLock { $0 }.sorted() }
     var timesAsked: Int { questions.withLock { $0 } }
 
@@ -37,7 +38,7 @@ private final class Sudoers: HostAccess {
 }
 
 extension HostLogins {
-    /// Both in one turn of the actor: a silence goes stale, and a test may wait minutes for its next turn.
+    /// Does both in one actor turn, because a recorded failure expires and a test may wait minutes for its next turn.
     fileprivate func logIn(to host: HostSpec, rightAfter silence: SlipwayError, hasAnswered: Bool) async throws {
         noteSilence(of: host, claimedKey: nil, hasAnswered: hasAnswered, silence)
         _ = try await root(on: host, claimedKey: nil, timeout: .seconds(1))
@@ -49,7 +50,7 @@ extension HostLogins {
         try await logins.root(on: Sample.host(number, user: user), claimedKey: nil, timeout: .seconds(1)).personal?.sudo
     }
 
-    @Test func thePasswordIsAskedOnceAndSentOnlyWhereItIsWanted() async throws {
+    @Test func sudoPasswordIsPromptedOnceAndSentOnlyWhereNeeded() async throws {
         let hosts = Sudoers()
         let logins = hosts.logins(typing: "right")
         let users = ["root", "free", "ana", "ana"]
@@ -60,8 +61,8 @@ extension HostLogins {
         #expect(hosts.gotPassword == [Sample.address(3), Sample.address(4)])
     }
 
-    /// Further tries could lock the account.
-    @Test func aWrongPasswordIsTriedOnceOnEachHost() async throws {
+    /// Further attempts could lock the account.
+    @Test func wrongPasswordIsTriedOncePerHost() async throws {
         let hosts = Sudoers()
         let logins = hosts.logins(typing: "wrong")
         for number in [1, 2, 1, 2] {
@@ -71,7 +72,7 @@ extension HostLogins {
         #expect(hosts.gotPassword == [Sample.address(1), Sample.address(2)])
     }
 
-    @Test func nobodyIsAskedWhereNoPasswordWouldHelp() async throws {
+    @Test func noPasswordPromptIfSudoIsForbidden() async throws {
         let hosts = Sudoers()
         let logins = hosts.logins(typing: "right")
         let error = await #expect(throws: SlipwayError.self) { try await Self.sudo(logins, 1, as: "banned") }
@@ -79,9 +80,9 @@ extension HostLogins {
         #expect(hosts.timesAsked == 0)
     }
 
-    /// The host answers again, so whoever gets the old error has not waited for it.
+    /// The host is reachable again, so getting the cached error proves that the caller did not wait for a new attempt.
     @Test(.timeLimit(.minutes(20)), arguments: [false, true])
-    func aSilentHostIsTriedAgainInTheBackground(hasAnswered: Bool) async throws {
+    func unreachableHostIsRetriedInBackground(hasAnswered: Bool) async throws {
         let memory: Duration = hasAnswered ? .seconds(3600) : .zero
         let logins = HostLogins(ssh: PlayedHosts(), person: Sample.person(), silenceMemory: memory)
         let silence = SlipwayError(.unreachable, doing: "connecting", cause: "silent")
@@ -101,7 +102,7 @@ extension HostLogins {
         return host
     }
 
-    @Test func aNameWithoutAnAddressIsAskedForOnce() async throws {
+    @Test func unresolvableJumpHostIsLookedUpOnce() async throws {
         let questions = CallLog()
         let lookup = NameLookup(ask: { name in
             questions.add(name)
@@ -116,12 +117,12 @@ extension HostLogins {
         #expect(questions.all == ["gate.example"])
     }
 
-    @Test func aSilentNameServerIsNotWaitedForAfterAnInterrupt() async throws {
+    @Test func interruptCancelsWaitForNameServer() async throws {
         let (interrupt, end) = (Interrupt(), DispatchSemaphore(value: 0))
         let answers = CallLog()
         let lookup = NameLookup(ask: { name in
             interrupt.request()
-            // Longer than all tests together may take: the limit only ends a call that does wait.
+            // Longer than the whole test run may take. The timeout only matters if the call wrongly waits.
             _ = end.wait(timeout: .now() + .seconds(1200))
             answers.add(name)
             return .success(Sample.address(9))
@@ -134,7 +135,7 @@ extension HostLogins {
         end.signal()
     }
 
-    @Test func withoutATerminalTheFileIsNamed() async throws {
+    @Test func hintNamesPasswordVariableWithoutTerminal() async throws {
         let logins = Sudoers().logins(typing: nil)
         let error = await #expect(throws: SlipwayError.self) { try await Self.sudo(logins, 1, as: "ana") }
         #expect(error?.hint?.contains(Operator.sudoPasswordVariable) == true)

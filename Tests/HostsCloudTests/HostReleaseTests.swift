@@ -16,8 +16,8 @@ import Testing
         }.joined(separator: "\n")
     }()
 
-    /// Claims the folder as every release does, lets `node` run, and gives it back twice, as a run that was killed would.
-    /// - Returns: what the second run reports, and the files that are left with their content.
+    /// Claims the folder as every Slipway version does, runs `node`, and releases the folder twice, as happens after a killed run.
+    /// - Returns: The report of the second run, and the remaining files with their contents.
     private func release(before: String = "", node: String, otherNetwork: Bool = false) async throws -> (report: [String], files: [String])
     {
         let paths = NodeFootprint(.controlPlane).paths.filter { !$0.hasPrefix("/run/") }.map { "$root\($0)" }.joined(separator: " ")
@@ -70,13 +70,13 @@ import Testing
         "etc/containerd/certs.d/docker.io/mine.crt", "var/lib/cni/networks/podman", "var/lib/etcd/copy.db", "var/lib/kubelet/seccomp",
         "usr/local/bin/crictl", "var/lib/slipway/etcd-backups/mine", "opt/slipway/.notes",
     ])
-    func ownersFileStaysAndIsNamed(path: String) async throws {
+    func ownersFileIsKeptAndReported(path: String) async throws {
         let left = try await release(node: Self.node + "write '\(path)'")
         #expect(left.report == ["new file /\(path)"])
         #expect(left.files == ["/\(path):x"])
     }
 
-    @Test func ownersEditsStayExceptInCredentials() async throws {
+    @Test func ownersEditsAreKeptExceptInCredentials() async throws {
         let edits = "write etc/containerd/config.toml edit; write opt/cni/bin/bridge newer; write etc/kubernetes/scheduler.kubeconfig edit"
         let left = try await release(before: "write etc/containerd/config.toml debian; write opt/cni/bin/bridge", node: Self.node + edits)
         let config = "/etc/containerd/config.toml"
@@ -84,7 +84,7 @@ import Testing
         #expect(left.files == ["\(config).before-slipway:debian", "\(config):edit", "/opt/cni/bin/bridge:newer"])
     }
 
-    @Test func ownersFilesOnLinkedDiskStay() async throws {
+    @Test func ownersFilesOnLinkedDiskAreKept() async throws {
         let left = try await release(
             before: "write data/old; mkdir -p var/lib; ln -s \"$root/data\" var/lib/containerd", node: Self.node + "write data/photos/cat")
         #expect(left.report == ["new file /var/lib/containerd/photos"])
@@ -115,7 +115,7 @@ import Testing
         nat -A CNI-HOSTPORT-DNAT -m comment --comment "dnat name: \"podman\" id: \"2\"" -j CNI-DN-2
         """#
 
-    @Test(arguments: [false, true]) func onlyChainsOfPodsAreRemoved(hasPodman: Bool) async throws {
+    @Test(arguments: [false, true]) func onlyPodFirewallChainsAreRemoved(hasPodman: Bool) async throws {
         let rules = Self.podRules + (hasPodman ? "\n" + Self.podmanRules : "")
         let output = try await shell(
             "\(Self.functions)\nPOD_RANGE=10.244.1.0/24\nprintf '%s\\n' \(rules.shellQuoted) | firewall_undo /dev/null")
@@ -127,7 +127,7 @@ import Testing
     }
 
     @Test(arguments: ["changed file /etc/containerd/config.toml", "unknown"])
-    func hostWithDifferencesIsNotAsItWas(report: String) {
+    func hostWithDifferencesIsNotReportedAsRestored(report: String) {
         #expect(!HostsCloud.comparison(HostLines(report), of: Sample.host(2)).contains("as it was"))
     }
 }

@@ -6,7 +6,7 @@ import Testing
 @testable import HostsCloud
 
 @Suite struct HostRulesTests {
-    /// - Parameter lines: come before those of a sound host, so they count where a fact has one value.
+    /// - Parameter lines: Lines to put before those of a healthy host, so that they win for facts with a single value.
     private func rules(
         _ lines: String = "", role: MachineRole = .controlPlane, processor: String = "x86_64", host: HostSpec = Sample.host(1),
         inventory: HostInventory = HostInventory()
@@ -47,7 +47,7 @@ import Testing
         ("disk 10239", "error size", "10239 MiB"),
     ]
 
-    @Test func eachFaultIsOneFinding() throws {
+    @Test func eachProblemYieldsOneFinding() throws {
         for (lines, expected, words) in Self.faults {
             let checked = try rules(lines)
             let cause = checked.findings.first?.cause ?? ""
@@ -56,43 +56,43 @@ import Testing
         }
     }
 
-    /// The clock was read at some time while the answer was waited for.
+    /// The host read its clock at some point during the request, so the tolerance applies to that whole interval.
     @Test(arguments: ["", "systemd 247", "time 1070", "time 940", "route 0.0.0.0/1", "port tcp 8472 x", "port tcp 6443 slipway-probe"])
-    func theseAreNoFaults(lines: String) throws {
+    func harmlessFactsYieldNoFindings(lines: String) throws {
         let findings = found(try rules(lines))
         #expect(findings == [])
     }
 
-    @Test func theProgramsOfDebianFit() throws {
+    @Test func debianPackageVersionsAreAccepted() throws {
         let findings = found(try rules("version etcd 3.4.23\nversion etcd 3.5.16\nversion containerd 1.6.20~ds1\nversion containerd "))
         #expect(findings == [])
     }
 
-    @Test func aWorkerNeedsLess() throws {
+    @Test func workerHasLowerRequirements() throws {
         let findings = found(try rules("cpus 1\nport tcp 2379 etcd", role: .worker))
         #expect(findings == [])
     }
 
-    @Test func anotherPodNetworkNeedsNothingOfTheTunnel() throws {
+    @Test func otherPodNetworkSkipsTunnelChecks() throws {
         var inventory = HostInventory()
         inventory.network.provider = .other
         let findings = found(try rules("module vxlan\nport udp 8472\nfirewall firewalld", inventory: inventory))
         #expect(findings == [])
     }
 
-    @Test(arguments: ["aarch64", "riscv64"]) func allHostsHaveOneArchitecture(processor: String) throws {
+    @Test(arguments: ["aarch64", "riscv64"]) func differentArchitectureIsAnError(processor: String) throws {
         let findings = found(try rules(processor: processor))
         #expect(findings == ["error system"])
     }
 
-    @Test func withoutAptNothingIsInstalled() throws {
+    @Test func missingPackageWithoutAptIsAnError() throws {
         let output = Sample.inspection(of: Sample.address(1), time: 0).replacing("program apt-get", with: "missing conntrack conntrack")
         let facts = HostInspection(output, survey: try HostSurvey("processor x86_64"), asked: 0...1)
         let checked = HostRules(host: Sample.host(1), role: .worker, inventory: HostInventory(), facts: facts, architecture: nil)
         #expect(found(checked) == ["error packages"])
     }
 
-    @Test func exactlyOneAddressHasToQualify() throws {
+    @Test func exactlyOneAddressMustQualify() throws {
         let behindNAT = try rules(host: Sample.host(9))
         #expect(found(behindNAT) == ["error address"])
         var inventory = HostInventory()

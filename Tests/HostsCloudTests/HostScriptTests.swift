@@ -3,7 +3,7 @@ import Foundation
 import Templates
 import Testing
 
-/// Single functions of the scripts that run on hosts, by a real shell.
+/// Runs individual functions of the host scripts in a real shell.
 @Suite struct HostScriptTests {
     private func function(_ name: String, of script: String) -> String {
         let lines: [String] = script.components(separatedBy: "\n")
@@ -11,7 +11,7 @@ import Testing
         return body.joined(separator: "\n") + "\n}\n"
     }
 
-    /// The owner's files stay when a host is given back, and it has to be able to join again.
+    /// The owner's files remain when a host is released, and must not keep it from joining again.
     @Test(arguments: [
         ("etc/kubernetes", "notes.txt", false), ("etc/kubernetes", "admin.conf", true), ("net.d", "podman", false),
         ("net.d", "calico", true), ("kubelet", "seccomp/mine", false), ("kubelet", "pki/kubelet.key", true), ("etcd", "copy.db", false),
@@ -28,7 +28,7 @@ import Testing
         #expect(output.isEmpty != isForeign)
     }
 
-    @Test func onlyNamespacesWithOthersImagesOrContainersAreForeign() async throws {
+    @Test func onlyNonEmptyNamespacesOfOtherToolsAreForeign() async throws {
         let output = try await shell(
             """
             \(function("foreign_namespaces", of: HostTemplates.releaseScript))
@@ -38,7 +38,7 @@ import Testing
         #expect(output == "moby\n")
     }
 
-    /// A table, its chain, the chain's policy and rules, and whether that drops the packets of pods.
+    /// Each case has a table, its chain, the chain's policy and rules, and whether they drop pod traffic.
     private static let chains: [(String, String, String, Bool)] = [
         ("inet filter", "input", "accept;", false),
         ("inet filter", "input", "drop;", true),
@@ -53,7 +53,7 @@ import Testing
         ("inet filter", "input", "drop;\niifname { \"cni0\", \"slipway0\" } accept", false),
     ]
 
-    @Test func tablesThatDropThePacketsOfPodsAreFound() async throws {
+    @Test func tablesThatDropPodTrafficAreFound() async throws {
         let check = function("dropping_tables", of: HostTemplates.inspectScript)
         for (table, chain, rules, drops) in Self.chains {
             let listing = "table \(table) {\nchain \(chain) {\ntype filter hook input priority filter; policy \(rules)\n}\n}"
@@ -63,14 +63,14 @@ import Testing
         }
     }
 
-    /// The zone of the links now, that after a reload, the default one, and whether pods get through.
+    /// Each case has the interfaces' current zone, their zone after a reload, the default zone, and whether pod traffic gets through.
     private static let zones: [(String, String, String, Bool)] = [
         ("trusted", "trusted", "public", true), ("trusted", "", "public", false), ("", "trusted", "public", false),
         ("", "", "trusted", true), ("home", "home", "trusted", false),
     ]
 
-    /// Like firewalld, the stand-in fails for a link without a zone.
-    @Test func firewalldHasToTrustPodsNowAndAfterAReload() async throws {
+    /// Like firewalld, the stub fails for an interface without a zone.
+    @Test func firewalldMustTrustPodsNowAndAfterReload() async throws {
         let check = function("firewalld_trusts_pods", of: HostTemplates.inspectScript).replacing("firewall-cmd", with: "ask")
         for (now, stored, other, trusts) in Self.zones {
             let ask = "ask() { case $1 in --perm*) z=\(stored) ;; --get-def*) z=\(other) ;; *) z=\(now) ;; esac; [ $z ] && echo $z; }"
@@ -80,9 +80,9 @@ import Testing
         }
     }
 
-    /// The stand-in fails twice, as the pauses count down.
+    /// The stub fails twice, while `pauses` counts down.
     @Test(arguments: [("E: Could not get lock /var/lib/apt/lists/lock", "pause\npause\n0\n"), ("E: Unable to locate package", "1\n")])
-    func aptIsOnlyTriedAgainForALock(error: String, expected: String) async throws {
+    func aptIsRetriedOnlyForLockErrors(error: String, expected: String) async throws {
         let waiting = function("patient_apt", of: HostTemplates.claimScript).replacing("apt-get", with: "apt")
         let standIns = "apt() { [ $pauses = 3 ] || { echo '\(error)' >&2; return 100; }; }\nsleep() { echo pause; }\npauses=5\n"
         let output = try await shell(standIns + waiting + "patient_apt update; echo $?")

@@ -12,7 +12,7 @@ import Testing
         "receipt \(try Sample.receipt().line)\ntags \(try tags.line)\npeers 00ff\nmachine-id abc\nstopped\nprocessor aarch64\n"
     }
 
-    @Test func everyFactIsRead() throws {
+    @Test func everyFactIsParsed() throws {
         let survey = try HostSurvey(output())
         #expect(survey.receipt == Sample.receipt())
         #expect(survey.tags == tags)
@@ -22,7 +22,7 @@ import Testing
         #expect(survey.architecture == Architecture.arm64)
     }
 
-    @Test func aHostWithAReceiptThatCannotBeReadIsNotFree() throws {
+    @Test func unreadableClaimFileIsRefused() throws {
         var later = Sample.receipt()
         later.formatVersion += 1
         for text in ["", "{", try later.line] {
@@ -31,7 +31,7 @@ import Testing
         }
     }
 
-    @Test func theLaterTagsCountButMarksOnlyGoForward() {
+    @Test func newerTagsWinButMarksNeverRegress() {
         let mark = Tag.highWaterPrefix + "nodes"
         let earlier = NetworkTags(serial: 1, tags: [mark: "10", Tag.etcdMark: "initialised t", "plain": "old", "only": "here"])
         let later = NetworkTags(serial: 2, tags: [mark: "9", Tag.etcdMark: "initialising t one", "plain": "new"])
@@ -40,7 +40,7 @@ import Testing
         #expect(later.merged(with: earlier) == expected)
     }
 
-    @Test(arguments: ["nan", "inf", "-inf", "1e30"]) func aTimeThatNoClockShowsIsSurvived(time: String) throws {
+    @Test(arguments: ["nan", "inf", "-inf", "1e30"]) func invalidHostTimeDoesNotCrash(time: String) throws {
         let output = "time \(time)\n" + Sample.inspection(of: Sample.address(1), time: 5)
         let facts = HostInspection(output, survey: try HostSurvey("processor x86_64"), asked: 0...10)
         let rules = HostRules(host: Sample.host(1), role: .worker, inventory: HostInventory(), facts: facts, architecture: nil)
@@ -48,8 +48,8 @@ import Testing
         #expect(others.isEmpty)
     }
 
-    /// A host can print anything. That must neither stop the program nor make a claimed host look free.
-    @Test func damagedOutputIsSurvived() throws {
+    /// A host can print anything. That must neither crash Slipway nor make a claimed host appear free.
+    @Test func corruptOutputIsHandledSafely() throws {
         var random = SeededGenerator(seed: 1)
         let sound = try output() + Sample.inspection(of: Sample.address(1), time: 5) + "port tcp 6443 x\nfirewall nftables ip t\nh t YWJj\n"
         let pieces = ["", " ", "\n", "-", "/", "@revoked ", "\u{0}", "é", "\"", "99999999999999999999", "\nport\n", "\nfirewall\n"]

@@ -6,7 +6,7 @@ import Testing
 
 @testable import HostsCloud
 
-/// Played hosts, and the state of a cluster on them.
+/// Mock hosts, and the state of a cluster on them.
 private final class Site: Sendable {
     let hosts = PlayedHosts()
     private let state: Mutex<ClusterState>
@@ -14,7 +14,7 @@ private final class Site: Sendable {
 
     init(_ cluster: Cluster) { state = Mutex(ClusterState(lineage: "lineage", uid: Sample.identity.uid, desired: cluster)) }
 
-    /// The control plane on host 1, and a worker on host 2.
+    /// Returns a harness with the control plane on host 1 and a worker on host 2.
     static func standing() async throws -> Site {
         let site = Site(Sample.cluster())
         let cloud = try site.cloud()
@@ -25,7 +25,7 @@ private final class Site: Sendable {
 
     var said: [String] { sayings.withLock { $0 } }
 
-    /// As a new command has it.
+    /// Returns a new cloud, as a new command would have.
     func cloud(towards desired: Cluster? = nil, forgetting: Bool = false) throws -> HostsCloud {
         let known = state.withLock { $0 }
         let found = HostInventory((desired ?? known.desired).spec, state: known)
@@ -36,7 +36,7 @@ private final class Site: Sendable {
         }
     }
 
-    /// As a create has it before anything is stored.
+    /// Returns the cloud that a create uses before any state is stored.
     func cloud(forNew cluster: Cluster) throws -> HostsCloud {
         HostsCloud(try #require(HostInventory(cluster.spec)), logins: HostLogins(ssh: hosts, person: Sample.person())) { _ in }
     }
@@ -53,7 +53,8 @@ private final class Site: Sendable {
 }
 
 extension HostsCloud {
-    /// The actor keeps its turn between the two: the preflight's answers last seconds, and a test may wait minutes for its next turn.
+    /// Does both in one actor turn, because the preflight's results are cached only for seconds and a test may wait minutes for its next
+    /// turn.
     fileprivate func observeRightAfterPreflight(of spec: Cluster) async throws -> CloudObservation {
         try await preflight(spec)
         return try await observe(Sample.identity)
@@ -70,7 +71,7 @@ extension HostsCloud {
         return try #require(caught)
     }
 
-    @Test func thePreflightNamesEveryBadHostAndClaimsNone() async throws {
+    @Test func preflightNamesEveryBadHostAndClaimsNone() async throws {
         let cluster = Sample.cluster(workers: [2, 3, 4])
         let site = Site(cluster)
         site.hosts.change(2) { $0.facts = "foreign docker.service runs\n" }
@@ -85,7 +86,7 @@ extension HostsCloud {
         #expect(site.hosts.asked(.claim).isEmpty)
     }
 
-    @Test func aSilentSpareHoldsUpNothing() async throws {
+    @Test func unreachableSpareDoesNotBlockPreflight() async throws {
         var cluster = Sample.cluster(workers: [2, 3])
         cluster.spec.pools[0].count = 1
         let site = Site(cluster)
@@ -94,8 +95,8 @@ extension HostsCloud {
         #expect(site.hosts.asked(.inspect) == [Sample.address(1), Sample.address(2)])
     }
 
-    /// A start or a restore has to work while a host that is still to come is off.
-    @Test func onlyAPlanThatClaimsAHostIsRefusedForIt() async throws {
+    /// A start or a restore must work while a host that has not joined yet is off.
+    @Test func unreachableNewHostBlocksOnlyPlansThatClaimIt() async throws {
         let site = try await Site.standing()
         let grown = Sample.cluster(workers: [2, 3])
         site.hosts.change(3) { $0.isSilent = true }
@@ -104,7 +105,7 @@ extension HostsCloud {
         #expect(error.cause.contains("192.0.2.3 is silent"))
     }
 
-    @Test func onlyTheFirstObservationTakesTheAnswersOfThePreflight() async throws {
+    @Test func onlyFirstObservationReusesPreflightResults() async throws {
         let site = try await Site.standing()
         let cloud = try site.cloud()
         let before = site.hosts.asked(.survey).count
@@ -115,7 +116,7 @@ extension HostsCloud {
         #expect(site.hosts.asked(.survey).count == before + 4)
     }
 
-    @Test func aWrongAddressShowsBeforeItsHostIsWiped() async throws {
+    @Test func wrongClusterAddressIsReportedBeforeHostIsWiped() async throws {
         let site = try await Site.standing()
         var moved = Sample.cluster()
         moved.spec.pools[0].hosts?[0].clusterAddress = Sample.address(99)
@@ -154,7 +155,7 @@ extension HostsCloud {
         #expect(try await site.cloud(towards: moved).check(moved).hosts.flatMap(\.errors).map(\.cause) == [error.cause])
     }
 
-    @Test func movedHostIsIdentifiedByKeyAndReceipt() async throws {
+    @Test func movedHostIsIdentifiedByKeyAndClaimFile() async throws {
         let site = try await Site.standing()
         _ = move(in: site, clusterAddress: nil, has: 1)
         let cloud = try site.cloud()
@@ -172,7 +173,7 @@ extension HostsCloud {
         #expect(report.hosts.map { $0.findings.count { $0.cause.contains("DHCP") } } == [0, 1, 1])
     }
 
-    @Test func aHostThatHasJustAnsweredIsNotGivenUp() async throws {
+    @Test func recentlyReachableHostIsNotAbandoned() async throws {
         let site = try await Site.standing()
         let cloud = try site.cloud(towards: Sample.cluster(workers: []))
         _ = try await cloud.observe(Sample.identity)
@@ -181,7 +182,7 @@ extension HostsCloud {
         #expect(error.code == .unreachable)
     }
 
-    @Test func copiesOfAHostAreFound() async throws {
+    @Test func clonedHostsAreDetected() async throws {
         let cluster = Sample.cluster(workers: [2, 3, 4])
         let site = Site(cluster)
         site.hosts.change(2) { $0.machineID = "192.0.2.1" }
@@ -191,7 +192,7 @@ extension HostsCloud {
         #expect(checks == [[], ["clone"], ["clone"], []])
     }
 
-    @Test func aHostOfAnotherClusterIsNotClaimed() async throws {
+    @Test func hostOfAnotherClusterIsNotClaimed() async throws {
         let site = Site(Sample.cluster())
         let foreign = try Sample.receipt(of: ClusterIdentity(name: "demo", uid: "ffffffff")).line
         site.hosts.change(2) { $0.receipt = foreign }
@@ -203,8 +204,8 @@ extension HostsCloud {
         #expect(seen.machines.isEmpty)
     }
 
-    /// Its pods may still run, so it has to be drained.
-    @Test(arguments: [true, false]) func aSilentWorkerIsNeverLost(isListed: Bool) async throws {
+    /// The worker's pods may still be running, so it must be drained.
+    @Test(arguments: [true, false]) func unreachableWorkerIsNeverTreatedAsLost(isListed: Bool) async throws {
         let site = try await Site.standing()
         site.hosts.change(2) { $0.isSilent = true }
         let seen = try await site.cloud(towards: Sample.cluster(workers: isListed ? [2] : [])).observe(Sample.identity)
@@ -213,7 +214,7 @@ extension HostsCloud {
         #expect(silent == [worker])
     }
 
-    @Test func aSilentControlPlaneHostIsLostOnceItsLineIsGone() async throws {
+    @Test func unreachableControlPlaneHostIsLostOnceUnlisted() async throws {
         let site = try await Site.standing()
         site.hosts.change(1) { $0.isSilent = true }
         let listed = try await site.cloud().observe(Sample.identity)
@@ -222,7 +223,7 @@ extension HostsCloud {
         #expect(unlisted.machines.map(\.name) == [worker])
     }
 
-    @Test func manyRoutesSendEachHostTheTableOnce() async throws {
+    @Test func peerTableIsSentOncePerHostForManyRoutes() async throws {
         let site = Site(Sample.cluster(workers: Array(2...200)))
         let cloud = try site.cloud()
         let designs = (1...200).map { Sample.design($0, $0 == 1 ? .controlPlane : .worker) }
@@ -235,14 +236,14 @@ extension HostsCloud {
         #expect(parts == [HostsCloudSpec.peersPart: HostsCloudSpec.peersAreCurrent])
     }
 
-    @Test func aHostThatAnswersIsGivenBack() async throws {
+    @Test func reachableHostIsReleased() async throws {
         let site = try await Site.standing()
         try await site.cloud().deleteMachine(Sample.identity, name: worker)
         #expect(site.hosts.asked(.release) == [Sample.address(2)])
         #expect(site.said == ["192.0.2.2 is given back as it was"])
     }
 
-    @Test func aSilentHostIsOnlyGivenUpOnAPersonsWord() async throws {
+    @Test func unreachableHostIsAbandonedOnlyOnRequest() async throws {
         let site = try await Site.standing()
         site.hosts.change(2) { $0.isSilent = true }
         let error = try await failure { try await site.cloud().deleteMachine(Sample.identity, name: worker) }
@@ -254,12 +255,12 @@ extension HostsCloud {
         #expect(site.said.last?.contains("--uid 0011aabb") == true)
     }
 
-    @Test func scriptsRunOnlyOnTheMachineThatIsMeant() async throws {
+    @Test func scriptsRunOnlyOnIntendedMachine() async throws {
         let site = try await Site.standing()
         let machine = HostEndpoint(machine: worker, address: Sample.address(2), acceptedFingerprints: [], identity: Secret("unused"))
         _ = try await site.cloud().access.run("true", on: machine)
         let precondition = try #require(site.hosts.lastEndpoint?.precondition)
-        // The first has a name that begins with the machine's.
+        // This claim file names a machine whose name starts with the worker's.
         let longer = try Sample.receipt(worker + "0").line
         let foreign = try Sample.receipt(worker, of: ClusterIdentity(name: "demo", uid: "ffffffff")).line
         let cases: [(String?, String)] = [(nil, "77\n"), (longer, "77\n"), (foreign, "77\n"), (site.hosts.host(2).receipt, "ran\n0\n")]

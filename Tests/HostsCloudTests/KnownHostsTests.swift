@@ -5,7 +5,7 @@ import Testing
 @testable import HostsCloud
 
 @Suite struct KnownHostsTests {
-    @Test func hashedNamesAndPortsAreFoundAsOpenSSHFindsThem() async throws {
+    @Test func hashedNamesAndPortsMatchAsInOpenSSH() async throws {
         try await withFolder { folder in
             let printed = try await shell(
                 """
@@ -32,7 +32,7 @@ import Testing
         }
     }
 
-    @Test func authoritiesAndRevokedKeysAreNoHostKeys() {
+    @Test func certAuthoritiesAndRevokedKeysAreIgnored() {
         let lines = """
             # host ssh-ed25519 DDDD
             @cert-authority * ssh-ed25519 AAAA

@@ -2,13 +2,14 @@ import ClusterModel
 import TestSupport
 import Testing
 
-/// Which line a machine gets when login addresses change. The machines are on 1 and 2, where they were logged in to at 101 and 102.
+/// Tests which host entry a machine is matched to when login addresses change. The machines have the cluster addresses .1 and .2, and start
+/// with the login addresses .101 and .102.
 @Suite struct MovedHostTests {
     private func line(_ login: Int, cluster: Int? = nil, key: Int? = nil) -> HostSpec {
         HostSpec(address: Sample.address(login), hostKey: key.map { "SHA256:\($0)" }, clusterAddress: cluster.map(Sample.address))
     }
 
-    /// - Returns: each machine's login once the lines are stored, and whether it may stay as it is.
+    /// - Returns: Each machine's login address after the entries are stored, and whether the machine can stay in the cluster.
     private func follow(_ lines: [HostSpec], network: String? = nil) -> [String] {
         var cluster = Sample.cluster(controlPlane: [200])
         var state = ClusterState(lineage: "lineage", uid: Sample.identity.uid, desired: cluster)
@@ -50,7 +51,7 @@ import Testing
         #expect(follow([line(111, cluster: 1, key: 7), line(102, cluster: 2), line(112, key: 2)]) == ["101 leaves", "102 stays"])
     }
 
-    @Test func removedHostGivesUpLoginThatAnotherHasTaken() {
+    @Test func removedHostLosesLoginAddressTakenByAnother() {
         #expect(follow([line(102, cluster: 1)]) == ["102 stays", "2 leaves"])
     }
 }

@@ -10,8 +10,8 @@ import Testing
         (NodeFootprint(role).paths + ["/etc/slipway"]).contains { fnmatch($0, path, 0) == 0 || fnmatch($0 + "/*", path, 0) == 0 }
     }
 
-    /// What is not in the footprint would stay on a host that is given back.
-    @Test(arguments: [MachineRole.controlPlane, .worker]) func itHasAllThatANodeIsGiven(role: MachineRole) throws {
+    /// Any file outside the footprint would remain on a released host.
+    @Test(arguments: [MachineRole.controlPlane, .worker]) func footprintCoversAllNodeFiles(role: MachineRole) throws {
         let releases = SupportedVersions.tested
         for release in [releases[0], releases[releases.count - 1]] {
             var spec = Sample.cluster().spec

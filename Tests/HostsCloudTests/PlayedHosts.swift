@@ -5,15 +5,15 @@ import Templates
 
 @testable import HostsCloud
 
-/// Answers the cloud's scripts as hosts would, without running any. Every host is free and sound until a test changes it.
+/// Responds to the cloud's scripts as hosts would, without running them. Every host is unclaimed and healthy until a test changes it.
 final class PlayedHosts: HostAccess {
     struct Host: Sendable {
         var receipt: String?
         var digest: String?
         var machineID: String?
-        /// Further lines of its inspection.
+        /// Extra lines for the inspection output.
         var facts = ""
-        /// Further lines of its survey.
+        /// Extra lines for the survey output.
         var survey = ""
         var isSilent = false
     }
@@ -32,7 +32,7 @@ final class PlayedHosts: HostAccess {
 
     func host(_ number: Int) -> Host { hosts.withLock { $0[Sample.address(number)] ?? Host() } }
 
-    /// Those that have answered a script of this kind, once for each time, by address.
+    /// Returns the sorted addresses of the hosts that responded to a script of this kind, with one entry per call.
     func asked(_ kind: Kind) -> [IPv4Address] { calls.withLock { $0 }.filter { $0.kind == kind }.map { $0.endpoint.address }.sorted() }
 
     var lastEndpoint: HostEndpoint? { calls.withLock { $0.last?.endpoint } }

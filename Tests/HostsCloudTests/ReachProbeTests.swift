@@ -16,7 +16,7 @@ import Testing
         return Set(words.prefix { $0.contains(":") })
     }
 
-    @Test func membersTryANewHostAndItTriesTheirAPI() {
+    @Test func membersProbeNewHostAndNewHostProbesAPI() {
         let (member, new) = (peer(1, .controlPlane, isNew: false), peer(2, .worker, isNew: true))
         let probe = ReachProbe(peers: [member, new], tunnel: TunnelSpec())
         let ofMember: Set<String> = ["try:192.0.2.2:tcp:10250", "try:192.0.2.2:udp:8472", "try:192.0.2.2:large:8472"]
@@ -28,13 +28,13 @@ import Testing
         #expect(orders(probe.script(for: new, listening: [member.address: [6443]])) == ofNew)
     }
 
-    @Test func withoutATunnelWorkersLeaveEachOtherAlone() {
+    @Test func workersDoNotProbeEachOtherWithoutTunnel() {
         let peers = [peer(1, .worker, isNew: true), peer(2, .worker, isNew: true)]
         let script = ReachProbe(peers: peers, tunnel: nil).script(for: peers[0], listening: [:])
         #expect(orders(script) == ["listen:tcp:10250"])
     }
 
-    @Test func findingsBelongToTheHostThatWasNotReached() {
+    @Test func findingsAreAttributedToUnreachableHost() {
         let outputs = [
             Sample.address(1): "192.0.2.3 udp 8472\n192.0.2.3 large 8472\n192.0.2.3 tcp 6443\nnoise\n",
             Sample.address(2): "192.0.2.3 tcp 6443\n192.0.2.4 large 8472\n",
@@ -47,7 +47,7 @@ import Testing
         #expect(causes == expected)
     }
 
-    @Test func aRemedyIsForTheHostsOwnFirewallAndForEachNetwork() {
+    @Test func remedyMatchesHostFirewallAndCoversEachNetwork() {
         let lines = "192.0.2.3 udp 8472\n192.0.2.4 udp 8472\n"
         let outputs: [IPv4Address: String] = [
             Sample.address(1): lines, Sample.address(2): lines, Fixtures.address("198.51.100.1"): lines, Sample.address(3): "zone work\n",
@@ -64,8 +64,8 @@ import Testing
         }
     }
 
-    /// Only over TCP, as no port of UDP can be reserved.
-    @Test func theScriptNamesOnlyTheWaysThatFail() async throws {
+    /// This tests only TCP, because a UDP port can't be reserved.
+    @Test func probeScriptReportsOnlyFailedConnections() async throws {
         let (served, closed) = (try ReservedPort(), try ReservedPort())
         let perl = "perl -e \(HostTemplates.probeScript.shellQuoted)"
         let output = try await shell(

@@ -14,7 +14,7 @@ enum Sample {
         HostSpec(address: address(number), login: HostLogin(user: user), hostKey: "SHA256:key-\(address(number))")
     }
 
-    /// Without spares.
+    /// Returns a cluster without spare hosts.
     static func cluster(controlPlane: [Int] = [1], workers: [Int] = [2]) -> Cluster {
         var cluster = Fixtures.cluster(workers: workers.count, zones: ["a"])
         cluster.spec.cloud = CloudSpec(provider: .hosts, hosts: HostsCloudSpec())
@@ -40,7 +40,7 @@ enum Sample {
             address: address(2), since: "2026-01-01T00:00:00Z", tags: [:])
     }
 
-    /// What `host-inspect.sh` prints on a host with which nothing is wrong.
+    /// Returns the output of `host-inspect.sh` on a healthy host.
     static func inspection(of address: IPv4Address, time: Double) -> String {
         """
         time \(time)
@@ -64,7 +64,7 @@ enum Sample {
         """
     }
 
-    /// Has no keys and no known hosts.
+    /// Returns an operator with no keys and no known hosts.
     static func person(password: @escaping @Sendable () async throws -> Secret? = { nil }) -> Operator {
         Operator(home: nil, agent: nil, knownHosts: [], readKey: { _ in Secret("key") }, sudoPassword: password)
     }
@@ -74,7 +74,7 @@ enum Sample {
     }
 }
 
-/// What the script prints.
+/// Runs a script and returns its standard output.
 func shell(_ script: String) async throws -> String {
     let result = try await Subprocess.run(
         .name("sh"), arguments: Arguments(["-c", script]), output: .string(limit: 1 << 20), error: .discarded)
