@@ -4,14 +4,14 @@ import Testing
 @testable import LocalCloud
 
 @Suite struct AddressingTests {
-    @Test func rangeIsDivided() throws {
+    @Test func rangeHasFixedRouterAPIAndHostAddresses() throws {
         let plan = try AddressPlan(cidr("100.96.8.0/24"))
         #expect(plan.router.description == "100.96.8.1")
         #expect(plan.api.description == "100.96.8.2")
         #expect(plan.host.description == "100.96.8.254")
     }
 
-    @Test func machinesGetTheLowestFreeAddressFromTheEleventhUpward() throws {
+    @Test func machinesGetLowestFreeAddressFromOffset11() throws {
         let plan = try AddressPlan(cidr("10.9.0.32/27"))
         var taken: Set<IPv4Address> = []
         for offset in 11..<30 {
@@ -40,8 +40,8 @@ import Testing
         #expect(try RangeChoice.choose(used: used).description == "100.96.10.0/24")
     }
 
-    /// Such a VPN drops what comes from its range by another link, though no route says so.
-    @Test func aVPNOfSharedSpaceHasAllOfIt() throws {
+    /// Such a VPN drops packets from its range that arrive on another link, even though no route shows this.
+    @Test func vpnInSharedAddressSpaceReservesAllOfIt() throws {
         let links = """
             [{"ifname":"tailscale0","addr_info":[{"local":"100.101.102.103","prefixlen":32}]},
             {"ifname":"slwbbbb","addr_info":[{"local":"100.96.8.254","prefixlen":24}]}]
@@ -53,8 +53,8 @@ import Testing
         #expect(try RangeChoice.choose(used: own).description == "100.96.9.0/24")
     }
 
-    /// OpenVPN's `redirect-gateway def1`; others have more parts.
-    @Test func aDefaultRouteInPartsIsNoUse() throws {
+    /// OpenVPN's `redirect-gateway def1` splits the default route in two. Other VPNs use more parts.
+    @Test func splitDefaultRouteDoesNotCountAsUsed() throws {
         let routes = """
             [{"dst":"0.0.0.0/1","gateway":"10.8.0.1","dev":"tun0"},{"dst":"128.0.0.0/1","gateway":"10.8.0.1","dev":"tun0"},
             {"dst":"64.0.0.0/2","dev":"wg0"},{"dst":"8.0.0.0/7","dev":"wg0"},{"dst":"0.0.0.0/0","dev":"wg0"},{"dst":"10.0.0.0/8","dev":"tun1"}]
@@ -65,8 +65,8 @@ import Testing
         try RangeChoice.check(try cidr("192.168.50.0/24"), used: used)
     }
 
-    /// Its range is its own for good: only the host can give way.
-    @Test func whatHasTheRangeOfAClusterIsNamed() throws {
+    /// A cluster's range can never change, so the conflict has to be resolved on the host.
+    @Test func conflictWithExistingClusterRangeIsNamed() throws {
         let own = try cidr("10.1.4.0/24")
         func hint(_ used: [UsedRange]) -> String? {
             let error = #expect(throws: SlipwayError.self) { try RangeChoice.check(own, used: used, isGiven: true) }
@@ -76,14 +76,14 @@ import Testing
         let vpn = UsedRange(cidr: try cidr("10.1.0.0/16"), by: "a route over tun0", link: "tun0")
         let other = UsedRange(cidr: own, by: "an address of slw0011aabb", link: "slw0011aabb")
         let ends = [
-            (vpn, "end what uses tun0 (a VPN, a network of containers)"),
+            (vpn, "stop whatever uses tun0 (a VPN, a network of containers)"),
             (other, "either this cluster or the one whose link is slw0011aabb has to be re-created with another range"),
-            (UsedRange(cidr: own, by: "a route over no link"), "end what uses it (a VPN, a network of containers)"),
+            (UsedRange(cidr: own, by: "a route over no link"), "stop whatever uses it (a VPN, a network of containers)"),
         ]
-        for (used, end) in ends { #expect(hint([used]) == "a cluster's range cannot be changed: \(end), then run the same again") }
+        for (used, end) in ends { #expect(hint([used]) == "a cluster's range cannot be changed: \(end), then run the same command again") }
     }
 
-    @Test func noFreeRangeNamesWhatIsInTheWay() throws {
+    @Test func exhaustedRangesErrorNamesTheConflicts() throws {
         let used = [
             UsedRange(cidr: try cidr("100.64.0.0/10"), by: "a route over tun0"),
             UsedRange(cidr: try cidr("10.0.0.0/8"), by: "a route over tun1"),
@@ -101,7 +101,7 @@ import Testing
         #expect(error?.cause == "the range is in use: 10.1.0.0/16 by cluster other (12345678)")
     }
 
-    @Test func hostRangesAreReadFromReports() throws {
+    @Test func hostRangesAreParsedFromIPOutput() throws {
         let links = """
             [{},{"ifname":"eth0","addr_info":[{"local":"192.0.2.2","prefixlen":24}]},
             {"ifname":"slwaaaa","addr_info":[{"local":"100.96.8.254","prefixlen":24}]}]

@@ -7,16 +7,16 @@ import Testing
 @testable import LocalCloud
 
 extension MachineTests {
-    /// What is left when Slipway is killed between two steps, and that the same request then ends as if it had not been.
+    /// Simulates Slipway being killed between two steps, and checks that repeating the request gives the normal result.
     @Suite struct Convergence {
-        @Test func creationThatWasKilledIsCompleted() async throws {
+        @Test func killedCreateIsCompleted() async throws {
             let before = try await HostSnapshot.settled()
             try await World.with { world in
                 let cluster = world.cluster()
                 let names = try LocalNames(uid: cluster.uid)
                 let cloud = world.cloud
 
-                // Killed after the network's record, before the network; then with half of it.
+                // Killed after writing the network's record but before creating the network, and then with half of the network created.
                 let request = try world.networkRequest(cluster)
                 try disk.createFolder(cloud.records.cluster(cluster.uid))
                 let file = NetworkFile(
@@ -30,12 +30,12 @@ extension MachineTests {
                 let network = try await cloud.ensureNetwork(request)
                 #expect(try await cloud.observe(cluster).network?.isUp == true)
 
-                // Killed while the disk was laid out.
+                // Killed while the disk was being prepared.
                 let machineRequest = try await world.request(cluster, "a")
                 try disk.createFolder("\(cloud.records.machines(cluster.uid))/.new-a/root/upper/etc")
                 #expect(try await cloud.observe(cluster).machines == [])
 
-                // Killed when the machine was recorded, before anything of it ran.
+                // Killed after recording the machine, before starting it.
                 let image = try await LocalImage.ensure(cacheRoot: cloud.cacheRoot, progress: { _ in })
                 let wanted = try await WantedFiles([:], cacheRoot: cloud.cacheRoot)
                 let published = try await cloud.withClusterLock(cluster) {
@@ -45,7 +45,7 @@ extension MachineTests {
                 #expect(try await world.status(cluster, "a") == .stopped)
                 #expect(published.address == network.cidr.address(at: 11))
 
-                // Killed with the namespace's name made, but not the namespace; and the cgroup, with a process that is none.
+                // Killed after creating the namespace's file but not the namespace, with a stray process in the cgroup.
                 try disk.create("\(NetworkWorks.namespaces)/\(names.machine("a"))", [])
                 let cgroups = try Cgroups.current()
                 try cgroups.make(names.machine("a"))
@@ -65,7 +65,7 @@ extension MachineTests {
             try await expectHostUnchanged(since: before)
         }
 
-        @Test func deleteThatWasKilledIsCompleted() async throws {
+        @Test func killedDeleteIsCompleted() async throws {
             let before = try await HostSnapshot.settled()
             try await World.with { world in
                 let cluster = world.cluster()
@@ -74,7 +74,7 @@ extension MachineTests {
                 _ = try await world.create(cluster, "a")
                 let b = try await world.create(cluster, "b")
 
-                // Killed after the mark.
+                // Killed after marking the machine as terminated.
                 var file = try #require(try cloud.records.machine(cluster.uid, named: "a"))
                 file.isTerminated = true
                 try cloud.records.write(file, of: cluster.uid)
@@ -85,7 +85,8 @@ extension MachineTests {
                 try await cloud.deleteMachine(cluster, name: "a")
                 #expect(try await world.status(cluster, "a") == nil)
 
-                // Records taken away by hand while a machine runs. They are moved: rm(1) fails on a folder that the machine writes to.
+                // The records are removed manually while a machine runs. They are moved because rm(1) fails on a folder that the machine
+                // writes to.
                 try await world.ssh(cluster, b, "true")
                 try disk.rename(cloud.records.root, "\(world.folder)/taken-away")
                 #expect(try await cloud.observe(cluster) == CloudObservation())
@@ -93,7 +94,7 @@ extension MachineTests {
                 try await cloud.deleteNetwork(cluster)
                 #expect(try world.processes(cluster, "b").leader == nil)
 
-                // Killed after the folder was put aside: the network's end sweeps it.
+                // Killed after the machine's folder was moved aside. Deleting the network cleans it up.
                 _ = try await world.network(cluster)
                 try disk.createFolder("\(cloud.records.machines(cluster.uid))/.gone-c/root/upper")
                 try await cloud.deleteNetwork(cluster)
@@ -102,7 +103,7 @@ extension MachineTests {
             try await expectHostUnchanged(since: before)
         }
 
-        @Test func failedStartTellsTheConsole() async throws {
+        @Test func failedStartIncludesConsoleOutput() async throws {
             try await World.with { world in
                 let cluster = world.cluster()
                 let cloud = world.cloud
@@ -125,7 +126,7 @@ extension MachineTests {
             }
         }
 
-        @Test func clustersOfOneNameDoNotTouch() async throws {
+        @Test func clustersWithSameNameAreIsolated() async throws {
             let before = try await HostSnapshot.settled()
             try await World.with { world in
                 try await World.with { other in
@@ -155,7 +156,7 @@ extension MachineTests {
                 let taken = await #expect(throws: SlipwayError.self) { try await world.network(two, cidr: "100.97.0.0/16") }
                 #expect(taken?.code == .refused)
                 #expect(taken?.cause.contains("cluster one") == true)
-                // Found before anything is stored; the cluster's own range is no obstacle to its next run.
+                // Preflight finds the conflict before anything is stored. A cluster's own range does not block its next run.
                 for (name, range, isFree) in [("two", "100.97.0.0/16", false), ("one", "100.97.1.0/24", true)] {
                     let wanted = try spec(name, cidr: range)
                     if isFree {
@@ -165,13 +166,13 @@ extension MachineTests {
                         #expect(early?.code == .refused && early?.cause.contains("cluster one") == true)
                     }
                 }
-                // By a link of the host, here the one of a cluster of another root.
+                // The range is used by a link on the host, which here belongs to a cluster under another root.
                 try await World.with { other in
                     let three = other.cluster("three")
                     let taken = await #expect(throws: SlipwayError.self) { try await other.network(three, cidr: "100.97.1.0/25") }
                     #expect(taken?.cause.contains("slw\(one.uid)") == true)
                 }
-                // Taken while the cluster was down.
+                // The range is taken while the cluster is down.
                 let names = try LocalNames(uid: one.uid)
                 try await NetworkWorks.takeDown(names)
                 try await World.with { other in
@@ -208,7 +209,7 @@ extension MachineTests {
             let type = await #expect(throws: SlipwayError.self) { try await LocalCloud(root: "/var/tmp/x").preflight(spec) }
             #expect(type?.cause.contains("local.huge") == true)
             #expect(type?.hint?.contains("local.small") == true)
-            // Larger than this host: before anything is made, the image among it.
+            // A type that is too large for this host is refused before anything is created, including the image.
             var small = LocalCloud(root: "/var/tmp/x", cacheRoot: "/var/tmp/slipway-no-cache")
             small.host = { HostCapacity(cpus: 2, memory: 3 << 30) }
             var medium = spec

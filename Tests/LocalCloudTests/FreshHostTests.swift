@@ -5,10 +5,10 @@ import Testing
 
 @testable import LocalCloud
 
-/// A host that never had Slipway; at length, as the image takes its minutes.
+/// Tests a host that has never run Slipway. This is a long test, because building the image takes minutes.
 @Suite(.serialized, .hostToItself, .timeLimit(.minutes(20))) struct FreshHostTests {
-    @Test func theFirstImageLeavesTheHostAsItWas() async throws {
-        // mount(8) makes it when it is first needed. With something in it the folder is somebody's, and stays.
+    @Test func firstImageBuildLeavesHostUnchanged() async throws {
+        // mount(8) creates this folder on first use. If it isn't empty, something else is using it and rmdir leaves it.
         rmdir("/run/mount")
         let before = try await HostSnapshot.take()
         let cache = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-fresh-\(getpid())").path

@@ -6,9 +6,9 @@ import Testing
 
 @testable import LocalCloud
 
-/// What the host's other users cannot do, and what is asked of a host before anything is made on it.
+/// Tests isolation from the host's other users, and the requirements that a host must meet before anything is created.
 @Suite struct HostTests {
-    @Test func othersCannotKeepTheHostsLock() async throws {
+    @Test func hostLockIsExclusiveAndPrivate() async throws {
         try await withFolder { folder in
             var made = LocalCloud(root: "\(folder)/root", cacheRoot: "\(folder)/cache")
             made.hostLock = "\(folder)/lock"
@@ -30,34 +30,34 @@ import Testing
             }
             #expect(try disk.text(count) == "20")
             #expect(!disk.exists(cloud.hostLock), "nothing stays on the host")
-            #expect(LocalCloud().hostLock.hasPrefix("/run/"), "one for all clusters of the host, whatever their root")
+            #expect(LocalCloud().hostLock.hasPrefix("/run/"), "all clusters on the host share one lock, whatever their root")
         }
     }
 
-    /// An image has old programs that run as root, whoever starts them.
-    @Test func othersCannotReachImages() async throws {
+    /// An image contains old setuid programs, which run as root for any user who can reach them.
+    @Test func imagesAreAccessibleOnlyToRoot() async throws {
         try await withFolder { folder in
             let images = "\(folder)/cache/images"
             try disk.createFolder("\(images)/\(LocalImage.recipeDigest)/root", mode: 0o755)
             let image = try await LocalImage.ensure(cacheRoot: "\(folder)/cache", progress: { _ in })
             #expect(image.root.hasPrefix(images))
-            #expect(disk.status(images)?.mode == 0o700, "also where an earlier Slipway made it")
+            #expect(disk.status(images)?.mode == 0o700, "even if an earlier version created the folder")
             #expect(disk.status("\(folder)/cache")?.mode == 0o755)
         }
     }
 
-    /// Proxies and archives may take a password.
-    @Test func theWayToTheArchiveIsForRootAlone() async throws {
+    /// The settings of proxies and archives may contain passwords.
+    @Test func aptSettingsAreReadableOnlyByRoot() async throws {
         try await withFolder { folder in
             try LocalImage.prepare("\(folder)/work")
             for name in ["apt.conf", "sources.list", "host.sources"] { #expect(disk.status("\(folder)/work/\(name)")?.mode == 0o600) }
         }
     }
 
-    // MARK: What is asked of a host
+    // MARK: Host requirements
 
-    @Test func aHostThatAsksByIPv6OnlyIsTold() async throws {
-        #expect(Uplink.obstacleToNames(resolvConf: "") == nil, "its own names do not resolve either")
+    @Test func ipv6OnlyResolverIsReported() async throws {
+        #expect(Uplink.obstacleToNames(resolvConf: "") == nil, "the host itself cannot resolve names either")
         #expect(Uplink.obstacleToNames(resolvConf: "# nameserver ::1\nnameserver 127.0.0.53\noptions edns0\n") == nil)
         #expect(Uplink.obstacleToNames(resolvConf: "nameserver fe80::1%eth0\nnameserver\t192.0.2.1\n") == nil)
         let obstacle = try #require(Uplink.obstacleToNames(resolvConf: "search example\nnameserver ::1\nnameserver fe80::1%eth0\n"))
@@ -70,7 +70,7 @@ import Testing
             #expect(try await !cloud.remarks(on: spec).contains { $0.contains("IPv6") })
             spec.spec.network.egress = true
             #expect(try await cloud.remarks(on: spec).contains { $0.contains("IPv6 only (::1)") })
-            // Together with what else is missing, so that nothing is made here.
+            // Add a second problem, so that preflight fails before it creates anything.
             cloud.filtersBridges = { false }
             let host = cloud
             let wanted = spec
@@ -80,7 +80,7 @@ import Testing
             #expect(refused?.hint?.contains("add a nameserver with an IPv4 address to /etc/resolv.conf") == true)
             #expect(refused?.hint?.contains("network.egress to false") == true)
 
-            // One that is there already is not kept from its updates.
+            // Updates of an existing cluster are not blocked.
             let identity = ClusterIdentity(name: wanted.name, uid: "0011aabb")
             let (pods, services) = (wanted.spec.network.podCIDR, wanted.spec.network.serviceCIDR)
             try disk.createFolder(host.records.cluster(identity.uid))
@@ -91,12 +91,12 @@ import Testing
         }
     }
 
-    /// They would look as if they held.
-    @Test func aHostThatCannotEnforcePoliciesIsTold() async throws {
+    /// Without this check, network policies would appear to be enforced.
+    @Test func hostThatCannotEnforcePoliciesIsReported() async throws {
         try await withFolder { folder in
             var cloud = LocalCloud(root: "\(folder)/root", cacheRoot: "\(folder)/cache")
             cloud.queuesPackets = { false }
-            // Together with something else, so that nothing is made here.
+            // Add a second problem, so that preflight fails before it creates anything.
             cloud.filtersBridges = { false }
             let host = cloud
             #expect(await host.obstacle(to: AddonSpec.networkPolicies)?.contains("no nft_queue") == true)
@@ -113,7 +113,7 @@ import Testing
         }
     }
 
-    @Test func theModuleThatIsMissingComesWithItsCommands() async throws {
+    @Test func missingModuleHintIncludesCommands() async throws {
         var cloud = LocalCloud(root: "/var/tmp/slipway-none", cacheRoot: "/var/tmp/slipway-none")
         cloud.filtersBridges = { false }
         let host = cloud

@@ -5,7 +5,7 @@ import Testing
 
 @testable import LocalCloud
 
-/// What a type means on hosts of different sizes.
+/// Tests instance types on hosts of different sizes.
 @Suite struct InstanceTypeTests {
     private static let gib = 1 << 30
     private static let small = InstanceType.local[0]
@@ -24,7 +24,7 @@ import Testing
         return cluster
     }
 
-    @Test func moreMachinesThanTheKernelGivesWatchersForAreRefused() async throws {
+    @Test func tooManyMachinesForInotifyLimitAreReported() async throws {
         #expect(InotifyInstances.obstacle(machines: 10, limit: 128) == nil)
         let few = try #require(InotifyInstances.obstacle(machines: 20, limit: 128))
         #expect(few.cause == "20 machines on this host need 248 inotify instances, and fs.inotify.max_user_instances is 128: enough for 10")
@@ -40,7 +40,7 @@ import Testing
         #expect(try await cloud.remarks(on: spec(workers: 10)) == [])
     }
 
-    @Test func roomForFewPodsIsSaidBeforehand() async throws {
+    @Test func lowInotifyLimitForPodsWarns() async throws {
         var cloud = cloud(cpus: 64, gib: 512)
         cloud.hasUnifiedCgroups = { true }
         cloud.inotifyInstances = { 128 }
@@ -54,21 +54,21 @@ import Testing
         #expect(try await cloud.remarks(on: spec(workers: 4)) == [])
     }
 
-    @Test func aHostIsCountedAsItsKubeletDoes() {
+    @Test func hostCapacityIsComputedAsByKubelet() {
         let host = HostCapacity(cpus: 4, meminfo: "MemTotal:       24684084 kB\nMemFree:  1 kB\nHugetlb:            2048 kB\n")
         #expect(host == HostCapacity(cpus: 4, memory: (24_684_084 - 2048) << 10))
         #expect(HostCapacity(cpus: 4, meminfo: "MemFree: 1 kB\n") == nil)
         #expect((try? HostCapacity.current())?.cpus ?? 0 > 0)
     }
 
-    @Test func whatTheHostHasBeyondTheMachineIsReserved() {
+    @Test func hostCapacityBeyondInstanceTypeIsReserved() {
         #expect(HostCapacity(cpus: 8, memory: 16 * Self.gib).beyond(Self.small) == "cpu=6,memory=14Gi")
         #expect(HostCapacity(cpus: 2, memory: 24_684_084 << 10).beyond(Self.small) == "memory=22586932Ki")
         #expect(HostCapacity(cpus: 2, memory: 2 * Self.gib).beyond(Self.small) == "")
         #expect(HostCapacity(cpus: 1, memory: Self.gib).beyond(Self.small) == "", "a host that shrank")
     }
 
-    @Test func limitsAreWrittenToEachHierarchysFiles() {
+    @Test func limitsAreWrittenForEachCgroupHierarchy() {
         let host = HostCapacity(cpus: 8, memory: 16 * Self.gib)
         let limits = MachineLimits(Self.small, host: host)
         func lines(_ limits: MachineLimits, unified: Bool, _ controllers: String...) -> [String] {
@@ -88,7 +88,7 @@ import Testing
             ])
         #expect(lines(limits, unified: true) == [], "a hybrid host, where version 1 has the controllers")
         #expect(limits.unitProperties == ["MemoryMax=2147483648", "MemorySwapMax=0", "CPUQuota=200%"])
-        // A quota that the host could not exceed anyway would only slow it down.
+        // A CPU quota that the host can't exceed anyway would only slow the machine down.
         let equal = MachineLimits(Self.small, host: HostCapacity(cpus: 2, memory: 16 * Self.gib))
         #expect(lines(equal, unified: false, "cpu") == [])
         #expect(
@@ -98,7 +98,7 @@ import Testing
         #expect(equal.unitProperties == ["MemoryMax=2147483648", "MemorySwapMax=0"])
     }
 
-    @Test func aTypeAboveTheHostsMeansIsRefused() async throws {
+    @Test func typeLargerThanHostIsRefused() async throws {
         let offers = try await cloud(gib: 4).instanceTypes()
         #expect(offers.map { $0.obstacle == nil } == [true, true, false])
         let large = #expect(throws: SlipwayError.self) { try cloud(gib: 3).checkFits(["local.small", "local.large", "local.medium"]) }
@@ -114,7 +114,7 @@ import Testing
         #expect(unknown?.code == .refused && unknown?.cause.contains("local.huge") == true)
     }
 
-    @Test func aSumAboveTheHostsMemoryIsRemarked() async throws {
+    @Test func overcommittedMemoryWarns() async throws {
         #expect(try await cloud(gib: 8).remarks(on: spec(controlPlane: 1, workers: 3)) == [])
         let many = try await cloud(gib: 8).remarks(on: spec(controlPlane: 3, workers: 2))
         #expect(many.count == 1 && many[0].hasPrefix("the machines may use 10 GiB of memory in all, this host has 8 GiB:"), "\(many)")
@@ -122,11 +122,11 @@ import Testing
         #expect(large.count == 2 && large[0].hasPrefix("creating a cluster would be refused: this host has"), "\(large)")
     }
 
-    /// The kernel takes what is written, and keeps it until the cgroup goes.
-    @Test(.hostToItself) func theKernelTakesTheLimits() throws {
+    /// The kernel accepts the written limits and keeps them until the cgroup is removed.
+    @Test(.hostToItself) func kernelAcceptsLimits() throws {
         let cgroups = try Cgroups.current()
         let name = "slw-limits-test"
-        // Fewer processors than any host has that can be tested on.
+        // One CPU is fewer than any host that can run the tests has.
         let one = InstanceType(name: "one", cpus: 1, memoryMiB: 64)
         let host = HostCapacity(cpus: 2, memory: Self.gib)
         try cgroups.make(name)

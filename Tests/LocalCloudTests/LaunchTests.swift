@@ -8,17 +8,17 @@ import Testing
 
 @testable import LocalCloud
 
-/// How a machine's start and end are said to the host, with a stand-in for systemd-nspawn.
+/// Tests a machine's systemd unit and launch script, with a stub for systemd-nspawn.
 @Suite struct LaunchTests {
     private let launch = MachineLaunch(
         name: "demo-nodes-a-1", folder: "/data/demo", imageRoot: "/cache/root", namespace: "slw-0123abcd-demo-nodes-a-1",
         volumes: "/data/volumes/0123abcd", uplink: "slw-0123abcd.uplink", devices: [],
         limits: MachineLimits(InstanceType.local[0], host: HostCapacity(cpus: 8, memory: 16 << 30)), systemReserved: "")
 
-    /// The launch script: the last argument but its own name.
+    /// The launch script, which is the second to last argument. The last is the script's name.
     private var script: String { launch.unitArguments("unit").dropLast().last ?? "" }
 
-    @Test func theUnitEndsInOrder() {
+    @Test func unitIsConfiguredForCleanShutdown() {
         let arguments = launch.unitArguments("slw-0123abcd-demo-nodes-a-1")
         let properties = arguments.filter { $0.hasPrefix("--property=") }.map { String($0.dropFirst("--property=".count)) }
         #expect(
@@ -27,22 +27,22 @@ import Testing
                 "TimeoutStopSec=90s", "After=network.target slw-0123abcd.uplink.service", "RequiresMountsFor=/data/demo",
                 "MemoryMax=2147483648", "MemorySwapMax=0", "CPUQuota=200%",
             ])
-        // The process that systemd tells to end is the one that passes it on.
+        // The process that systemd signals must be the one that forwards the signal.
         #expect(arguments.suffix(8) == ["unshare", "--mount", "--propagation", "slave", "sh", "-c", script, "launch"])
-        // Systemd would put in something else for these.
+        // systemd would expand these.
         #expect(!script.contains("${") && !script.contains("$$"))
     }
 
-    /// What happens to a machine: its own acts, and the launch script's end.
+    /// The events that the machine recorded, and the launch script's exit status.
     private struct Life {
         var acts: [String]
         var end: TerminationStatus
     }
 
-    /// Runs the script's part that follows its mounts.
+    /// Runs the part of the launch script that follows the mounts.
     /// - Parameters:
-    ///   - machine: what systemd-nspawn does, in shell; `says` notes an act.
-    ///   - act: once the machine has noted it the script is told to end.
+    ///   - machine: The shell code of the systemd-nspawn stub. `says` records an event.
+    ///   - act: The event after which the script gets SIGTERM.
     private func life(_ machine: String, endingAfter act: String? = nil) async throws -> Life {
         try await withFolder { folder in
             let acts = "\(folder)/acts"
@@ -64,29 +64,29 @@ import Testing
         }
     }
 
-    /// Runs until it is told to end, and then does this.
+    /// Returns a stub that runs until it gets SIGTERM, and then runs `told`.
     private func until(told: String) -> String {
         "trap 'says told; \(told)' TERM\nsays up\nfor _ in $(seq 12000); do sleep 0.05; done"
     }
 
-    @Test func aHostThatShutsDownWaitsForTheMachine() async throws {
+    @Test func hostShutdownWaitsForMachine() async throws {
         let life = try await life(until(told: "sleep 0.1; says off; exit 0"), endingAfter: "up")
         #expect(life.acts == ["up", "told", "off"])
         #expect(life.end == .exited(0))
     }
 
-    /// No failure for the host's journal.
-    @Test func aMachineThatIsKilledAfterItWasToldHasEndedAsItShould() async throws {
+    /// The host's journal must not show this as a failure.
+    @Test func machineKilledAfterStopRequestExitsCleanly() async throws {
         #expect(try await life(until(told: "exit 1"), endingAfter: "up").end == .exited(0))
-        #expect(try await life("says up; exit 1").end == .exited(1), "nobody told it")
+        #expect(try await life("says up; exit 1").end == .exited(1), "no stop was requested")
     }
 
-    @Test func aMachineBootsAgainWhenItSaysSo() async throws {
+    @Test func machineRebootsOnRequest() async throws {
         let reboot = "if [ ! -e \"$0.1\" ]; then touch \"$0.1\"; says reboot; exit 133; fi\n"
         let life = try await life(reboot + "says \"up $*\"; exit 0")
         #expect(life.acts == ["reboot", "up --boot"])
         #expect(life.end == .exited(0))
-        // Not when the host shuts down meanwhile.
+        // The machine does not reboot if the host is shutting down.
         let last = try await self.life(until(told: "exit 133"), endingAfter: "up")
         #expect(last.acts == ["up", "told"] && last.end == .exited(0))
     }

@@ -3,11 +3,11 @@ import Subprocess
 import TestSupport
 import Testing
 
-/// Which of the host's archives a machine's system is made from.
+/// Tests which of the host's apt archives the machine image is built from.
 @Suite struct LocalImageSourcesTests {
-    /// Runs the image's script on a host with these files of apt, up to where mmdebstrap fails.
-    /// - Parameter release: the host's own.
-    /// - Returns: for each try what it was given as sources.
+    /// Runs the image script on a host with these apt files, until the mmdebstrap stub fails.
+    /// - Parameter release: The host's own Debian release.
+    /// - Returns: The sources that mmdebstrap got on each attempt.
     private func tries(on release: String, _ files: [String: String]) async throws -> [String] {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-sources-\(UUID().uuidString)").path
         defer { try? FileManager.default.removeItem(atPath: folder) }
@@ -16,7 +16,7 @@ import Testing
         }
         let programs = [
             "bin/apt-config": "#!/bin/sh\necho \"list='\(folder)/sources.list'; parts='\(folder)/parts/'\"\n",
-            // Its list says whose the archive is; the second was never read.
+            // The package lists show who publishes each archive. The second archive's list was never fetched.
             "bin/apt-get": """
             #!/bin/sh
             case $* in
@@ -25,7 +25,7 @@ import Testing
             esac
 
             """,
-            // Everything is decided by now.
+            // The sources have been chosen by the time this runs.
             "bin/mmdebstrap": "#!/bin/sh\nfor word; do if [ -f \"$word\" ]; then cat \"$word\"; fi; done\nprintf '|'\nexit 7\n",
         ]
         for (name, text) in programs.merging(files, uniquingKeysWith: { $1 }) {
@@ -67,12 +67,12 @@ import Testing
         ]
     }
 
-    @Test func onlyTheDistributionsOwnArchivesAreAsked() async throws {
+    @Test func onlyDistributionArchivesAreUsed() async throws {
         #expect(try await tries(on: "bookworm", Self.files(of: "bookworm")) == [Self.taken])
     }
 
-    /// Without sources mmdebstrap asks Debian's own servers, which such a host may not reach.
-    @Test func aHostOfAnotherReleaseAsksItsOwnMirrorFirst() async throws {
+    /// Without sources, mmdebstrap uses Debian's own servers, which this host may not be able to reach.
+    @Test func hostOnAnotherReleaseTriesItsOwnMirrorFirst() async throws {
         #expect(try await tries(on: "trixie", Self.files(of: "trixie")) == [Self.taken, ""])
     }
 }

@@ -7,9 +7,9 @@ import Testing
 
 @testable import LocalCloud
 
-/// Real machines on this host; they need root. One test at a time, as they compare the host before and after.
+/// Runs real machines on this host, which needs root. The tests are serialized because they compare the host before and after.
 @Suite(.serialized, .hostToItself, .timeLimit(.minutes(30))) struct MachineTests {
-    @Test func twoMachinesLiveAndLeaveNoTrace() async throws {
+    @Test func twoMachinesRunAndLeaveNoTrace() async throws {
         let before = try await HostSnapshot.settled()
         _ = try await LocalImage.ensure(cacheRoot: LocalCloud().cacheRoot, progress: { print($0) })
         try await World.with { world in
@@ -40,7 +40,7 @@ import Testing
                 try await world.ssh(cluster, a, "cat /etc/machine-id") != world.ssh(cluster, b, "cat /etc/machine-id"))
             #expect(try await !world.cloud.consoleTail(cluster, name: a.name, lines: 5).isEmpty)
 
-            // Asked again, nothing is re-created.
+            // Repeating the requests re-creates nothing.
             let leader = try world.processes(cluster, a.name).leader?.pid
             #expect(try await world.create(cluster, a.name) == a)
             #expect(try world.processes(cluster, a.name).leader?.pid == leader)
@@ -97,7 +97,7 @@ import Testing
                     done
                     """)
             }
-            // A pod as containerd and runc run it, from the machine's own programs, with a limit that holds.
+            // Run a pod with containerd and runc, using the machine's own programs and a memory limit.
             let pod = try await world.ssh(
                 cluster, machine,
                 """
@@ -111,27 +111,27 @@ import Testing
                 ctr task exec --exec-id one test /usr/bin/cat /proc/self/cgroup
                 """)
             #expect(pod.contains("/kubepods/pod1/test"))
-            // Its pod dies with it, and what it wrote outside the overlay goes, too.
+            // Deleting the machine kills the pod and removes what it wrote outside the overlay.
             try await world.cloud.deleteMachine(cluster, name: machine.name)
             #expect(try disk.list(world.cloud.records.machines(cluster.uid)) == [])
         }
         try await expectHostUnchanged(since: before)
     }
 
-    /// The machine's memory ends where its type's does: what takes more is killed, and nothing else.
+    /// Checks that the machine has its type's memory limit, and that exceeding it kills only the offending process.
     private func expectLimit(_ world: World, _ cluster: ClusterIdentity, _ machine: MachineRecord, _ type: InstanceType) async throws {
         let limit = try await world.ssh(
             cluster, machine, "cat /sys/fs/cgroup/memory/memory.limit_in_bytes 2>/dev/null || cat /sys/fs/cgroup/memory.max")
         #expect(limit == "\(type.resources.memory)")
         let services = "systemctl show --property=MainPID,NRestarts ssh systemd-journald dbus"
         let before = try await world.ssh(cluster, machine, services)
-        // It would never end by itself.
+        // This command allocates memory until it is killed.
         let greedy = try await world.ssh(cluster, machine, "tail /dev/zero >/dev/null 2>&1 && echo ended || echo $?")
         #expect(greedy == "137", "killed")
         #expect(try await world.ssh(cluster, machine, services) == before)
     }
 
-    @Test func routesLeadToMachines() async throws {
+    @Test func podRoutesReachMachines() async throws {
         try await World.with { world in
             let cluster = world.cluster()
             _ = try await world.network(cluster)
@@ -156,14 +156,14 @@ import Testing
                 try await world.cloud.setRoute(cluster, podCIDR: range, machine: "c")
             }
             #expect(missing?.code == .notFound)
-            // Its address may be another's next: no route may be left to it.
+            // Another machine may get this address next, so no route to it may remain.
             try await world.cloud.setRoute(cluster, podCIDR: range, machine: "b")
             try await world.cloud.deleteMachine(cluster, name: "b")
             #expect(try await world.cloud.observe(cluster).routes == [:])
         }
     }
 
-    @Test func stoppedMachineComesBackAsItWas() async throws {
+    @Test func stoppedMachineRestartsWithItsData() async throws {
         try await World.with { world in
             let cluster = world.cluster()
             _ = try await world.network(cluster)
@@ -193,14 +193,14 @@ import Testing
         }
     }
 
-    @Test func aMachineThatIsToldToRebootComesBack() async throws {
+    @Test func rebootedMachineComesBack() async throws {
         try await World.with { world in
             let cluster = world.cluster()
             _ = try await world.network(cluster)
             let machine = try await world.create(cluster, "a")
             let boot = "cat /proc/sys/kernel/random/boot_id /proc/1/stat | cut -d ' ' -f 1,22"
             let first = try await world.ssh(cluster, machine, "systemctl is-system-running --wait >/dev/null || :; \(boot)")
-            // The reboot may cut this login off, which is then tried again.
+            // The reboot may cut off this login, which is then retried.
             try await world.ssh(cluster, machine, "[ -e /root/told ] || { touch /root/told; systemctl reboot || :; }")
             let again = try await RunContext.live.poll(every: .milliseconds(200), for: .seconds(300)) {
                 let now = try? await world.ssh(cluster, machine, boot)
@@ -227,8 +227,8 @@ import Testing
         }
     }
 
-    /// Killing systemd-nspawn alone leaves the machine running: it is still seen, and still ended.
-    @Test func machineWithoutItsSupervisorIsStillSeenAndEnded() async throws {
+    /// Killing only systemd-nspawn leaves the machine running. It must still be observed and deletable.
+    @Test func machineWithoutSupervisorIsObservedAndDeleted() async throws {
         let before = try await HostSnapshot.settled()
         try await World.with { world in
             let cluster = world.cluster()
@@ -245,7 +245,7 @@ import Testing
         try await expectHostUnchanged(since: before)
     }
 
-    @Test func frozenMachineIsStillSeenAndEnded() async throws {
+    @Test func frozenMachineIsObservedAndDeleted() async throws {
         try await World.with { world in
             let cluster = world.cluster()
             _ = try await world.network(cluster)
@@ -258,7 +258,7 @@ import Testing
                 for state in frozen { try? disk.set(state, to: "THAWED") }
             }
             if let freezer = folders.first(where: { disk.exists("\($0)/freezer.state") }) {
-                // As a container that was paused before its machine was.
+                // Simulate a container that was paused before its machine was frozen.
                 try disk.createFolder("\(freezer)/pod", mode: 0o755)
                 try disk.set("\(freezer)/pod/cgroup.procs", to: "\(leader.pid)")
                 frozen = ["\(freezer)/pod/freezer.state", "\(freezer)/freezer.state"]
@@ -273,7 +273,7 @@ import Testing
         }
     }
 
-    @Test func machineHoldsNothingOfItsStarter() async throws {
+    @Test func machineIsDetachedFromParentProcess() async throws {
         try await World.with { world in
             let cluster = world.cluster()
             _ = try await world.network(cluster)
@@ -282,7 +282,7 @@ import Testing
             let supervisors = try processes.cgroups.members(processes.cgroup).filter {
                 ProcessFacts.read("\($0)")?.command == "systemd-nspawn"
             }
-            #expect(!supervisors.isEmpty, "there is no process to look at")
+            #expect(!supervisors.isEmpty, "there is no process to check")
             for pid in supervisors {
                 #expect(getsid(pid) != getsid(0))
                 #expect(getpgid(pid) != getpgid(0))
@@ -293,10 +293,10 @@ import Testing
                 #expect(shared == [], "it holds pipes of this process")
                 let environment = try #require(try disk.text("/proc/\(pid)/environ"))
                 #expect(!environment.contains("HOME="))
-                // Reparented: no child of this process.
+                // The supervisor has been reparented, so it is not a child of this process.
                 #expect(try disk.text("/proc/\(pid)/status")?.contains("PPid:\t\(getpid())\n") == false)
             }
-            // No lock is held by anyone.
+            // No lock is still held.
             _ = try await world.cloud.withMachineLock(cluster, "a") { true }
             _ = try await world.cloud.withClusterLock(cluster) { true }
         }
@@ -308,7 +308,7 @@ import Testing
         return Set(targets.filter { $0.hasPrefix("pipe:") || $0.hasPrefix("socket:") })
     }
 
-    @Test func machinesComeBackAfterAReboot() async throws {
+    @Test func machinesComeBackAfterHostReboot() async throws {
         let before = try await HostSnapshot.settled()
         try await World.with { world in
             let cluster = world.cluster()
@@ -319,7 +319,7 @@ import Testing
             try await world.ssh(cluster, a, "echo kept >/root/mark; sync")
             let names = try LocalNames(uid: cluster.uid)
 
-            // All that a reboot takes: processes, cgroups, namespaces, links.
+            // Remove everything that a host reboot would: processes, cgroups, namespaces and links.
             try await world.processes(cluster, "a").kill()
             try await NetworkWorks.removeNamespace(names.machine("a"))
             try await NetworkWorks.takeDown(names)
@@ -340,7 +340,7 @@ import Testing
         try await expectHostUnchanged(since: before)
     }
 
-    @Test func networkIsFixedUnderRunningMachines() async throws {
+    @Test func networkIsRepairedWhileMachinesRun() async throws {
         try await World.with { world in
             let cluster = world.cluster()
             let network = try await world.network(cluster)

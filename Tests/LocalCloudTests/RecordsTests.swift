@@ -6,7 +6,7 @@ import Testing
 @testable import LocalCloud
 
 @Suite struct RecordsTests {
-    /// Format 1 as it was first written: every later version reads it.
+    /// Format 1 as it was originally written. Every later version must be able to read it.
     static let network = """
         {
           "cidr" : "100.96.8.0/24",
@@ -66,7 +66,7 @@ import Testing
             try records.write(terminated, of: "0123abcd")
             #expect(try records.machine("0123abcd", named: machine.name)?.record(.running).status == .terminated)
             #expect(try records.networks() == [network])
-            // Another cluster's damage is its own affair.
+            // A damaged record of another cluster does not affect this one.
             try disk.createFolder(records.cluster("feedbeef"))
             try disk.create(records.networkPath("feedbeef"), Array("{".utf8))
             #expect(try records.networks() == [network])
@@ -74,7 +74,7 @@ import Testing
         }
     }
 
-    @Test func newerAndDamagedRecordsAreNamed() async throws {
+    @Test func newerAndDamagedRecordsAreReported() async throws {
         try await withFolder { root in
             let records = Records(root: root)
             try disk.createFolder(records.cluster("a"))
@@ -87,7 +87,7 @@ import Testing
     }
 }
 
-/// Gives the body a folder of its own, and removes it afterwards.
+/// Runs `body` with a temporary folder, and removes the folder afterwards.
 func withFolder<Result>(_ body: (String) async throws -> Result) async throws -> Result {
     let folder = "/var/tmp/slipway-test-\(UUID().uuidString.prefix(8).lowercased())"
     try disk.createFolder(folder)

@@ -7,9 +7,9 @@ import Testing
 
 @testable import LocalCloud
 
-/// The end of a machine that others than Slipway bring about, and its end on a host that is full.
+/// Tests shutdowns that Slipway does not initiate, and deleting a machine when the host's disk is full.
 extension MachineTests {
-    /// A host with systemd tells the launch script alone to end; here the test does.
+    /// On shutdown, systemd signals only the launch script. Here the test sends that signal.
     @Test func machinesPowerOffWithTheirHost() async throws {
         try await World.with { world in
             let cluster = world.cluster()
@@ -33,13 +33,13 @@ extension MachineTests {
         }
     }
 
-    /// The unit as a real systemd takes it: that of a machine, which here is the host of another one. That one is a stand-in.
-    @Test func systemdEndsTheUnitInOrder() async throws {
+    /// Tests the unit under a real systemd: that of a machine, which acts as the host of a stub machine.
+    @Test func systemdStopsUnitCleanly() async throws {
         try await World.with { world in
             let cluster = world.cluster()
             _ = try await world.network(cluster)
             let host = try await world.create(cluster, "a")
-            // On the host's file system: an overlay cannot lie on another one.
+            // This folder is on the host's file system, because an overlay can't be stacked on another overlay.
             let folder = "/var/lib/etcd/inner"
             let launch = MachineLaunch(
                 name: "inner", folder: folder, imageRoot: "/usr", namespace: "slw-inner", volumes: folder, uplink: "slw-inner.uplink",
@@ -74,7 +74,7 @@ extension MachineTests {
                     """)
             }
             #expect(try await run("systemctl stop inner") == "up told off in order")
-            // As a delete does it, which does not wait for the end.
+            // Stop the unit the way a delete does, without waiting for the shutdown.
             let killed = try await run(
                 """
                 systemctl stop --no-block inner
@@ -97,14 +97,14 @@ extension MachineTests {
         }
     }
 
-    /// The disks of machines have no limit, and a delete is what makes room.
-    /// - Parameter isMarked: the disk had just room for the mark of a delete.
-    @Test(arguments: [false, true]) func aMachineOnAFullDiskIsDeleted(_ isMarked: Bool) async throws {
+    /// Machine disks have no size limit, and deleting a machine is how space is freed.
+    /// - Parameter isMarked: Whether the disk had just enough space left to mark the machine as terminated.
+    @Test(arguments: [false, true]) func machineOnFullDiskIsDeleted(_ isMarked: Bool) async throws {
         let before = try await HostSnapshot.settled()
         try await World.with { world in
             let root = world.cloud.records.root
             try disk.createFolder(root)
-            try await Tool.output("mount", ["-n", "-t", "tmpfs", "-o", "size=256m", "slipway-test", root], doing: "making a small disk")
+            try await Tool.output("mount", ["-n", "-t", "tmpfs", "-o", "size=256m", "slipway-test", root], doing: "creating a small disk")
             defer { umount2(root, Int32(MNT_DETACH)) }
             let cluster = world.cluster()
             _ = try await world.network(cluster)
@@ -113,7 +113,7 @@ extension MachineTests {
             var file = try #require(try world.cloud.records.machine(cluster.uid, named: "a"))
             file.isTerminated = isMarked
             try world.cloud.records.write(file, of: cluster.uid)
-            // The machine runs, and may give something back.
+            // The machine is running and may free some space.
             let isFull = try await RunContext.live.poll(every: .milliseconds(50), for: .seconds(300)) {
                 _ = try await Tool.attempt("dd", ["if=/dev/zero", "of=\(root)/full", "bs=4k", "oflag=append", "conv=notrunc"])
                 return disk.freeBytes(root) == 0 ? true : nil

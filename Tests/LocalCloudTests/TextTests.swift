@@ -4,9 +4,9 @@ import Testing
 @testable import Bootstrap
 @testable import LocalCloud
 
-/// What is read from the kernel and said to programs, as text.
+/// Tests the text that is parsed from the kernel or passed to programs.
 @Suite struct TextTests {
-    @Test func namesFitTheKernel() throws {
+    @Test func namesFitKernelLimits() throws {
         let names = try LocalNames(uid: "0123abcd")
         #expect(names.namespace == "slw-0123abcd")
         #expect(names.hostLink == "slw0123abcd")
@@ -18,22 +18,22 @@ import Testing
     }
 
     @Test(arguments: ["", "ABC", "a/b", "1234567890123", "a b"])
-    func strangeUIDIsRefused(_ uid: String) {
+    func invalidUIDIsRefused(_ uid: String) {
         #expect(throws: SlipwayError.self) { try LocalNames(uid: uid) }
     }
 
     @Test(arguments: ["", "-a", "a-", "A", "a.b", "../x", String(repeating: "a", count: 64)])
-    func strangeMachineNameIsRefused(_ name: String) {
+    func invalidMachineNameIsRefused(_ name: String) {
         #expect(throws: SlipwayError.self) { try LocalNames.check(machine: name) }
     }
 
-    @Test(arguments: MachineRole.allCases) func theImageBringsWhatMachinesAreCheckedFor(_ role: MachineRole) {
-        // No Debian is without these.
+    @Test(arguments: MachineRole.allCases) func imageIncludesAllRequiredTools(_ role: MachineRole) {
+        // Every Debian system has these packages.
         let wanted = Set(RequiredTools.all(for: role).map(\.package)).subtracting(["coreutils", "libc-bin", "tar"])
         #expect(wanted.subtracting(LocalImage.packages) == [])
     }
 
-    @Test func argumentsOfNspawn() {
+    @Test func nspawnArgumentsAreComplete() {
         let launch = MachineLaunch(
             name: "demo-nodes-a-1", folder: "/data/demo", imageRoot: "/cache/root", namespace: "slw-0123abcd-demo-nodes-a-1",
             volumes: "/data/volumes/0123abcd", uplink: "slw-0123abcd.uplink", devices: ["/dev/kmsg"],
@@ -88,11 +88,11 @@ import Testing
     }
 
     @Test(arguments: [("/data", "overlay"), ("/data/x", "overlay"), ("/data/deep/y", "xfs"), ("/database", "ext4"), ("/", "ext4")])
-    func filesystemOfAPath(_ path: String, _ type: String) {
+    func filesystemOfPathIsFound(_ path: String, _ type: String) {
         #expect(MountTable(Self.mountinfo).filesystem(of: path) == type)
     }
 
-    @Test func initOfAMachineIsToldFromOthers() throws {
+    @Test func machineInitProcessIsIdentified() throws {
         func facts(_ pids: String, state: String = "S (sleeping)") throws -> ProcessFacts {
             try #require(ProcessFacts(status: "Name:\tsystemd\nState:\t\(state)\nPid:\t4711\nNSpid:\t\(pids)\n"))
         }
@@ -106,12 +106,12 @@ import Testing
         #expect(ProcessFacts(status: "nonsense") == nil)
     }
 
-    @Test func consoleLosesItsControlSequences() {
+    @Test func controlSequencesAreStrippedFromConsole() {
         let text = "\u{1B}[0;32m  OK  \u{1B}[0m Started x.\r\r\n\n\u{1B}]0;title\u{07}plain\r\nlast \u{1B}[1;31mline"
         #expect(Console.plainLines(text) == ["OK   Started x.", "plain", "last line"])
     }
 
-    @Test func imageRecipeDecidesTheDigest() {
+    @Test func recipeDigestIs16HexDigits() {
         #expect(LocalImage.recipeDigest.count == 16)
         #expect(LocalImage.recipeDigest.allSatisfy { $0.isHexDigit })
     }

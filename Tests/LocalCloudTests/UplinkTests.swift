@@ -8,8 +8,8 @@ import Testing
 @testable import LocalCloud
 
 extension MachineTests {
-    /// The outside is a network namespace of the test's own, with a web server and a resolver: nothing leaves this host.
-    @Test func machinesReachTheOutside() async throws {
+    /// The test's own network namespace, with a web server and a resolver, stands in for the internet. No traffic leaves this host.
+    @Test func machinesHaveEgress() async throws {
         try await Outside.with { outside in
             let before = try await HostSnapshot.settled()
             try await World.with(outside: outside.name) { world in
@@ -22,7 +22,7 @@ extension MachineTests {
                 let machine = try await world.create(cluster, "a")
                 let fetch = "curl --silent --show-error --max-time 60 http://web.outside.test:8080/page"
                 #expect(try await world.ssh(cluster, machine, fetch) == Outside.page)
-                // As a pod, whose range nobody outside knows.
+                // Connect as a pod would, from a range that is not routable outside.
                 try await world.ssh(
                     cluster, machine,
                     """
@@ -32,7 +32,7 @@ extension MachineTests {
                 #expect(try await world.ssh(cluster, machine, "\(fetch) --interface 10.244.7.2") == Outside.page)
                 #expect(try await world.cloud.observe(cluster).network?.parts == ["egress": "open"])
 
-                // Gone with its process, as after a reboot: the network is down until it is brought up again.
+                // Stopping the uplink's process, as a reboot would, takes the network down until it is brought up again.
                 try await Uplink(names: try LocalNames(uid: cluster.uid)).stop()
                 #expect(try await world.cloud.observe(cluster).network?.isUp == false)
                 request.spec = nil
@@ -51,7 +51,7 @@ extension MachineTests {
     }
 }
 
-/// A network namespace with two servers, and this host's programs in it.
+/// A network namespace that runs two servers, using this host's programs.
 private struct Outside {
     static let page = "from outside"
 
@@ -74,14 +74,14 @@ private struct Outside {
     private var configuration: String { "/etc/netns/\(name)" }
 
     private func open(_ folder: String) async throws {
-        try await Tool.output("ip", ["netns", "add", name], doing: "making an outside")
+        try await Tool.output("ip", ["netns", "add", name], doing: "creating the outside namespace")
         try await Tool.output(
             "ip", ["-n", name, "-batch", "-"],
             input: """
                 link set lo up
                 address add 198.51.100.7/32 dev lo
 
-                """, doing: "making an outside")
+                """, doing: "creating the outside namespace")
         try FileManager.default.createDirectory(atPath: configuration, withIntermediateDirectories: true)
         try Data("nameserver 198.51.100.7\n".utf8).write(to: URL(filePath: "\(configuration)/resolv.conf"))
         try Data(Self.servers.utf8).write(to: URL(filePath: "\(folder)/servers.py"))
@@ -98,9 +98,9 @@ private struct Outside {
     }
 
     private func close() async throws {
-        let inside = try await Tool.output("ip", ["netns", "pids", name], doing: "looking for what runs outside")
+        let inside = try await Tool.output("ip", ["netns", "pids", name], doing: "listing the outside namespace's processes")
         for pid in inside.split(separator: "\n").compactMap({ Int32($0) }) { kill(pid, SIGKILL) }
-        try await Tool.output("ip", ["netns", "del", name], doing: "removing the outside")
+        try await Tool.output("ip", ["netns", "del", name], doing: "removing the outside namespace")
         try FileManager.default.removeItem(atPath: configuration)
         rmdir("/etc/netns")
     }

@@ -6,7 +6,7 @@ import Testing
 
 /// Volumes are folders that outlive their cluster.
 @Suite struct VolumeTests {
-    @Test func volumesStayUntilTheyAreDeleted() async throws {
+    @Test func volumesPersistUntilDeleted() async throws {
         let root = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-volumes-\(UUID().uuidString)").path
         defer { try? FileManager.default.removeItem(atPath: root) }
         let cloud = LocalCloud(root: root, cacheRoot: "\(root)/cache")

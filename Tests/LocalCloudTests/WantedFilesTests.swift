@@ -8,7 +8,7 @@ import Testing
 
 @Suite struct WantedFilesTests {
     private let path = "/opt/slipway/bin/kubelet"
-    /// Of "binary".
+    /// The SHA-256 of "binary".
     private let digest = "9a3a45d01531a20e89ac6ae10b0b0beb0492acd7216a368aa062d1a5fecaf9cd"
 
     private func source(_ folder: String, _ text: String = "binary") throws -> AssetFile {
@@ -17,21 +17,21 @@ import Testing
         return AssetFile(path: path, sha256: digest, size: text.utf8.count)
     }
 
-    @Test func machinesShareTheFile() async throws {
+    @Test func machinesShareOneCachedCopy() async throws {
         try await withFolder { folder in
             let wanted = try await WantedFiles([path: try source(folder)], cacheRoot: "\(folder)/cache")
             for machine in ["a", "b"] { try await wanted.lay(at: "\(folder)/\(machine)") }
             let copies = ["cache/files/\(digest)", "a\(path)", "b\(path)"].map { "\(folder)/\($0)" }
             let found = try copies.map { try #require(disk.status($0)) }
             #expect(Set(found.map(\.inode)).count == 1)
-            #expect(found[0].inode != disk.status("\(folder)/source")?.inode, "whoever writes to the source changes machines")
+            #expect(found[0].inode != disk.status("\(folder)/source")?.inode, "writing to the source would change the machines")
             #expect(found[0].mode == 0o755 && found[0].owner == 0)
             for parent in ["", "/opt", "/opt/slipway", "/opt/slipway/bin"] { #expect(disk.status("\(folder)/a\(parent)")?.mode == 0o755) }
             #expect(try disk.list("\(folder)/cache/files") == [digest])
         }
     }
 
-    @Test func theCopyOutlivesTheSource() async throws {
+    @Test func cachedCopyOutlivesSource() async throws {
         try await withFolder { folder in
             let file = try source(folder)
             let wanted = try await WantedFiles([path: file], notes: ["\(path).note": "whole"], cacheRoot: "\(folder)/cache")
@@ -42,7 +42,7 @@ import Testing
         }
     }
 
-    @Test func aSourceThatChangedAfterItsCheckReplacesNoCopy() async throws {
+    @Test func changedSourceDoesNotReplaceCachedCopy() async throws {
         try await withFolder { folder in
             _ = try await WantedFiles([path: source(folder)], cacheRoot: "\(folder)/cache")
             let cut = try source(folder, "bin")
@@ -51,7 +51,7 @@ import Testing
         }
     }
 
-    @Test(arguments: ["bin", "BINARY"]) func aDamagedCopyIsMadeAgain(_ damaged: String) async throws {
+    @Test(arguments: ["bin", "BINARY"]) func damagedCopyIsRecreated(_ damaged: String) async throws {
         try await withFolder { folder in
             let file = try source(folder)
             _ = try await WantedFiles([path: file], cacheRoot: "\(folder)/cache")
@@ -61,7 +61,7 @@ import Testing
         }
     }
 
-    @Test func nothingWantedLeavesNoLayer() async throws {
+    @Test func emptyFileListCreatesNoLayer() async throws {
         try await withFolder { folder in
             try await WantedFiles([:], cacheRoot: "\(folder)/cache").lay(at: "\(folder)/a")
             #expect(!disk.exists("\(folder)/a") && !disk.exists("\(folder)/cache"))

@@ -8,14 +8,14 @@ import Testing
 
 @testable import LocalCloud
 
-/// A local cloud with a root of its own, and a login to its machines. What a test made is removed at the end.
+/// A local cloud with its own root folder, and SSH access to its machines. Everything that a test creates is removed afterwards.
 final class World: Sendable {
     let cloud: LocalCloud
     let folder: String
     let login: String
     private let made = Mutex<[ClusterIdentity]>([])
 
-    /// - Parameter outside: the network namespace that is outside of clusters; nil for the host's own.
+    /// - Parameter outside: The network namespace that clusters use for egress, or nil for the host's own.
     static func with(outside: String? = nil, _ body: (World) async throws -> Void) async throws {
         try await withFolder { folder in
             let login = "\(folder)/login"
@@ -48,7 +48,8 @@ final class World: Sendable {
         }
     }
 
-    /// Ends what killed processes have left on the host, whose ranges and names others want. For those who have the host to themselves.
+    /// Removes clusters left behind by killed test processes, which hold ranges and names that other tests need. The caller must have
+    /// exclusive use of the host.
     static func removeThoseOfTheDead() async {
         for name in (try? disk.list("/var/tmp")) ?? [] where name.hasPrefix("slipway-test-") {
             let folder = "/var/tmp/\(name)"
@@ -133,11 +134,11 @@ final class World: Sendable {
     private func hostKey(_ cluster: ClusterIdentity, _ name: String) -> String { "\(folder)/host-\(cluster.uid)-\(name)" }
 
     private static func keygen(_ path: String) async throws {
-        try await Tool.output("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-f", path], doing: "making a key")
+        try await Tool.output("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-f", path], doing: "generating a key")
     }
 }
 
-/// Expects the host to be as it was. The kernel removes namespaces a little later than it is asked to.
+/// Expects the host to be unchanged. Polls, because the kernel removes namespaces asynchronously.
 func expectHostUnchanged(since before: HostSnapshot, sourceLocation: SourceLocation = #_sourceLocation) async throws {
     let last = Mutex<[String]>([])
     _ = try await RunContext.live.poll(every: .milliseconds(200), for: .seconds(120)) {
