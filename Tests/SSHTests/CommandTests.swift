@@ -7,7 +7,7 @@ import Testing
 
 extension SSHTests {
     @Suite struct Commands {
-        @Test func `Output, error output and status come back as they are`() async throws {
+        @Test func `Output, error output and exit status are returned unchanged`() async throws {
             try await TestServer.with { server, hosts in
                 func run(_ script: String) async throws -> HostResult { try await hosts.run(script, on: server.endpoint) }
 
@@ -45,7 +45,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `8 MB in and out on both streams at once`() async throws {
+        @Test func `8 MB of input is echoed on both output streams at once`() async throws {
             try await TestServer.with { server, hosts in
                 let input = noise(8 << 20)
                 let result = try await hosts.run(
@@ -61,7 +61,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `A script of 1 MB runs, and shows in no list of processes`() async throws {
+        @Test func `A 1 MB script runs and does not appear in the process list`() async throws {
             try await TestServer.with { server, hosts in
                 let script = """
                     # hidden-in-the-script
@@ -77,7 +77,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `A child that holds the streams open holds up nobody`() async throws {
+        @Test func `A child that keeps the streams open does not block the call`() async throws {
             try await TestServer.with { server, hosts in
                 let start = ContinuousClock.now
                 let result = try await hosts.run(
@@ -91,22 +91,22 @@ extension SSHTests {
             }
         }
 
-        @Test func `Output beyond the limit ends the script`() async throws {
+        @Test func `Output beyond the limit stops the script`() async throws {
             try await TestServer.with(options: .patient { $0.outputLimit = 1 << 20 }) { server, hosts in
                 let error = try await #require(throws: SlipwayError.self) {
                     try await hosts.run(
                         "\(tellProcess(in: "\(server.folder)/pid")); echo note >&2; exec cat /dev/zero", on: server.endpoint)
                 }
                 #expect(error.retry == .permanent)
-                #expect(error.cause.contains("more output"))
+                #expect(error.cause.contains("exceeded the output limit"))
                 let pid = try #require(process(in: "\(server.folder)/pid"))
                 #expect(await eventually { !isAlive(pid) })
                 #expect(try await hosts.run("echo next", on: server.endpoint).text == "next\n")
             }
         }
 
-        /// What comes of a script that says something, writes its process into the file `pid`, and runs out of time. On a busy machine a
-        /// short time may be over before it has done so: then it gets a longer one.
+        /// Runs a script that prints something, writes its PID to the file `pid`, and times out. On a busy machine the timeout may expire
+        /// before the script gets that far, so this retries with longer timeouts.
         private func runOutOfTime(_ script: String, _ server: TestServer, _ hosts: SSHHosts) async throws -> (
             error: SlipwayError, seconds: Int
         ) {
@@ -121,7 +121,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `A script that runs out of time is ended, with its children, and its last lines are told`() async throws {
+        @Test func `A script that times out is stopped with its children, and its last lines are reported`() async throws {
             try await TestServer.with { server, hosts in
                 let (error, seconds) = try await runOutOfTime(
                     "sleep 600 & echo $! > \(server.folder)/child; echo still waiting >&2; "
@@ -139,7 +139,7 @@ extension SSHTests {
         }
 
         @Test(arguments: [false, true])
-        func `A script that ignores the request to end is killed, and so is such a child`(isChild: Bool) async throws {
+        func `A script or child that ignores SIGTERM is killed`(isChild: Bool) async throws {
             try await TestServer.with { server, hosts in
                 let deaf = "trap '' TERM; echo waiting >&2; \(tellProcess(in: "\(server.folder)/pid")); exec sleep 900"
                 _ = try await runOutOfTime(isChild ? "(\(deaf)) & sleep 900" : deaf, server, hosts)
@@ -148,7 +148,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `A cancelled call ends its script promptly`() async throws {
+        @Test func `A cancelled call stops its script promptly`() async throws {
             try await TestServer.with { server, hosts in
                 let call = Task {
                     try await hosts.run(
@@ -188,7 +188,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `20 calls at once share one connection`() async throws {
+        @Test func `20 concurrent calls share one connection`() async throws {
             try await TestServer.with { server, hosts in
                 try await withThrowingTaskGroup { group in
                     for number in 0..<20 {
@@ -212,7 +212,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `No error shows the script, the input or the key`() async throws {
+        @Test func `Errors never contain the script, the input or the key`() async throws {
             try await TestServer.with { server, hosts in
                 let error = try await #require(throws: SlipwayError.self) {
                     try await hosts.run(

@@ -3,7 +3,7 @@ import Testing
 @testable import SSH
 
 @Suite struct ConnectPauseTests {
-    @Test func aBootingMachineIsFoundSoonAndABusyOneIsSpared() {
+    @Test func retryPauseIsShorterWhileMachineMayBeBooting() {
         #expect(ConnectAttempts.longestPause(after: 6, waited: .seconds(2), mayBoot: true) == 0.5)
         #expect(ConnectAttempts.longestPause(after: 6, waited: .seconds(2), mayBoot: false) == 2.0)
         #expect(ConnectAttempts.longestPause(after: 1, waited: .zero, mayBoot: true) == 0.1)

@@ -8,12 +8,12 @@ import Testing
 
 extension SSHTests {
     @Suite struct Connections {
-        /// Puts the process that serves the script's connection into a file.
+        /// Returns a command that writes the PID of the connection's sshd process to a file.
         private static func tellSession(in folder: String) -> String {
             "ps -o ppid= -p $PPID | tr -d ' ' > \(folder)/session"
         }
 
-        @Test func `A connection that breaks while a script runs is a transient error that says so`() async throws {
+        @Test func `A connection that breaks during a script is reported as a transient error`() async throws {
             try await TestServer.with { server, hosts in
                 let call = Task {
                     try await hosts.run(
@@ -21,7 +21,7 @@ extension SSHTests {
                             + "\(Self.tellSession(in: server.folder)); exec sleep 600",
                         on: server.endpoint, timeout: .seconds(700))
                 }
-                // It outlives its connection.
+                // The script outlives its connection.
                 defer { if let script = process(in: "\(server.folder)/pid") { kill(script, SIGKILL) } }
                 #expect(await eventually { process(in: "\(server.folder)/session") != nil })
                 let session = try #require(process(in: "\(server.folder)/session"))
@@ -30,24 +30,24 @@ extension SSHTests {
                 let error = try await #require(throws: SlipwayError.self) { try await call.value }
                 #expect(error.code == .failed)
                 #expect(error.retry == .transient)
-                #expect(error.cause.contains("broke after the script had begun"))
+                #expect(error.cause.contains("broke after the script had started"))
                 #expect(try await hosts.run("echo next", on: server.endpoint).text == "next\n")
             }
         }
 
-        @Test func `A script whose shell is killed is not taken for a success`() async throws {
+        @Test func `A script whose shell is killed does not count as a success`() async throws {
             try await TestServer.with { server, hosts in
                 let error = try await #require(throws: SlipwayError.self) {
                     try await hosts.run("echo last words >&2; kill -9 $$", on: server.endpoint)
                 }
                 #expect(error.retry == .transient)
-                #expect(error.cause.contains("before it could tell its status"))
+                #expect(error.cause.contains("before it reported its status"))
                 #expect(error.log.contains("last words"))
                 #expect(try await hosts.run("echo next", on: server.endpoint).text == "next\n")
             }
         }
 
-        @Test func `A server that restarts between two calls is connected to again`() async throws {
+        @Test func `The client reconnects after the server restarts between calls`() async throws {
             try await TestServer.with { server, hosts in
                 #expect(try await hosts.run("echo one", on: server.endpoint).text == "one\n")
                 await server.stop()
@@ -57,7 +57,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `A server that comes up during the call is ridden out`() async throws {
+        @Test func `A call waits for a server that is still starting`() async throws {
             try await TestServer.with { server, _ in
                 await server.stop()
                 let transport = CountingTransport()
@@ -70,7 +70,7 @@ extension SSHTests {
             }
         }
 
-        /// Counts the connections that could not be made.
+        /// Counts failed connection attempts.
         private final class CountingTransport: SSHTransport {
             private let count = Mutex(0)
             var failures: Int { count.withLock { $0 } }
@@ -85,7 +85,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `An open connection that does not answer is replaced`() async throws {
+        @Test func `An unresponsive open connection is replaced`() async throws {
             try await TestServer.with(options: .patient { $0.handshakeTimeout = .seconds(5) }) { server, hosts in
                 _ = try await hosts.run(Self.tellSession(in: server.folder), on: server.endpoint)
                 let session = try #require(process(in: "\(server.folder)/session"))
@@ -95,7 +95,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `A closed port is unreachable after the budget`() async throws {
+        @Test func `A closed port is unreachable once the connect budget is spent`() async throws {
             try await TestServer.with(options: .patient { $0.connectBudget = .seconds(2) }) { server, hosts in
                 await server.stop()
                 let start = ContinuousClock.now
@@ -110,7 +110,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `The call's own timeout bounds the attempts, too`() async throws {
+        @Test func `The call's timeout also limits connection attempts`() async throws {
             try await TestServer.with(options: .patient { $0.connectBudget = .seconds(600) }) { server, hosts in
                 await server.stop()
                 let start = ContinuousClock.now
@@ -122,7 +122,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `A port that accepts and says nothing is unreachable`() async throws {
+        @Test func `A port that accepts but never responds is unreachable`() async throws {
             let silent = try RawSocket.listening()
             try await TestServer.with(options: SSHOptions(connectBudget: .seconds(6), handshakeTimeout: .seconds(2))) {
                 server, hosts in
@@ -135,7 +135,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `A call that is cancelled while it connects ends at once`() async throws {
+        @Test func `A call that is cancelled while connecting returns immediately`() async throws {
             let silent = try RawSocket.listening()
             try await TestServer.with(options: SSHOptions(connectBudget: .seconds(300), handshakeTimeout: .seconds(300))) { server, hosts in
                 var endpoint = server.endpoint
@@ -148,7 +148,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `A host that vanishes without a word ends a silent script by keep-alives`() async throws {
+        @Test func `Keep-alives detect a host that vanishes during a script without output`() async throws {
             try await TestNamespace.with { namespace in
                 let options = SSHOptions.patient {
                     $0.keepAliveInterval = .seconds(2)
@@ -163,7 +163,7 @@ extension SSHTests {
                     let start = ContinuousClock.now
                     let broken = try await #require(throws: SlipwayError.self) { try await call.value }
                     #expect(broken.retry == .transient)
-                    #expect(broken.cause.contains("broke after the script had begun"))
+                    #expect(broken.cause.contains("broke after the script had started"))
                     #expect(ContinuousClock.now - start < .seconds(300))
                     let others = SSHHosts(options: SSHOptions(connectBudget: .seconds(2), connectTimeout: .seconds(1)))
                     let gone = try await #require(throws: SlipwayError.self) { try await others.run("true", on: server.endpoint) }
@@ -172,7 +172,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `Connections that sshd drops under load are tried again`() async throws {
+        @Test func `Connections that sshd drops under load are retried`() async throws {
             try await TestServer.with(settings: ["MaxStartups 1:100:1"]) { server, hosts in
                 var other: RawSocket? = try RawSocket.connected(to: server.port)
                 #expect(await eventually { server.log.contains("Connection from") })
@@ -185,7 +185,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `Closing ends what runs and what waits, and the next call connects again`() async throws {
+        @Test func `Closing fails running and queued calls, and the next call reconnects`() async throws {
             try await TestServer.with { server, hosts in
                 let calls = (0..<3).map { number in
                     Task {
@@ -204,7 +204,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `A connection that is not used is closed`() async throws {
+        @Test func `An idle connection is closed`() async throws {
             try await TestServer.with(options: .patient { $0.idleLimit = .milliseconds(300) }) { server, hosts in
                 _ = try await hosts.run("true", on: server.endpoint)
                 #expect(await eventually { await server.sessions.isEmpty })
@@ -212,7 +212,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `Keep-alives are sent while nothing else is`() async throws {
+        @Test func `Keep-alives are sent when there is no other traffic`() async throws {
             let settings = ["LogLevel DEBUG3"]
             try await TestServer.with(settings: settings, options: .patient { $0.keepAliveInterval = .seconds(2) }) { server, hosts in
                 @Sendable func count() -> Int { server.log.components(separatedBy: "keepalive@libssh2.org").count }
@@ -231,7 +231,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `200 calls and 40 connections leave no descriptor and no thread behind`() async throws {
+        @Test func `200 calls and 40 connections leak no descriptors or threads`() async throws {
             try await TestServer.with { server, hosts in
                 _ = try await hosts.run("true", on: server.endpoint)
                 await hosts.close()
@@ -244,7 +244,7 @@ extension SSHTests {
                         _ = try await others.run("true", on: server.endpoint)
                         await others.close()
                     case 1:
-                        // Never closed by hand.
+                        // This connection is never closed explicitly.
                         _ = try await others.run("true", on: server.endpoint)
                     case 2:
                         var endpoint = server.endpoint
@@ -257,7 +257,7 @@ extension SSHTests {
                     }
                 }
                 await hosts.close()
-                // Suites of other targets may run meanwhile and hold some of their own, until they have ended.
+                // Suites of other targets may be running at the same time, and hold descriptors until they finish.
                 #expect(await eventually { Self.descriptors < descriptors + 20 }, "\(descriptors) before, \(Self.descriptors) after")
                 #expect(await eventually { await server.sessions.isEmpty })
                 #expect(await eventually { Self.threads == 0 })

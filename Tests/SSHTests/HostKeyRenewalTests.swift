@@ -6,9 +6,9 @@ import Testing
 @testable import SSH
 
 extension SSHTests {
-    /// The scripts that give a machine a host key of its own, run over SSH against a real sshd whose files are in a folder.
+    /// Runs the scripts that replace a machine's initial host key, over SSH against a real sshd whose files are in a folder.
     @Suite struct HostKeyRenewals {
-        /// A machine's root folder as a first boot leaves it: sshd with the key from its user data, cloud-init with a copy.
+        /// A machine's root folder after its first boot: sshd uses the key from the user data, and cloud-init has copies of it.
         private struct Machine {
             let root: String
             let seed: TestKey
@@ -45,7 +45,7 @@ extension SSHTests {
                 ["Include \(ssh)/sshd_config.d/*.conf", "HostKeyAlgorithms ssh-ed25519,ecdsa-sha2-nistp256", "hostkey \(key)"]
             }
 
-            /// Every file below that holds a private key.
+            /// Returns every file under the root that contains a private key.
             func privateKeys() throws -> [String] {
                 try FileManager.default.subpathsOfDirectory(atPath: root).filter { path in
                     text(of: "\(root)/\(path)")?.contains("PRIVATE KEY") == true
@@ -53,7 +53,7 @@ extension SSHTests {
             }
         }
 
-        /// - Parameter includes: whether sshd's configuration includes a folder of others.
+        /// - Parameter includes: Whether sshd's configuration includes a drop-in folder.
         private func withMachine(
             includes: Bool = true, _ body: (Machine, _ server: TestServer, _ hosts: SSHHosts, _ reload: String) async throws -> Void
         ) async throws {
@@ -71,7 +71,7 @@ extension SSHTests {
         }
 
         @Test(arguments: [true, false])
-        func `A machine gets a key of its own and the one that it was made with is dead`(includes: Bool) async throws {
+        func `A machine gets a new host key, and its initial key stops working`(includes: Bool) async throws {
             try await withMachine(includes: includes) { machine, server, hosts, reload in
                 let seeded = server.endpoint(accepting: [machine.seed.fingerprint])
                 let stage = HostKeyRenewal.stageScript(root: machine.root)
@@ -79,9 +79,9 @@ extension SSHTests {
                 let key = try #require(HostKeyRenewal.key(in: staged.text), "\(staged.errorText)")
                 let own = try #require(HostKeyRenewal.fingerprint(of: key))
                 #expect(own != machine.seed.fingerprint)
-                #expect(try await hosts.run(stage, on: seeded).text == staged.text, "once made it stays the one")
+                #expect(try await hosts.run(stage, on: seeded).text == staged.text, "staging again returns the same key")
                 let proof = HostKeyRenewal.proofScript(root: machine.root)
-                #expect(try await hosts.run(proof, on: seeded).exitStatus != 0, "nothing is proven yet")
+                #expect(try await hosts.run(proof, on: seeded).exitStatus != 0, "the key is not active yet")
                 await hosts.close()
 
                 let both = server.endpoint(accepting: [machine.seed.fingerprint, own])
@@ -96,23 +96,23 @@ extension SSHTests {
                 #expect(proven.text == key + "\n", "\(proven.errorText)")
                 await other.close()
 
-                // Whoever has the first key cannot be taken for the machine, and the machine no longer shows it.
+                // The machine no longer presents the initial key, so that key can't be used to impersonate it.
                 let late = SSHHosts(options: .patient())
                 let refused = try await #require(throws: SlipwayError.self) { try await late.run("true", on: seeded) }
                 #expect(refused.code == .refused && refused.cause.contains(own))
                 #expect(try machine.privateKeys() == ["etc/ssh/ssh_host_ed25519_key"])
                 #expect(text(of: "\(machine.key).pub") == key + "\n")
                 #expect(FileManager.default.fileExists(atPath: "\(machine.root)/etc/cloud/cloud-init.disabled"))
-                #expect(text(of: "\(machine.root)/var/lib/cloud/instance/datasource") == "i-1\n", "what is harmless stays")
+                #expect(text(of: "\(machine.root)/var/lib/cloud/instance/datasource") == "i-1\n", "harmless files are kept")
                 #expect(text(of: "\(machine.ssh)/sshd_config.d/50-cloud.conf") == "LogLevel VERBOSE\n")
                 #expect(text(of: "\(machine.ssh)/sshd_config")?.contains("HostKeyAlgorithms") == true)
 
-                // Again, as after a kill: it changes nothing.
+                // Activating again, as after a kill, changes nothing.
                 let again = try await late.run(activate, on: pinned)
                 #expect(again.exitStatus == 0, "\(again.errorText)")
                 let stillServed = await eventually { (try? await late.run(proof, on: pinned))?.text == key + "\n" }
                 #expect(stillServed)
-                // After a start of sshd it is the same one.
+                // The key survives a restart of sshd.
                 await late.close()
                 await server.stop()
                 try await server.start()
@@ -122,7 +122,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `A key that is not there is not activated, and nothing is lost`() async throws {
+        @Test func `A key that was never staged is not activated, and no key is deleted`() async throws {
             try await withMachine { machine, server, hosts, reload in
                 let seeded = server.endpoint(accepting: [machine.seed.fingerprint])
                 let strange = try await TestKey("ed25519", in: machine.root)
@@ -135,7 +135,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `A private key that is left in a place of cloud-init is an error`() async throws {
+        @Test func `A private key left in cloud-init's folders is an error`() async throws {
             try await withMachine { machine, server, hosts, reload in
                 let seeded = server.endpoint(accepting: [machine.seed.fingerprint])
                 let staged = try await hosts.run(HostKeyRenewal.stageScript(root: machine.root), on: seeded)

@@ -5,7 +5,7 @@ import Testing
 
 extension SSHTests {
     @Suite struct HostKeys {
-        @Test func `Another key than the pinned one is refused, and both are told`() async throws {
+        @Test func `A host key that differs from the pin is refused, and both fingerprints are reported`() async throws {
             try await TestServer.with(hostKeys: ["ed25519", "ecdsa"]) { server, hosts in
                 var endpoint = server.endpoint
                 endpoint.hostKeyFingerprint = server.userKey.fingerprint
@@ -19,12 +19,12 @@ extension SSHTests {
                 #expect(error.hint != nil)
                 #expect(contents(of: "\(server.folder)/ran") == nil)
                 #expect(!server.log.contains("Accepted publickey"))
-                // The connection of the right pin is another one, and works.
+                // The correct pin uses a separate connection, which works.
                 #expect(try await hosts.run("echo yes", on: server.endpoint).text == "yes\n")
             }
         }
 
-        @Test func `An open connection does not serve a call with another pin`() async throws {
+        @Test func `An open connection is not reused for a call with another pin`() async throws {
             try await TestServer.with { server, hosts in
                 _ = try await hosts.run("true", on: server.endpoint)
                 var endpoint = server.endpoint
@@ -34,7 +34,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `Of two keys that are accepted either may be served, and no third`() async throws {
+        @Test func `Any accepted host key works, and no other does`() async throws {
             try await TestServer.with { server, hosts in
                 let others = [server.userKey.fingerprint, "SHA256:none"]
                 for accepted in [others + [server.hostKeys[0].fingerprint], [server.hostKeys[0].fingerprint] + others] {
@@ -51,17 +51,17 @@ extension SSHTests {
             }
         }
 
-        @Test func `An open connection does not serve a call with another identity`() async throws {
+        @Test func `An open connection is not reused for a call with another identity`() async throws {
             try await TestServer.with { server, hosts in
                 _ = try await hosts.run("true", on: server.endpoint)
                 var endpoint = server.endpoint
                 endpoint.identity = try await TestKey("ed25519", in: server.folder).secret
                 let error = try await #require(throws: SlipwayError.self) { try await hosts.run("true", on: endpoint) }
-                #expect(error.cause.contains("does not let root in"))
+                #expect(error.cause.contains("rejects the login as root"))
             }
         }
 
-        @Test func `No pin, no connection`() async throws {
+        @Test func `No connection is opened without a pinned host key`() async throws {
             try await TestServer.with { server, hosts in
                 var endpoint = server.endpoint
                 endpoint.hostKeyFingerprint = ""
@@ -79,14 +79,14 @@ extension SSHTests {
         }
 
         @Test(arguments: ["ed25519", "ecdsa"], ["ed25519", "ecdsa"])
-        func `ed25519 and ECDSA serve as host and user keys`(hostKey: String, userKey: String) async throws {
+        func `ed25519 and ECDSA work as host and user keys`(hostKey: String, userKey: String) async throws {
             try await TestServer.with(hostKeys: [hostKey], userKey: userKey) { server, hosts in
                 let result = try await hosts.run("echo yes", on: server.endpoint)
                 #expect(result.text == "yes\n")
             }
         }
 
-        @Test func `A host with only an RSA key is told so`() async throws {
+        @Test func `A host with only an RSA key gets a specific error`() async throws {
             try await TestServer.with(hostKeys: ["rsa"]) { server, hosts in
                 let error = try await #require(throws: SlipwayError.self) { try await hosts.run("true", on: server.endpoint) }
                 #expect(error.cause.contains("only an RSA host key (rsa-sha2-512, rsa-sha2-256)"), "\(error.cause)")
@@ -103,13 +103,13 @@ extension SSHTests {
             }
         }
 
-        @Test func `A key that the host does not know is no reason to try again`() async throws {
+        @Test func `A rejected login key is a permanent error`() async throws {
             try await TestServer.with { server, hosts in
                 var endpoint = server.endpoint
                 endpoint.identity = try await TestKey("ed25519", in: server.folder).secret
                 let error = try await #require(throws: SlipwayError.self) { try await hosts.run("true", on: endpoint) }
                 #expect(error.retry == .permanent)
-                #expect(error.cause.contains("does not let root in"))
+                #expect(error.cause.contains("rejects the login as root"))
             }
         }
     }

@@ -6,7 +6,7 @@ import Testing
 extension SSHTests {
     @Suite struct Identities {
         @Test(arguments: ["ed25519", "ecdsa"])
-        func `The public key is read out of the private one`(type: String) async throws {
+        func `The public key is derived from the private key`(type: String) async throws {
             try await withTemporaryFolder { folder in
                 let key = try await TestKey(type, in: folder)
                 let identity = try SSHIdentity(key.secret)
@@ -14,7 +14,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `An RSA key is refused with the true reason, before any connection`() async throws {
+        @Test func `An RSA key is refused with a specific reason before connecting`() async throws {
             try await withTemporaryFolder { folder in
                 let key = try await TestKey("rsa", in: folder)
                 let error = try await #require(throws: SlipwayError.self) { try await self.use(key.secret) }
@@ -43,7 +43,7 @@ extension SSHTests {
             #expect(error.cause.contains("cannot be used"))
         }
 
-        /// Against a port that nobody listens on: an answer that is not about the connection came before it.
+        /// Connects to a closed port, so any error other than a connection error was raised before connecting.
         private func use(_ secret: Secret) async throws {
             let host = HostEndpoint(
                 machine: "test-a-1", address: IPv4Address(rawValue: 0x7F00_0001), port: 1, hostKeyFingerprint: "SHA256:none",

@@ -6,7 +6,7 @@ import Testing
 @testable import SSH
 
 extension SSHTests {
-    /// Hosts behind another one, each a real sshd.
+    /// Tests hosts behind a jump host. Each host is a real sshd.
     @Suite struct Jumps {
         private func withJumpHost(
             settings: [String] = [],
@@ -19,25 +19,25 @@ extension SSHTests {
                     way.machine = "gate"
                     endpoint.via = [way]
                     try await body(jumpHost, target, endpoint, hosts)
-                    // Before the servers: one that still serves a connection takes its time to end.
+                    // Close the connections first, because a server with an open connection is slow to stop.
                     await hosts.close()
                 }
             }
         }
 
-        @Test func `A host is reached through another one, and both are verified`() async throws {
+        @Test func `A host is reached through a jump host, and both are verified`() async throws {
             try await withJumpHost { jumpHost, target, endpoint, hosts in
                 let first = try await hosts.run("echo yes", on: endpoint)
                 #expect(first.text == "yes\n")
                 #expect(jumpHost.log.contains("Accepted publickey") && target.log.contains("Accepted publickey"))
-                // The jump host forwards and runs nothing.
+                // The jump host only forwards. It runs no commands.
                 #expect(!jumpHost.log.contains("Starting session"))
                 #expect(try await hosts.run("cat", on: endpoint, input: Array("again".utf8), timeout: .seconds(300)).text == "again")
                 #expect(target.log.components(separatedBy: "Accepted publickey").count == 2, "on the same connection")
             }
         }
 
-        @Test func `Large files pass both ways`() async throws {
+        @Test func `Large files transfer in both directions`() async throws {
             try await withJumpHost { _, target, endpoint, hosts in
                 let bytes = noise(9 << 20)
                 let path = "\(target.folder)/large"
@@ -48,7 +48,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `Another host key ends it, the jump host's as well as the host's`() async throws {
+        @Test func `A wrong host key is refused, on the jump host and on the target`() async throws {
             try await withJumpHost { jumpHost, target, endpoint, hosts in
                 var strange = endpoint
                 strange.hostKeyFingerprint = target.userKey.fingerprint
@@ -66,7 +66,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `A jump host that does not forward is told`() async throws {
+        @Test func `A jump host that refuses to forward is reported`() async throws {
             try await withJumpHost(settings: ["AllowTcpForwarding no"]) { _, target, endpoint, _ in
                 let hosts = SSHHosts(options: .patient { $0.connectBudget = .seconds(15) })
                 let error = try await #require(throws: SlipwayError.self) { try await hosts.run("true", on: endpoint) }
@@ -76,7 +76,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `Two gates in a row`() async throws {
+        @Test func `Two jump hosts can be chained`() async throws {
             try await withJumpHost { first, target, endpoint, hosts in
                 try await TestServer.with { second, _ in
                     var endpoint = endpoint
@@ -91,7 +91,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `A closed connection leaves nothing at the jump host`() async throws {
+        @Test func `Closing the connection leaves no session on the jump host`() async throws {
             try await withJumpHost { jumpHost, _, endpoint, hosts in
                 let result = try await hosts.run("echo yes", on: endpoint)
                 #expect(result.text == "yes\n")
@@ -102,7 +102,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `A jump host that dies breaks the connection, and the next call makes another`() async throws {
+        @Test func `The next call reconnects after the jump host restarts`() async throws {
             try await withJumpHost { jumpHost, _, endpoint, hosts in
                 #expect(try await hosts.run("echo yes", on: endpoint).text == "yes\n")
                 await jumpHost.stop()
@@ -116,7 +116,7 @@ extension SSHTests {
                 try await withThrowingTaskGroup(of: Bool.self) { group in
                     for number in 0..<8 {
                         group.addTask {
-                            // Other pins make it another host, with a connection of its own.
+                            // Different pins make this count as another host, with its own connection.
                             var own = endpoint
                             own.acceptedFingerprints.append("SHA256:\(number)")
                             let input = noise(300_000, seed: UInt64(number))
@@ -129,8 +129,8 @@ extension SSHTests {
             }
         }
 
-        @Test func `A silent host behind the jump host holds up nobody`() async throws {
-            // A port whose queue is full drops further connections without a word.
+        @Test func `An unresponsive host behind the jump host does not block other hosts`() async throws {
+            // A port with a full backlog silently drops further connections.
             let silent = try RawSocket.listening()
             try #require(listen(silent.descriptor, 0) == 0)
             let filler = try RawSocket.connected(to: silent.port)
@@ -148,7 +148,7 @@ extension SSHTests {
         }
 
         @Test(arguments: [false, true])
-        func `A silent host of a person gets one attempt, not the whole budget`(isBehindJumpHost: Bool) async throws {
+        func `An unresponsive host with a user login gets one attempt, not the whole budget`(isBehindJumpHost: Bool) async throws {
             let silent = try RawSocket.listening()
             try #require(listen(silent.descriptor, 0) == 0)
             let filler = try RawSocket.connected(to: silent.port)
@@ -164,7 +164,7 @@ extension SSHTests {
             }
         }
 
-        /// Its port is closed, and is tried for the whole budget. The host behind it was never tried.
+        /// The jump host's port is closed, and is retried for the whole budget. The host behind it is never tried.
         @Test func `The wait for a jump host does not count against the host behind it`() async throws {
             try await TestServer.with { server, _ in
                 await server.stop()
@@ -189,7 +189,7 @@ extension SSHTests {
                 #expect(port == again)
                 #expect(!target.log.contains("Connection from"))
 
-                // The service at its other end is the host's own sshd.
+                // The tunnel leads to the host's own sshd.
                 var through = target.endpoint
                 through.port = try #require(port)
                 let client = SSHHosts(options: .patient())

@@ -17,7 +17,7 @@ extension SSHTests {
         }
 
         @Test(arguments: 1...60)
-        func `What stands between the markers is kept, however it is cut`(size: Int) throws {
+        func `Output between the markers is kept for any chunk size`(size: Int) throws {
             let stream = try feed("motd\nslipway-begin 0123 77\nout\nput no newlineslipway-end 0123 3\nlate", by: size)
             #expect(String(decoding: stream.bytes, as: UTF8.self) == "out\nput no newline")
             #expect(stream.leader == 77)
@@ -25,13 +25,13 @@ extension SSHTests {
         }
 
         @Test(arguments: [1, 7, 500])
-        func `Markers of another command are output`(size: Int) throws {
+        func `Markers of another command are treated as output`(size: Int) throws {
             let stream = try feed("slipway-begin 0123 1\nslipway-end 9999 0\nslipway-end 0123 12\n", by: size)
             #expect(String(decoding: stream.bytes, as: UTF8.self) == "slipway-end 9999 0\n")
             #expect(stream.status == 12)
         }
 
-        @Test func `A marker without a number is output`() throws {
+        @Test func `A marker without a number is treated as output`() throws {
             let text = "slipway-end 0123 $status\nslipway-end 0123 x\n"
             let stream = try feed("slipway-begin 0123 1\n\(text)slipway-end 0123 2\n", by: 9)
             #expect(String(decoding: stream.bytes, as: UTF8.self) == text)
@@ -44,7 +44,7 @@ extension SSHTests {
             #expect(stream.leader == 1)
         }
 
-        @Test func `More than the limit is an error, the limit itself is not`() throws {
+        @Test func `Output may reach the limit but not exceed it`() throws {
             let exact = try feed("slipway-begin 0123 1\n12345slipway-end 0123 0\n", by: 100, limit: 5)
             #expect(exact.status == 0)
             #expect(throws: MarkedStream.LimitExceeded.self) {

@@ -13,7 +13,7 @@ extension SSHTests {
             try #require(result.terminationStatus.isSuccess, "\(arguments)")
         }
 
-        /// An agent of the test's own that holds these keys.
+        /// Runs `body` with a private ssh-agent that holds these keys.
         private func withAgent(holding keys: [TestKey], in folder: String, _ body: (_ socket: String) async throws -> Void) async throws {
             let socket = "\(folder)/agent"
             let agent = Process()
@@ -54,7 +54,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `The password for sudo is the first line of the input and in no command`() {
+        @Test func `The sudo password is sent as the first line of input, never in a command`() {
             let sudo = PersonalLogin.Sudo.password(Secret("open sesame"))
             let script = RemoteScript("true", timeout: .seconds(1), token: "0123", sudo: sudo)
             #expect(script.command.hasPrefix("exec sudo -k -S -p '' /bin/sh -c "))
@@ -63,14 +63,14 @@ extension SSHTests {
             #expect(RemoteScript.termination(of: 7, sudo: .withoutPassword) == "exec sudo -n /bin/sh -c 'kill -TERM 7'")
         }
 
-        @Test func `A host key that is not known is shown, and nobody logs in`() async throws {
+        @Test func `An unknown host key is reported, and no login is attempted`() async throws {
             try await TestServer.with { server, hosts in
                 let shown = server.hostKeys[0].fingerprint
                 var endpoint = server.endpoint(accepting: [])
                 endpoint.personal = PersonalLogin()
                 let unknown = try await #require(throws: SlipwayError.self) { try await hosts.run("true", on: endpoint) }
                 #expect(unknown.code == .refused)
-                #expect(unknown.cause == "its host key is not known: it shows \(shown)")
+                #expect(unknown.cause == "its host key is not known: it presents \(shown)")
                 #expect(unknown.everything.contains("hostKey: \"\(shown)\""))
 
                 var behind = server.endpoint
@@ -86,7 +86,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `The agent's keys are offered, but only the named one where one is named`() async throws {
+        @Test func `The agent's keys are offered, or only the configured identity if there is one`() async throws {
             try await TestServer.with { server, hosts in
                 let stranger = try await TestKey("ed25519", in: server.folder)
                 try await withAgent(holding: [stranger, server.userKey], in: server.folder) { socket in
@@ -110,7 +110,7 @@ extension SSHTests {
                     endpoint.personal = PersonalLogin(agent: socket, namedIdentity: stranger.path)
                     let refused = try await #require(throws: SlipwayError.self) { try await hosts.run("true", on: endpoint) }
                     #expect(refused.code == .failed && refused.retry == .permanent)
-                    #expect(refused.cause == "it does not let root in with \(stranger.path)")
+                    #expect(refused.cause == "it rejects the login as root with \(stranger.path)")
                     #expect(refused.everything.contains("ssh-add"))
                 }
             }

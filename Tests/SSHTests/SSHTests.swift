@@ -5,12 +5,12 @@ import Testing
 
 @testable import SSH
 
-/// All suites of this folder. Serialized: they start servers, count descriptors and measure nothing that neighbours
-/// should disturb.
+/// The parent of all suites in this folder. They are serialized because they start servers and count descriptors, which parallel tests
+/// would disturb.
 @Suite(.serialized, .timeLimit(.minutes(10)))
 enum SSHTests {}
 
-/// Asks again until `condition` holds. False when it did not within `seconds`, which is long for a busy machine.
+/// Polls until `condition` is true. Returns false after `seconds`, whose default is generous enough for a busy machine.
 nonisolated(nonsending) func eventually(within seconds: Int = 300, _ condition: () async throws -> Bool) async rethrows -> Bool {
     let end = ContinuousClock.now + .seconds(seconds)
     while true {
@@ -21,8 +21,8 @@ nonisolated(nonsending) func eventually(within seconds: Int = 300, _ condition: 
 }
 
 extension SSHOptions {
-    /// Never the reason why a test on a busy machine fails.
-    /// - Parameter change: makes those limits short that the test waits for.
+    /// Returns options with timeouts so long that a busy machine can't trigger them.
+    /// - Parameter change: Shortens the timeouts that the test waits for.
     static func patient(_ change: (inout SSHOptions) -> Void = { _ in }) -> SSHOptions {
         var options = SSHOptions(connectBudget: .seconds(120), connectTimeout: .seconds(60), handshakeTimeout: .seconds(60))
         change(&options)
@@ -38,22 +38,22 @@ func text(of path: String) -> String? {
     contents(of: path).map { String(decoding: $0, as: UTF8.self) }
 }
 
-/// Writes the process that runs this line into a file. `$$` would be the shell around the script.
+/// Returns a command that writes the PID of the shell running it to a file. `$$` would be the PID of the shell that wraps the script.
 func tellProcess(in path: String) -> String { "read -r own rest < /proc/self/stat; echo $own > \(path)" }
 
-/// The process that a script wrote into this file, once all of the line is there.
+/// Returns the PID that a script wrote to this file, or nil until the line is complete.
 func process(in path: String) -> pid_t? {
     guard let line = text(of: path), line.hasSuffix("\n") else { return nil }
     return pid_t(line.dropLast())
 }
 
-/// True for a process that runs; one that ended and waits to be collected does not.
+/// Returns true if the process is running. A zombie does not count.
 func isAlive(_ process: pid_t) -> Bool {
     guard let status = text(of: "/proc/\(process)/stat"), let end = status.lastIndex(of: ")") else { return false }
     return !status[end...].dropFirst().hasPrefix(" Z")
 }
 
-/// Bytes that look random, the same for the same seed.
+/// Returns pseudo-random bytes that are the same for the same seed.
 func noise(_ count: Int, seed: UInt64 = 1) -> [UInt8] {
     var state = seed
     let words = (0..<(count + 7) / 8).map { _ in
@@ -64,6 +64,6 @@ func noise(_ count: Int, seed: UInt64 = 1) -> [UInt8] {
 }
 
 extension SlipwayError {
-    /// All that a user would read of it.
+    /// All the text of the error that a user would see.
     var everything: String { ([description, hint ?? ""] + log).joined(separator: "\n") }
 }

@@ -18,7 +18,7 @@ extension SSHTests {
             try FileManager.default.contentsOfDirectory(atPath: folder).sorted()
         }
 
-        @Test func `A file arrives whole, with its mode, and its folders are made`() async throws {
+        @Test func `A file is uploaded with its mode, and parent folders are created`() async throws {
             try await TestServer.with { server, hosts in
                 let folder = "\(server.folder)/up/a/b"
                 for (number, (bytes, mode)) in [
@@ -37,7 +37,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `A file is replaced at once, a link by a file`() async throws {
+        @Test func `An upload replaces an existing file or symlink`() async throws {
             try await TestServer.with { server, hosts in
                 let folder = "\(server.folder)/up"
                 try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: false)
@@ -64,7 +64,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `A large file goes through a wide pipe`() async throws {
+        @Test func `A large upload uses an enlarged pipe buffer`() async throws {
             try await TestServer.with { server, hosts in
                 let bytes = noise(2 << 20)
                 let upload = try FileUpload(.bytes(bytes), to: "\(server.folder)/remote", mode: 0o600, on: server.endpoint)
@@ -80,7 +80,7 @@ extension SSHTests {
             ";&|",
             "{a,b}", "#", "%s", String(repeating: "x", count: 255),
         ])
-        func `Hostile paths are only names`(name: String) async throws {
+        func `Shell metacharacters in paths are treated literally`(name: String) async throws {
             try await TestServer.with { server, hosts in
                 let folder = "\(server.folder)/up/\(name)"
                 try await hosts.upload(.bytes([1]), to: "\(folder)/\(name)", mode: 0o600, on: server.endpoint, timeout: .seconds(300))
@@ -91,7 +91,7 @@ extension SSHTests {
         }
 
         @Test(arguments: ["", "relative", "/", "/folder/", "/folder/.", "/folder/..", "/nul\0"])
-        func `Paths that name no file are refused`(path: String) async throws {
+        func `Invalid destination paths are refused`(path: String) async throws {
             let host = HostEndpoint(
                 machine: "test-a-1", address: IPv4Address(rawValue: 0x7F00_0001), port: 1, hostKeyFingerprint: "SHA256:x",
                 identity: Secret(""))
@@ -101,7 +101,7 @@ extension SSHTests {
             #expect(error.code == .bug)
         }
 
-        @Test func `What cannot be written is a permanent error with the host's words, and leaves nothing`() async throws {
+        @Test func `An unwritable destination is a permanent error with the host's message, and leaves no files`() async throws {
             try await TestServer.with { server, hosts in
                 let folder = "\(server.folder)/up"
                 try FileManager.default.createDirectory(atPath: "\(folder)/taken", withIntermediateDirectories: true)
@@ -120,7 +120,7 @@ extension SSHTests {
             }
         }
 
-        @Test func `A local file that is not what was said is not delivered`() async throws {
+        @Test func `A local file that is missing or has the wrong checksum is not uploaded`() async throws {
             try await TestServer.with { server, hosts in
                 try FileManager.default.createDirectory(atPath: "\(server.folder)/up", withIntermediateDirectories: false)
                 #expect(FileManager.default.createFile(atPath: "\(server.folder)/local", contents: Data([1, 2, 3])))
@@ -144,7 +144,7 @@ extension SSHTests {
                 let folder = "\(server.folder)/up"
                 try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: false)
                 #expect(FileManager.default.createFile(atPath: "\(folder)/file", contents: Data([7])))
-                // A fifo that gets no further bytes: the upload is certainly under way, and certainly not at its end.
+                // A FIFO that gets no more bytes guarantees that the upload has started and cannot finish.
                 let local = "\(server.folder)/fifo"
                 try #require(mkfifo(local, 0o600) == 0)
                 let writer = open(local, O_RDWR | O_CLOEXEC)
@@ -157,7 +157,7 @@ extension SSHTests {
                 }
                 #expect(try await eventually { try names(in: folder).count == 2 })
                 for session in await server.sessions { kill(session, SIGKILL) }
-                // More than the window, so that the worker comes back from the fifo and finds the connection gone.
+                // Write more than the SSH window, so that the worker returns from reading the FIFO and notices the broken connection.
                 try await Self.feed(writer, until: call)
                 let error = try await #require(throws: SlipwayError.self) { try await call.value }
                 #expect(error.retry == .transient)
@@ -166,7 +166,7 @@ extension SSHTests {
             }
         }
 
-        /// Writes into a fifo until the task has ended, without ever blocking.
+        /// Writes to a FIFO without blocking until the task finishes.
         private static func feed(_ writer: Int32, until task: Task<Void, any Error>) async throws {
             _ = fcntl(writer, F_SETFL, O_NONBLOCK)
             let feeder = Task.detached {
