@@ -7,10 +7,10 @@ import Testing
 
 @testable import SlipwayCommands
 
-/// Advice never destroys: each command that a message names and that could is typed where the message is printed. It helps, and nothing is
-/// lost that something milder would keep.
+/// Runs each destructive command that a message suggests, in the situation that prints the message. The command must solve the problem, and
+/// must not lose anything that a less drastic one would keep.
 @Suite struct AdviceTests {
-    @Test(arguments: situations) func whatIsAdvisedHelps(_ situation: Situation) async throws {
+    @Test(arguments: situations) func suggestedCommandsSolveTheProblem(_ situation: Situation) async throws {
         guard let world = situation.world else { return try await Shell.withCluster { try await $0.follow(situation) } }
         try await Shell.with(world: world()) { try await $0.follow(situation) }
     }
@@ -19,7 +19,7 @@ import Testing
     private static let controlPlane = "demo-control-plane-a-1"
 
     private static let situations: [Situation] = [
-        // MARK: A control plane that is lost
+        // MARK: Lost control plane
         Situation(
             testDescription: "the only control plane machine is gone",
             sources: [#"let restore = "slipway restore cluster"#, "or restore a backup: "], commands: ["restore cluster demo"]
@@ -37,7 +37,7 @@ import Testing
             return ["validate", "cluster", "demo"]
         },
         Situation(
-            testDescription: "one of three has lost its data, and the others only stand still", sources: [],
+            testDescription: "one of three has lost its data, and the others are only stopped", sources: [],
             commands: ["update cluster demo --yes"], world: { SimulatedWorld() }
         ) { shell in
             await shell.expectDone("create", "cluster", "demo", "--cloud", "local", "--assets", "/m", "--control-plane-count", "3", "--yes")
@@ -46,24 +46,24 @@ import Testing
             shell.world.machine(members[0]) { $0.hasEtcdData = false }
             return ["validate", "cluster", "demo"]
         },
-        Situation(testDescription: "a restore was cut short", sources: [], commands: ["restore cluster demo --yes"]) { shell in
+        Situation(testDescription: "a restore was interrupted", sources: [], commands: ["restore cluster demo --yes"]) { shell in
             await shell.expectDone("backup", "cluster", "demo")
             shell.world.with { $0.machines[controlPlane] = nil }
             await shell.cut(at: "put a copy of etcd's data in place", "restore", "cluster", "demo", "--yes")
             return ["update", "cluster", "demo", "--yes"]
         },
         Situation(
-            testDescription: "a copy was cut short before it had any data", sources: [], commands: ["restore cluster copy --yes"],
+            testDescription: "a copy was interrupted before it had any data", sources: [], commands: ["restore cluster copy --yes"],
             end: .healthy(["demo", "copy"])
         ) { shell in
-            // This clock counts from the beginning, and would give the first cluster's uid once more.
+            // The test clock's random numbers start over, and would repeat the first cluster's uid.
             while shell.clock.context.randomHex(8) != (try shell.uid) {}
             await shell.expectDone("backup", "cluster", "demo")
             await shell.cut(at: "createMachine", "restore", "cluster", "copy", "--from", "demo", "--yes")
             return ["update", "cluster", "copy", "--yes"]
         },
         Situation(
-            testDescription: "an upgrade has made a backup", sources: ["has everything as it was: slipway restore cluster"],
+            testDescription: "an upgrade has taken a backup", sources: ["has everything as it was: slipway restore cluster"],
             commands: ["restore cluster demo --backup"],
             world: { SimulatedWorld(versions: SupportedVersions.tested.suffix(2).map(\.version)) }
         ) { shell in
@@ -75,21 +75,21 @@ import Testing
 
         // MARK: Deletes
         Situation(
-            testDescription: "a delete was cut short", sources: ["finish it with: slipway delete cluster"],
+            testDescription: "a delete was interrupted", sources: ["finish it with: slipway delete cluster"],
             commands: ["delete cluster demo --yes"], end: .gone
         ) { shell in
             await shell.cut(at: "deleteNetwork", "delete", "cluster", "demo", "--yes")
             return ["update", "cluster", "demo", "--yes"]
         },
         Situation(
-            testDescription: "a cluster was deleted that has a backup", sources: ["re-creates the cluster"],
+            testDescription: "a cluster with a backup was deleted", sources: ["re-creates the cluster"],
             commands: ["restore cluster demo"]
         ) { shell in
             await shell.expectDone("backup", "cluster", "demo")
             return ["delete", "cluster", "demo", "--yes"]
         },
         Situation(
-            testDescription: "the state is lost, on a cloud that has to be named", sources: [#"return "slipway delete cluster"#],
+            testDescription: "the state is lost, and --cloud is needed", sources: [#"return "slipway delete cluster"#],
             commands: ["delete cluster demo --cloud simulated --uid"], end: .gone, world: { SimulatedWorld() }
         ) { shell in
             await shell.expectDone("create", "cluster", "demo", "--cloud", "simulated", "--zones", "anywhere", "--yes")
@@ -97,15 +97,15 @@ import Testing
             return ["delete", "cluster", "demo", "--cloud", "simulated", "--yes"]
         },
         Situation(
-            testDescription: "one is to be created beside one whose state is lost", sources: [], commands: ["update cluster demo --recover"]
+            testDescription: "create finds a cluster whose state is lost", sources: [], commands: ["update cluster demo --recover"]
         ) { shell in
-            // The secrets that are kept with it open the machines.
+            // The backup includes the secrets that are needed to log in to the machines.
             await shell.expectDone("backup", "cluster", "demo")
             try shell.remove("state/demo")
             return LifeTests.create + ["--yes"]
         },
         Situation(
-            testDescription: "one was planned beside one whose state is lost", sources: ["first forget the one that was only planned: "],
+            testDescription: "a planned cluster hides one whose state is lost", sources: ["first forget the one that was only planned: "],
             commands: ["delete cluster demo --yes", "update cluster demo --recover"]
         ) { shell in
             while shell.clock.context.randomHex(8) != (try shell.uid) {}
@@ -118,7 +118,7 @@ import Testing
             return LifeTests.create + ["--yes"]
         },
         Situation(
-            testDescription: "the whole store is lost, and no key is here", sources: [],
+            testDescription: "the whole store is lost, and so is the key", sources: [],
             commands: ["delete cluster demo --yes", "delete cluster demo --uid"],
             end: .gone
         ) { shell in
@@ -139,7 +139,7 @@ import Testing
             return ["delete", "cluster", "demo", "--uid", try shell.uid, "--yes"]
         },
         Situation(
-            testDescription: "machines were made elsewhere and are gone there, too", sources: ["if nothing of it is left anywhere: "],
+            testDescription: "another account's machines no longer exist", sources: ["if nothing of it is left anywhere: "],
             commands: ["delete cluster demo --yes --forget-machines"], end: .gone
         ) { shell in
             shell.world.with { $0 = SimulatedWorld.Contents() }
@@ -174,7 +174,7 @@ import Testing
         },
         // MARK: Keys and authorities
         Situation(
-            testDescription: "the authorities have ended",
+            testDescription: "the authorities have expired",
             sources: [#""slipway rotate cluster \(cluster) --authorities --yes""#], commands: ["rotate cluster demo --authorities --yes"],
             end: .healthy(without: [worker])
         ) { shell in
@@ -182,7 +182,7 @@ import Testing
             return ["validate", "cluster", "demo"]
         },
         Situation(
-            testDescription: "another key is asked for once they have", sources: ["rotate them first: slipway rotate cluster"],
+            testDescription: "a key rotation with expired authorities", sources: ["rotate them first: slipway rotate cluster"],
             commands: ["rotate cluster demo --authorities --yes"],
             end: .healthy(without: [worker])
         ) { shell in
@@ -190,14 +190,14 @@ import Testing
             return ["rotate", "cluster", "demo", "--encryption-key", "--yes"]
         },
         Situation(
-            testDescription: "another key is asked for while one is exchanged", sources: ["end it first: slipway rotate cluster"],
+            testDescription: "a second rotation starts during the first", sources: ["finish it first: slipway rotate cluster"],
             commands: ["rotate cluster demo --yes"]
         ) { shell in
             await shell.cut(at: ": deliver", "rotate", "cluster", "demo", "--encryption-key", "--yes")
             return ["rotate", "cluster", "demo", "--authorities", "--yes"]
         },
         Situation(
-            testDescription: "the state was lost while a key was exchanged", sources: ["a key rotation was under way: "],
+            testDescription: "the state was lost during a key rotation", sources: ["a key rotation was under way: "],
             commands: ["rotate cluster demo --yes"]
         ) { shell in
             await shell.cut(at: ": deliver", "rotate", "cluster", "demo", "--encryption-key", "--yes")
@@ -205,7 +205,7 @@ import Testing
             return ["update", "cluster", "demo", "--recover"]
         },
 
-        // MARK: Machines, and what is on them
+        // MARK: Machines and their data
         Situation(
             testDescription: "a machine does not answer", sources: ["let roll = \"slipway rolling-update"],
             commands: ["rolling-update cluster demo --machine \(worker) --yes"], end: .healthy(without: [worker])
@@ -214,7 +214,7 @@ import Testing
             return ["update", "cluster", "demo", "--yes"]
         },
         Situation(
-            testDescription: "a machine's pod range leads to another one", sources: ["hint: \"replace it: slipway rolling-update cluster"],
+            testDescription: "a machine's pod range is routed to another", sources: ["hint: \"replace it: slipway rolling-update cluster"],
             commands: ["rolling-update cluster demo --machine \(worker) --yes"], end: .healthy(without: [worker])
         ) { shell in
             shell.world.network(try shell.uid) { $0.routes["10.244.1.0/24"] = controlPlane }
@@ -229,7 +229,7 @@ import Testing
             return ["rolling-update", "cluster", "demo", "--machine", worker, "--yes"]
         },
         Situation(
-            testDescription: "pods would lose their data in the end of a restore", sources: [],
+            testDescription: "pods would lose their data at the end of a restore", sources: [],
             commands: ["update cluster demo --yes --delete-emptydir-data"], end: .healthy(without: ["demo-nodes-a-2"])
         ) { shell in
             await shell.withCacheOnAMachineToGo()
@@ -237,7 +237,7 @@ import Testing
             return ["restore", "cluster", "demo", "--yes"]
         },
         Situation(
-            testDescription: "pods would lose their data before keys are exchanged", sources: [], commands: ["--delete-emptydir-data"],
+            testDescription: "pods would lose their data before a key rotation", sources: [], commands: ["--delete-emptydir-data"],
             end: .healthy(without: ["demo-nodes-a-2"])
         ) { shell in
             await shell.withCacheOnAMachineToGo()
@@ -253,44 +253,49 @@ import Testing
         },
     ]
 
-    // MARK: All of them
+    // MARK: Completeness
 
-    /// Lines that advise to delete, restore or replace something, and that no situation above is for.
+    /// Source lines that suggest deleting, restoring or replacing something and have no situation above, grouped by the reason.
     private static let others: [String: [String]] = [
-        "it is said what would be lost, and whoever wants that says so": [
-            "unless you say --delete-custom-objects: ", "unless you say --delete-volumes: ", "too; --replace lets go of other tags",
+        "the message says what would be lost, and the user has to opt in": [
+            "unless you pass --delete-custom-objects: ", "unless you pass --delete-volumes: ", "too; --replace drops other tags",
             #"flag: "--delete-unmanaged-pods""#, "risk with --break-clients",
             "or allow its loss: --delete-volumes",
         ],
-        "no command of Slipway does it, and what is milder comes first": [
-            "or remove something", "or remove the record, if nobody uses that name any more", "fix or remove what the API names there",
-            "remove what nobody needs any more", "save what it holds, delete it by kubectl", "delete objects that nobody needs",
-            "if it never answers, remove it there", "remove it by hand", "if nothing works on the cluster, remove that object",
-            "remove one of them", "remove what is not Slipway's", "remove the foreign node", "delete them first",
-            "remove it with its data, or use another host", "remove it from that cluster first",
+        "no Slipway command does it, and less drastic remedies come first": [
+            "or remove something", "or remove the record, if the name is no longer in use", "fix or remove the object named in the error",
+            "remove what you no longer need", "save its data, delete it with kubectl", "delete unneeded objects",
+            "if it never answers, delete it there", "remove it by hand", "if no command is running on the cluster, remove that object",
+            "remove one of them", "remove the resources that Slipway did not create", "remove the foreign node", "delete them first",
+            "remove it with its data, or use another host", "remove it from that cluster first", #"): remove it""#,
+            "remove some of your own", "remove the cluster's tags from it",
 
         ],
         "it needs real hosts, and HostsLongTests follows it": [
             "remove its line from the spec", "clean it with: slipway delete cluster",
         ],
         "it needs machines with clocks, and ClockTests follows it": [#"? "slipway rotate cluster \(state.name) --authorities --yes""#],
-        "it brings back what a copy has": [
+        "it only restores files from a copy": [
             "restore both from one backup", "restore both from the same copy", "restore it from a copy", "restore the image, or replace",
+            "restore the file from a copy", "restore its state from a copy", "restore the key file", "restore it from your backup",
         ],
-        "it is printed where a step breaks off": [
-            "its machines go first: slipway delete cluster", "for good: slipway restore cluster",
+        "it suggests a spec change, whose effect is previewed": [
+            "remove them first: set their pool's count to 0", "delete old machines before creating new ones",
+        ],
+        "it is printed when a step fails partway": [
+            "delete its machines first: slipway delete cluster", "for good: slipway restore cluster",
             "if it is right: slipway rotate cluster NAME",
         ],
     ]
 
-    /// A new one is tried first: it gets a situation.
+    /// New destructive advice needs a situation that tests it, or an entry in `others`.
     @Test func noAdviceIsUntried() throws {
         let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../../Sources").standardized
         let known = Self.situations.flatMap(\.sources) + Self.others.values.flatMap(\.self)
         let commands = /slipway (restore|delete|rotate) [^<]|--machine \\|--(delete-[a-z]+|forget-machines|break-clients|replace)\b/
         let words = /("|[;:,] | or | then | else | first )(remove|delete|restore) (?!cluster)[a-z]/
         let files = try #require(FileManager.default.enumerator(atPath: root.path)).compactMap { $0 as? String }.filter { path in
-            // Its own words in help texts; what only tests have; generated ones.
+            // Skips help texts, code that only tests use, and generated code.
             path.hasSuffix(".swift")
                 && !["SlipwayCommands", "SpecFormat", "SimulatedCloud", "AWSRequests", "Addons"].contains { path.contains("/\($0)/") }
         }
@@ -305,12 +310,12 @@ import Testing
                 used.formUnion(tried)
             }
         }
-        #expect(Set(known).subtracting(used) == [], "nothing says this any more")
+        #expect(Set(known).subtracting(used) == [], "these fragments are no longer in the sources")
     }
 }
 
 extension Shell {
-    /// A second worker, with a pod that keeps files there, is to go by the spec.
+    /// Adds a second worker with a pod that uses an emptyDir volume, then lowers the pool's count so that it has to be removed.
     fileprivate func withCacheOnAMachineToGo() async {
         await expectDone("set", "cluster", "demo", "pools.nodes.count=2")
         await expectDone("update", "cluster", "demo", "--yes")

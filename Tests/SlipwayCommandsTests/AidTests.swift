@@ -7,22 +7,22 @@ import Testing
 
 @testable import SlipwayCommands
 
-/// What helps people at their shells and editors: completion, manual pages, schema.
+/// Shell completion, manual pages and the schema for editors.
 @Suite(.serialized) struct AidTests {
-    /// As a completion script asks: the words of the line, and which argument is being completed.
+    /// Requests completions as a completion script does, with the words of the line and the argument to complete.
     private func completions(_ shell: Shell, _ command: [String], _ argument: String, _ words: [String], prefix: String = "") async
         -> [String]
     {
         let index = words.count
         let run = await shell.run(["---completion"] + command + ["--", argument, "\(index)", "\(prefix.count)"] + words + [prefix])
         #expect(run.code == 0, "\(run.messages)")
-        // Once anything in this process has made the script of zsh, a blank one comes besides, which that script removes.
+        // Once this process has generated the zsh script, the output has an extra blank entry, which that script removes.
         return run.output.split(separator: "\n").map(String.init).filter { $0 != " " }
     }
 
-    @Test func namesThatExistAreCompleted() async throws {
+    @Test func existingNamesAreCompleted() async throws {
         try await Shell.withCluster { shell in
-            // The clock's numbers begin again with every shell, and two clusters must not have the same.
+            // The test clock's random numbers start over in each shell, and two clusters must not share a uid.
             _ = shell.clock.context.randomHex(5)
             let other = await shell.run("create", "cluster", "other", "--cloud", "local", "--assets", "/mirror")
             #expect(other.code == 0, "\(other.messages)")
@@ -47,12 +47,12 @@ import Testing
         }
     }
 
-    @Test(arguments: ["bash", "zsh", "fish"]) func theVerbPrintsTheScript(_ name: String) async throws {
+    @Test(arguments: ["bash", "zsh", "fish"]) func completionCommandPrintsTheScript(_ name: String) async throws {
         try await Shell.with { shell in
             let verb = await shell.run("completion", name)
             let option = await shell.run("--generate-completion-script", name)
             #expect(verb.code == 0 && verb.output == option.output && verb.messages.isEmpty)
-            #expect(verb.output.contains("---completion"), "names are asked for")
+            #expect(verb.output.contains("---completion"), "the script should request names dynamically")
             #expect(await shell.run("completion", "tcsh").code == 64)
         }
     }
@@ -71,7 +71,7 @@ import Testing
             for path in HelpTests.commands {
                 let page = try String(
                     contentsOfFile: "\(shell.folder)/man1/\((["slipway"] + path).joined(separator: "-")).1", encoding: .utf8)
-                // Every option of the help is in the page, and the other way round.
+                // Every option in the help must be in the manual page.
                 let help = await HelpTests.help(path, in: shell)
                 for option in help.matches(of: /(?m)^  (?:-[a-z], )?(--[a-z-]+)/).map({ String($0.1) }) {
                     #expect(page.contains(ManPage.escaped(option)), "\(path): \(option)")
@@ -82,7 +82,7 @@ import Testing
         }
     }
 
-    @Test func theSchemaIsPrinted() async throws {
+    @Test func schemaIsPrinted() async throws {
         try await Shell.with { shell in
             let run = await shell.run("schema")
             #expect(run.code == 0 && run.messages.isEmpty)

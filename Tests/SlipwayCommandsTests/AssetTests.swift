@@ -7,7 +7,7 @@ import Testing
 
 @testable import SlipwayCommands
 
-/// `get assets` over a loopback server that plays all upstreams.
+/// Runs `get assets` against a loopback server that stands in for all upstreams.
 @Suite(.timeLimit(.minutes(30))) struct AssetTests {
     static let releases: ReleaseServer = {
         var releases = ReleaseServer()
@@ -41,7 +41,7 @@ import Testing
 
     static let arguments = ["get", "assets", "--kubernetes-version", "1.20.15", "--arch", "amd64"]
 
-    @Test func aListAsksNobody() async throws {
+    @Test func listingSendsNoRequests() async throws {
         try await AssetTests.with { shell, server in
             let run = await shell.run(AssetTests.arguments + ["--all"])
             #expect(run.code == 0 && run.messages.isEmpty, "\(run.messages)")
@@ -50,7 +50,7 @@ import Testing
         }
     }
 
-    @Test func aFetchFillsTheCacheOnce() async throws {
+    @Test func fetchDownloadsEachFileOnce() async throws {
         struct List: Decodable {
             struct Item: Decodable {
                 var component: String
@@ -75,13 +75,13 @@ import Testing
                 run.messages.contains("downloading kubelet: ") && run.messages.contains("downloaded kubelet, 300 kB in "),
                 "\(run.messages)")
             let again = await shell.run(AssetTests.arguments + ["--all", "--fetch"])
-            #expect(again.code == 0 && again.messages.isEmpty, "nothing is downloaded, so nothing is said")
+            #expect(again.code == 0 && again.messages.isEmpty, "nothing is downloaded, so nothing is printed")
             #expect(again.output.contains(/kubelet +1\.20\.15 +300 kB +\/.*\/cache\/downloads\/[0-9a-f]{64}\n/), "\(again.output)")
             #expect(server.count("/kubernetes/v1.20.15/bin/linux/amd64/kubelet") == 1)
         }
     }
 
-    @Test func withoutAVersionItIsTheNewest() async throws {
+    @Test func newestVersionIsTheDefault() async throws {
         let newest: @Sendable (LoopbackServer.Request) -> LoopbackServer.Answer? = { $0.path.contains("/stable-") ? .ok("v1.20.15") : nil }
         try await AssetTests.with(newest) { shell, _ in
             let run = await shell.run("get", "assets")
@@ -89,7 +89,7 @@ import Testing
         }
     }
 
-    @Test func onATerminalEachFileHasItsLine() async throws {
+    @Test func terminalShowsOneLinePerFile() async throws {
         try await AssetTests.with { shell, _ in
             var shell = shell
             shell.height = 24
@@ -100,9 +100,9 @@ import Testing
         }
     }
 
-    @Test func whatFailsHasItsCode() async throws {
+    @Test func failuresHaveTheRightExitCodes() async throws {
         let rows: [(arguments: [String], code: Int32, words: String)] = [
-            (["get", "assets", "--kubernetes-version", "1.20"], 64, "three numbers"),
+            (["get", "assets", "--kubernetes-version", "1.20"], 64, "MAJOR.MINOR.PATCH"),
             (["get", "assets", "--kubernetes-version", "1.19.1", "--all"], 64, "doesn't support this release"),
             (["get", "assets", "--arch", "mips"], 64, "amd64"),
             (["get", "assets", "--kubernetes-version", "1.34.3", "--component", "runc"], 64, "write NAME=VERSION"),
@@ -131,7 +131,7 @@ import Testing
         AssetProgress(file: "kubelet", kind: kind, received: received, total: 113_000_000)
     }
 
-    @Test func linesComeOnceInTenSeconds() async throws {
+    @Test func progressIsLoggedEveryTenSeconds() async throws {
         let clock = TestClock()
         let said = CallLog()
         let lines = AssetLines(now: clock.context.now) { said.add($0) }
@@ -145,11 +145,11 @@ import Testing
         #expect(
             said.all == [
                 "downloading kubelet: 0 of 113 MB", "downloading kubelet: 40 of 113 MB", "downloading kubelet: 80 of 113 MB",
-                "downloading kubelet: connection reset; 97 of 113 MB are here", "downloaded kubelet, 113 MB in 25 s",
+                "downloading kubelet: connection reset; 97 of 113 MB received so far", "downloaded kubelet, 113 MB in 25 s",
             ])
     }
 
-    @Test func theBoardFitsItsPage() {
+    @Test func downloadDisplayFitsTheTerminal() {
         let now = Date()
         let files = (0..<10).map { index in
             AssetBoard.File(
@@ -161,7 +161,7 @@ import Testing
         let all = AssetBoard.lines(files, now: now, Page(width: 80, color: false, height: 24))
         #expect(
             Array(all.prefix(4)) == [
-                "file-0  done   50 MB, 10.0 MB/s", "file-1  again  50 of 100 MB, timed out", "file-2   50%   50 of 100 MB, 10.0 MB/s",
+                "file-0  done   50 MB, 10.0 MB/s", "file-1  retry  50 of 100 MB, timed out", "file-2   50%   50 of 100 MB, 10.0 MB/s",
                 "file-3         50 MB, 10.0 MB/s",
             ])
         let few = AssetBoard.lines(files, now: now, Page(width: 20, color: false, height: 4))

@@ -11,7 +11,7 @@ import UnaryRPC
 @testable import Planning
 @testable import SlipwayCommands
 
-/// Against gRPC's client for Python, which `make test` puts on `PATH`.
+/// Tests the service with the Python gRPC client, which `make test` puts on `PATH`.
 @Suite struct AutoscalerServiceTests {
     private static let script = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
         .appendingPathComponent("../Mocks/Autoscaler/autoscaler.py").standardizedFileURL.path
@@ -31,7 +31,7 @@ import UnaryRPC
     }
 
     @Test(.enabled("there is no grpcio") { try await AutoscalerServiceTests.python(["-c", "import grpc, google.protobuf"]).isSuccess })
-    func anotherStackUnderstandsIt() async throws {
+    func pythonGRPCClientInteroperates() async throws {
         var state = Fixtures.state
         state.desired.spec.pools[0].maximum = 5
         for ordinal in 1...2 {
@@ -56,7 +56,7 @@ import UnaryRPC
             #"{"id": "slipway:///nodes/1", "status": {"errorInfo": {"errorCode": "no-capacity", "errorMessage": "creating: full", "#
                 + #""instanceErrorClass": 1}, "instanceState": 2}}"#,
         ]
-        // More than a window of HTTP/2.
+        // Larger than an HTTP/2 flow control window.
         let long = String(repeating: "n", count: 100_000)
         let calls: [(method: String, request: String, answer: String)] = [
             ("Refresh", "{}", "UNAVAILABLE asking the keeper: paused"),
@@ -84,7 +84,7 @@ import UnaryRPC
         }
     }
 
-    @Test(.timeLimit(.minutes(30))) func closingHangsUp() async throws {
+    @Test(.timeLimit(.minutes(30))) func closingDisconnectsClients() async throws {
         try await withSocket { path in
             let server = try await AutoscalerService(scaler: PoolScaler()).listen(at: path)
             let client = socket(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
@@ -100,15 +100,15 @@ import UnaryRPC
                 var bytes = [UInt8](repeating: 0, count: 4096)
                 return recv(client, &bytes, 4096, Int32(MSG_DONTWAIT))
             }
-            // The server's settings show that it has the connection.
+            // The server's SETTINGS frame shows that it has accepted the connection.
             while receive() < 0 { try await Task.sleep(for: .milliseconds(10)) }
             await server.close()
-            // A child that another test is starting may hold a copy for a moment.
+            // A child process that another test is starting may briefly hold a copy of the socket.
             while receive() != 0 { try await Task.sleep(for: .milliseconds(10)) }
         }
     }
 
-    @Test func theSocketIsPrivateAndNotTakenOver() async throws {
+    @Test func socketIsPrivateAndNotTakenOver() async throws {
         try await withSocket { path in
             let service = AutoscalerService(scaler: PoolScaler())
             let server = try await service.listen(at: path)

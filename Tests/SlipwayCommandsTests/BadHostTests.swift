@@ -6,9 +6,9 @@ import Testing
 
 @testable import SlipwayCommands
 
-/// Machines that are not as they should be: which code, and what a person is told.
+/// Exit codes and error messages for broken machines.
 @Suite struct BadHostTests {
-    /// The world's machines, but a service of one of them never gets well.
+    /// The simulated machines, except that one service on one of them never becomes healthy.
     private struct Sick: HostAccess {
         let world: SimulatedWorld
         let service: NodeService
@@ -17,7 +17,7 @@ import Testing
 
         func run(_ script: String, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
             if host.machine == machine {
-                // What runs already is asked otherwise.
+                // Services that are already running are checked with a different script.
                 if script.contains("for turn in"), script.contains(service.unit), !script.contains("ActiveState") {
                     return HostResult(exitStatus: 0, output: Array("\(service.rawValue)\n".utf8), errorOutput: [])
                 }
@@ -37,7 +37,7 @@ import Testing
         (NodeService.kubelet, "demo-nodes-a-1", "service/demo-nodes-a-1/kubelet"),
         (.apiserver, "demo-control-plane-a-1", "service/demo-control-plane-a-1/api"),
     ])
-    func whatNeverGetsReadyIsNamedWithItsOwnLog(_ service: NodeService, _ machine: String, _ address: String) async throws {
+    func unhealthyServiceIsReportedWithItsLog(_ service: NodeService, _ machine: String, _ address: String) async throws {
         try await Shell.with { shell in
             var sick = shell
             sick.hosts = Sick(
@@ -48,14 +48,14 @@ import Testing
             #expect(said.contains("error: \(address): starting \(service.rawValue): the service was not healthy within"), "\(run.messages)")
             #expect(run.messages.contains("last lines of its log:\n    | first words\n    | listen tcp: address already in use"))
             #expect(said.contains("try: slipway ssh demo \(machine) -- journalctl -u \(service.rawValue)"))
-            // Well again: the same command goes on from there.
+            // Once the service is healthy, the same command resumes.
             let again = await shell.run(LifeTests.create + ["--yes"])
             #expect(again.code == 0, "\(again.messages)")
             #expect(await shell.run("validate", "cluster", "demo").code == 0)
         }
     }
 
-    @Test func aMachineThatDoesNotAnswerIs69() async throws {
+    @Test func unresponsiveMachineExitsWith69() async throws {
         try await Shell.withCluster { shell in
             shell.world.machine("demo-nodes-a-1") { $0.hangs = true }
             shell.world.changes.clear()
@@ -65,14 +65,14 @@ import Testing
             #expect(run.code == 69, "\(run.messages)")
             let said = run.messages.replacing(/\s+/, with: " ")
             #expect(said.contains("error: host/demo-nodes-a-1: logging in: no login at 100.96.8.12 within 180.0 seconds"))
-            #expect(said.contains("try: does the machine run? slipway get machines demo"))
+            #expect(said.contains("try: is the machine running? slipway get machines demo"))
             #expect(shell.world.changes.all.isEmpty, "\(shell.world.changes.all)")
             shell.world.machine("demo-nodes-a-1") { $0.hangs = false }
             #expect(await shell.run("update", "cluster", "demo", "--yes").code == 0)
         }
     }
 
-    @Test func aMachineWithAnotherHostKeyIs77() async throws {
+    @Test func changedHostKeyExitsWith77() async throws {
         try await Shell.withCluster { shell in
             shell.world.machine("demo-nodes-a-1") { $0.record.tags[Tag.hostKey] = "SHA256:other" }
             shell.world.changes.clear()

@@ -7,25 +7,25 @@ import Testing
 
 @testable import SlipwayCommands
 
-/// What people get wrong: each gives its exit code and words that help, and changes nothing. Which test holds what:
+/// Each user mistake gives its exit code and a helpful message, and changes nothing. These tests cover them:
 ///
-/// | what is wrong | code | held by |
+/// | mistake | code | tests |
 /// |---|---|---|
-/// | a spec: keys, types, names, counts, zones, pools, types, ranges, versions, RSA keys | 65 | `aBadSpecIs65` |
-/// | a file: empty, not YAML, alias bomb, 20 MB; not readable, not there (66) | 65 | `aBadSpecIs65`, `againstAClusterThatIsThere` |
+/// | a spec: keys, types, names, counts, zones, pools, types, ranges, versions, RSA keys | 65 | `invalidSpecExitsWith65` |
+/// | a file: empty, not YAML, alias bomb, 20 MB; unreadable or missing (66) | 65 | `invalidSpecExitsWith65`, `badCommandsChangeNothing` |
 /// | a command line | 64 | `UsageTests` |
-/// | exists with another spec 73, does not exist 66, locked 75 | | `againstAClusterThatIsThere`, `aLockedClusterIs75`; EndToEndTests |
+/// | different spec 73, no such cluster 66, locked 75 | | `badCommandsChangeNothing`, `lockedClusterExitsWith75`; EndToEndTests |
 /// | a control plane node or node that never gets ready: the step, and its own log | 1 | `BadHostTests` |
-/// | a machine out of reach 69, with another host key 77 | | `BadHostTests`; over real SSH: SSHTests |
+/// | an unreachable machine 69, with another host key 77 | | `BadHostTests`; over real SSH: SSHTests |
 /// | an RSA user key, a host with an RSA key only | 77 | SSHTests `IdentityTests`, `HostKeyTests` |
-/// | not root, no programs (with packages), full disks, a range in use | 77 | `HostRefusalTests` on the built binary |
+/// | not root, missing programs, full disks, a range in use | 77 | `HostRefusalTests` on the built binary |
 /// | a full disk for the state | 1 | `HostRefusalTests`; StateStoreTests `FailureTests` |
-/// | assets missing 69, others than their checksums 1 | | `HostRefusalTests`, `AssetTests` of Operations, `DownloadTests` |
-/// | Ctrl-C, a kill at any moment | 75 | `ctrlCLeavesMachinesRunning`, `KillTests`, `anInterruptEndsADownload` |
+/// | assets missing 69, wrong checksums 1 | | `HostRefusalTests`, `AssetTests` of Operations, `DownloadTests` |
+/// | Ctrl-C, a kill at any moment | 75 | `ctrlCLeavesMachinesRunning`, `KillTests`, `interruptCancelsDownload` |
 @Suite struct BadInputTests {
     struct Spec: Sendable, CustomTestStringConvertible {
         var testDescription: String
-        /// What the message says, wherever its lines break.
+        /// Text that the message contains, ignoring line wrapping.
         var words: String
         var bytes: [UInt8]
 
@@ -35,7 +35,7 @@ import Testing
             self.bytes = bytes
         }
 
-        /// The good spec with one text in place of another.
+        /// Creates a case from the valid spec by replacing `old` with `new`.
         init(_ description: String, _ words: String, _ old: String, _ new: String) {
             self.init(description, words, Array(UsageTests.spec.replacing(old, with: new).utf8))
         }
@@ -51,9 +51,9 @@ import Testing
 
     static let specs: [Spec] = [
         Spec("unknown key", "did you mean 'controlPlane'?", "controlPlane:", "controlplane:"),
-        Spec("unknown key that nothing is like", "unknown key 'frobs'", "assets:", "frobs: 1\n  assets:"),
+        Spec("unknown key without a suggestion", "unknown key 'frobs'", "assets:", "frobs: 1\n  assets:"),
         Spec("wrong type", "expected a whole number, found 'three'", "count: 3", "count: three"),
-        Spec("a text for a list", "expected a list", "ssh: [10.0.0.0/8]", "ssh: 10.0.0.0/8"),
+        Spec("a string instead of a list", "expected a list", "ssh: [10.0.0.0/8]", "ssh: 10.0.0.0/8"),
         Spec("invalid name", "did you mean 'demo-x'?", "{name: demo}", "{name: Demo_x}"),
         Spec("too long a name", "a cluster's name has at most 40", "{name: demo}", "{name: \(String(repeating: "a", count: 41))}"),
         Spec(
@@ -67,9 +67,9 @@ import Testing
         Spec("unknown instance type", "local.smal", "instanceType: local.small}]", "instanceType: local.smal}]"),
         Spec("ranges that overlap", "overlap", "serviceCIDR: 10.2.0.0/16", "serviceCIDR: 10.1.128.0/17"),
         Spec("too small a range", "10.1.0.0/24", "podCIDR: 10.1.0.0/16", "podCIDR: 10.1.0.0/24"),
-        Spec("a range that is none", "10.1.0.0", "podCIDR: 10.1.0.0/16", "podCIDR: 10.1.0.0/99"),
+        Spec("an invalid range", "10.1.0.0", "podCIDR: 10.1.0.0/16", "podCIDR: 10.1.0.0/99"),
         Spec("unsupported version", "older than the oldest supported release", "1.20.2", "1.9.0"),
-        Spec("a version that will come", "spec.allowUntestedVersion", "1.20.2", "1.99.0"),
+        Spec("a future version", "spec.allowUntestedVersion", "1.20.2", "1.99.0"),
         Spec("a count below zero", "cannot have -1 machines", "count: 3", "count: -1"),
         Spec("more machines than the ranges have", "100.96.9.0/24", "count: 3", "count: 3000"),
         Spec(
@@ -78,13 +78,15 @@ import Testing
         Spec("only comments", "it is empty", Array("# nothing\n".utf8)),
         Spec("not YAML", "demo.yaml:3:1: error: not YAML", Array("apiVersion: slipway.dev/v1alpha1\nkind: [\n".utf8)),
         Spec("not text", "UTF-8", [0x61, 0xFF, 0xFE, 0x00]),
-        Spec("another program's file", "is not Slipway's", Array("apiVersion: v1\nkind: Pod\nmetadata: {name: x}\n".utf8)),
+        Spec(
+            "another program's file", "is not a value that Slipway supports", Array("apiVersion: v1\nkind: Pod\nmetadata: {name: x}\n".utf8)
+        ),
         Spec("an alias bomb", "alias", Array(bomb.utf8)),
         Spec("20 MB", "a spec has at most 16 MiB", Array(repeating: UInt8(ascii: "#"), count: 20_000_000)),
     ]
 
-    /// Whoever followed the aliases of one of them to their end would need days.
-    @Test(.timeLimit(.minutes(20)), arguments: specs) func aBadSpecIs65(_ spec: Spec) async throws {
+    /// The time limit catches an expansion of the alias bomb, which would take days.
+    @Test(.timeLimit(.minutes(20)), arguments: specs) func invalidSpecExitsWith65(_ spec: Spec) async throws {
         try await Shell.with { shell in
             let path = "\(shell.folder)/demo.yaml"
             try Data(spec.bytes).write(to: URL(fileURLWithPath: path))
@@ -101,8 +103,8 @@ import Testing
         }
     }
 
-    /// One after the other over a cluster that is well: none changes a file or the world.
-    @Test func againstAClusterThatIsThere() async throws {
+    /// Runs invalid commands in turn on a healthy cluster. None may change a file or the cloud.
+    @Test func badCommandsChangeNothing() async throws {
         try await Shell.withCluster { shell in
             let good = await shell.run("get", "spec", "demo").output
             let other = try shell.write(good.replacing("deletionProtection: false", with: "deletionProtection: true"), to: "other.yaml")
@@ -117,7 +119,10 @@ import Testing
                 (["update", "cluster", "none", "--yes"], 66, "the store has: demo"),
                 (["delete", "cluster", "none", "--yes"], 66, "neither the store nor the cloud's tags know it"),
                 (["replace", "-f", renamed], 66, "has no such cluster"),
-                (["update", "cluster", "demo", "-f", renamed, "--yes"], 65, "the file is of the cluster 'none', the command of 'demo'"),
+                (
+                    ["update", "cluster", "demo", "-f", renamed, "--yes"], 65,
+                    "the file is for cluster 'none', but the command names 'demo'"
+                ),
                 (["update", "cluster", "demo", "-f", missing], 66, "there is no such file"),
                 (["update", "cluster", "demo", "-f", folder], 66, "the file cannot be read"),
                 (["validate", "spec", "-f", folder], 66, "the file cannot be read"),
@@ -149,7 +154,7 @@ import Testing
         }
     }
 
-    @Test func aLockedClusterIs75() async throws {
+    @Test func lockedClusterExitsWith75() async throws {
         try await Shell.withCluster { shell in
             let store = FileStateStore(root: "\(shell.folder)/state", keyFile: KeyFile(path: "\(shell.folder)/key"))
             let owner = LockInfo.current(operation: "update cluster demo", version: "0")
@@ -159,14 +164,14 @@ import Testing
                 #expect(run.code == 75 && run.messages.contains(owner.id), "\(verb): \(run.messages)")
             }
             #expect(await shell.run("set", "cluster", "demo", "deletionProtection=true").code == 75)
-            #expect(await shell.run("get", "clusters").code == 0, "looking needs no lock")
+            #expect(await shell.run("get", "clusters").code == 0, "reading needs no lock")
             await session.release()
         }
     }
 
-    @Test func oneDamagedClusterHidesNoOther() async throws {
+    @Test func damagedClusterDoesNotHideOthers() async throws {
         try await Shell.withCluster { shell in
-            // The clock's numbers begin again with every shell, and two clusters must not have the same.
+            // The test clock's random numbers start over in each shell, and two clusters must not share a uid.
             _ = shell.clock.context.randomHex(5)
             let other = await shell.run("create", "cluster", "other", "--cloud", "local", "--assets", "/mirror")
             #expect(other.code == 0, "\(other.messages)")

@@ -7,9 +7,9 @@ import Testing
 
 @testable import SlipwayCommands
 
-/// What every command takes.
+/// The options that every command accepts.
 @Suite struct CommonOptionsTests {
-    @Test func aLevelTellsWhatItSays() async throws {
+    @Test func logLevelFiltersOutput() async throws {
         for (level, wanted, unwanted) in [
             ("error", [], ["  ok  ", "  start  "]), ("warning", [], ["  ok  ", "  start  "]),
             ("info", ["  ok  "], ["machine: local.small"]),
@@ -36,19 +36,19 @@ import Testing
     @Test(arguments: [
         ["get", "clusters", "--timeout", "0s"], ["get", "clusters", "--timeout", "soon"], ["get", "clusters", "--log-level", "loud"],
     ])
-    func wrongOnesAre64(_ arguments: [String]) async throws {
+    func invalidValuesExitWith64(_ arguments: [String]) async throws {
         try await Shell.with { shell in
             let run = await shell.run(arguments)
             #expect(run.code == 64, "\(run.messages)")
         }
     }
 
-    @Test func timeThatIsOverStopsTheCommand() async throws {
+    @Test func timeoutStopsTheCommand() async throws {
         try await Shell.withCluster { shell in
             shell.world.machine("demo-nodes-a-1") { $0.hangs = true }
             let run = await shell.run("validate", "cluster", "demo", "--wait", "100h", "--timeout", "1s")
             #expect(run.code == 75, "\(run.messages)")
-            #expect(run.messages.contains("the time of --timeout 1s is over: finishing what runs"))
+            #expect(run.messages.contains("--timeout 1s expired: waiting for running steps to finish"))
         }
     }
 }

@@ -16,7 +16,7 @@ import Testing
             ])
     }
 
-    @Test(arguments: [80, 120]) func errorsSayWhereWhatWhyAndWhatNext(_ width: Int) throws {
+    @Test(arguments: [80, 120]) func errorsShowAddressCauseAndHint(_ width: Int) throws {
         let page = Page(width: width, color: false)
         var text = SlipwayError.Code.allCases.map { ErrorText.text(ErrorTextTests.error($0), page: page) }.joined(separator: "\n\n")
         text += "\n\n" + ErrorText.text(SlipwayError(.failed, doing: "short", cause: "no more is known"), page: page) + "\n"
@@ -30,13 +30,13 @@ import Testing
                         + "  spec.assets.source: official -> /mirror"
                 ),
                 page: page) + "\n"
-        // Lines of a log stay as they are, and commands are whole, so that both can be copied.
+        // Log lines and commands aren't wrapped, so that they can be copied.
         expectFits(
             text.split(separator: "\n").filter { !$0.hasPrefix("    |") && !$0.contains("slipway ssh") }.joined(separator: "\n"), width)
         try Golden.expect(text, equals: "errors-\(width).txt")
     }
 
-    @Test func aRunThatFailedNamesEveryFailureAndWhatWasLeft() throws {
+    @Test func failedRunListsErrorsAndSkippedSteps() throws {
         var report = RunReport()
         report.errors = [
             ErrorTextTests.error(.failed),
@@ -51,7 +51,7 @@ import Testing
         #expect(ErrorText.text(RunFailure(report: report), page: Page(width: 80, color: false)).contains("\n1 step was skipped"))
     }
 
-    @Test func onATerminalTheLabelsHaveColours() {
+    @Test func labelsAreColoredOnATerminal() {
         let text = ErrorText.text(ErrorTextTests.error(.failed), page: Page(width: 80, color: true))
         #expect(text.hasPrefix("\u{1B}[31merror: \u{1B}[0m"))
         #expect(
@@ -59,7 +59,7 @@ import Testing
                 == ErrorText.text(ErrorTextTests.error(.failed), page: Page(width: 80, color: false)))
     }
 
-    @Test func whatOthersWroteCannotMoveTheCursor() {
+    @Test func untrustedTextCannotMoveTheCursor() {
         let error = SlipwayError(.failed, doing: "reading", cause: "\u{1B}[2Jgone", hint: "\u{7}try", log: ["\u{1B}]0;title\u{7}"])
         let text = said { $0.say(error) }
         #expect(!text.unicodeScalars.contains { $0.value < 0x20 && $0 != "\n" })

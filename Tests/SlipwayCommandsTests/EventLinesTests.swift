@@ -35,17 +35,17 @@ import Testing
         EventLinesTests.events.compactMap { EventLines.text($0, page: Page(width: 80, color: color)) }.joined(separator: "\n") + "\n"
     }
 
-    @Test func everyKindHasItsLine() throws {
+    @Test func eventLinesMatchGoldenFile() throws {
         try Golden.expect(lines(color: false), equals: "events.txt")
         #expect(lines(color: true).replacing(/\u{1B}\[[0-9]*m/, with: "") == lines(color: false))
         #expect(lines(color: true).contains("\u{1B}[32mok\u{1B}[0m"))
     }
 
-    @Test func anEventIsOneLineWhateverItSays() {
-        #expect(lines(color: false).split(separator: "\n").count == EventLinesTests.events.count - 2, "begin and end of a run have none")
+    @Test func multilineMessagesAreJoined() {
+        #expect(lines(color: false).split(separator: "\n").count == EventLinesTests.events.count - 2, "a run's start and end print no line")
     }
 
-    @Test func asJSONEveryEventIsALineThatCanBeReadBack() throws {
+    @Test func jsonEventLinesRoundTrip() throws {
         let text = EventLinesTests.events.map { JSONLines.encoded($0) + "\n" }.joined()
         try Golden.expect(text, equals: "events.jsonl")
         let decoder = JSONDecoder()
@@ -56,12 +56,12 @@ import Testing
     }
 
     @Test(arguments: [(0, "00:00.0"), (0.99, "00:00.9"), (59.99, "00:59.9"), (61.25, "01:01.2"), (3600, "60:00.0"), (-1, "00:00.0")])
-    func elapsedTimeIsCutNotRounded(_ seconds: Double, _ text: String) {
+    func elapsedTimeIsTruncated(_ seconds: Double, _ text: String) {
         #expect(EventLines.elapsed(seconds) == text)
     }
 
     @Test(arguments: [(0, "0.0 s"), (59.94, "59.9 s"), (59.96, "1 min 0 s"), (119.6, "2 min 0 s"), (90, "1 min 30 s")])
-    func durationsReadWell(_ seconds: Double, _ text: String) {
+    func durationsAreFormatted(_ seconds: Double, _ text: String) {
         #expect(EventLines.duration(seconds) == text)
     }
 }

@@ -6,7 +6,7 @@ import Testing
 @testable import SlipwayCommands
 
 @Suite struct ExitCodeTests {
-    /// The design's table, row by row.
+    /// The documented exit codes.
     static let table: [SlipwayError.Code: Int32] = [
         .failed: 1, .no: 2, .usage: 64, .invalidSpec: 65, .notFound: 66, .unreachable: 69, .bug: 70, .exists: 73, .tryAgain: 75,
         .refused: 77,
@@ -20,26 +20,26 @@ import Testing
         #expect(text == "error: testing: the cause\n  try: the hint\n")
     }
 
-    @Test func doneIsZeroAndNothingElse() {
+    @Test func onlySuccessExitsWithZero() {
         #expect(SlipwayExit.done == 0)
         #expect(!ExitCodeTests.table.values.contains(0))
     }
 
-    @Test func everythingElseThatIsThrownHasACode() {
+    @Test func otherThrownErrorsHaveExitCodes() {
         #expect(report(CancellationError()).0 == 75)
         #expect(report(SpecDiagnostics([])).0 == 65)
         #expect(report(Answer.no) == (2, ""))
         #expect(report(Answer(code: 3)) == (3, ""))
         struct Foreign: Error {}
-        #expect(report(Foreign()).0 == 70, "what nobody foresaw is a bug")
+        #expect(report(Foreign()).0 == 70, "an unexpected error is a bug")
     }
 
-    /// The gravest first: with two failures the one that stands earlier here decides.
+    /// Most severe first. When a run has two failures, the earlier one in this list sets the exit code.
     static let gravity: [SlipwayError.Code] = [
         .bug, .refused, .failed, .invalidSpec, .notFound, .exists, .unreachable, .no, .usage, .tryAgain,
     ]
 
-    @Test func theGravestFailureOfARunDecides() {
+    @Test func mostSevereFailureSetsTheExitCode() {
         #expect(Set(ExitCodeTests.gravity) == Set(SlipwayError.Code.allCases))
         for (index, grave) in ExitCodeTests.gravity.enumerated() {
             for light in ExitCodeTests.gravity[index...] {

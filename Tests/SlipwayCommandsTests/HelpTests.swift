@@ -8,7 +8,7 @@ import Testing
 @testable import SlipwayCommands
 
 @Suite struct HelpTests {
-    /// Every command of the tree by its path, without ArgumentParser's own `help`.
+    /// The path of every command, except ArgumentParser's own `help`.
     static let commands: [[String]] = {
         var found: [[String]] = []
         func walk(_ command: any ParsableCommand.Type, _ path: [String]) {
@@ -21,7 +21,7 @@ import Testing
 
     private static let pages = Mutex<[[String]: String]>([:])
 
-    /// What `--help` prints in a shell of the usual width. The parser is slow to write it, so tests that only read it share it.
+    /// Returns the output of `--help` at the default width. Generating it is slow, so tests that only read it share a cache.
     static func help(_ path: [String], in shell: Shell) async -> String {
         if let page = pages.withLock({ $0[path] }) { return page }
         let page = await shell.run(path + ["--help"]).output
@@ -29,7 +29,7 @@ import Testing
         return page
     }
 
-    @Test(arguments: commands) func helpIsAsWanted(_ path: [String]) async throws {
+    @Test(arguments: commands) func helpMatchesGoldenFile(_ path: [String]) async throws {
         try await Shell.with { shell in
             let run = await shell.run(path + ["--help"])
             HelpTests.pages.withLock { $0[path] = run.output }
@@ -69,7 +69,7 @@ import Testing
         }
     }
 
-    @Test func everyVerbOfTheRootIsThere() {
+    @Test func rootListsAllCommands() {
         let verbs = Set(HelpTests.commands.filter { $0.count == 1 }.map { $0[0] })
         #expect(
             verbs == [
@@ -82,7 +82,7 @@ import Testing
             ])
     }
 
-    @Test func helpIsLaidOutForItsPage() async throws {
+    @Test func helpUsesTheTerminalWidth() async throws {
         try await Shell.with { shell in
             var wide = shell
             wide.width = 120
@@ -92,7 +92,9 @@ import Testing
         }
     }
 
-    @Test(arguments: [[], ["help"], ["create"], ["help", "create"]]) func aVerbAloneIsAQuestion(_ arguments: [String]) async throws {
+    @Test(arguments: [[], ["help"], ["create"], ["help", "create"]]) func commandWithoutSubcommandPrintsHelp(_ arguments: [String])
+        async throws
+    {
         try await Shell.with { shell in
             let run = await shell.run(arguments)
             let asked = await shell.run(arguments.filter { $0 != "help" } + ["--help"])
@@ -108,7 +110,7 @@ import Testing
         }
     }
 
-    @Test(arguments: ["bash", "zsh", "fish"]) func completionScriptsNameTheVerbs(_ shellName: String) async throws {
+    @Test(arguments: ["bash", "zsh", "fish"]) func completionScriptsListTheCommands(_ shellName: String) async throws {
         try await Shell.with { shell in
             let run = await shell.run("--generate-completion-script", shellName)
             #expect(run.code == 0)
@@ -118,7 +120,7 @@ import Testing
         }
     }
 
-    @Test func bashTakesTheCompletionScript() async throws {
+    @Test func bashCompletionScriptParses() async throws {
         try await Shell.with { shell in
             let run = await shell.run("--generate-completion-script", "bash")
             let path = try shell.write(run.output, to: "slipway.bash")

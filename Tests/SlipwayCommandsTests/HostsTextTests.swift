@@ -5,7 +5,7 @@ import Testing
 
 @testable import SlipwayCommands
 
-/// What the commands say of hosts, and what they tell OpenSSH.
+/// Command output about existing hosts, and the arguments passed to OpenSSH.
 @Suite struct HostsTextTests {
     private let address = Fixtures.address("192.0.2.1")
 
@@ -15,7 +15,7 @@ import Testing
             acceptedFingerprints: ["SHA256:a\(number)", "SHA256:b\(number)"], identity: Secret("unused"))
     }
 
-    @Test func aReportHasARowForEachFindingAndOneForItsRemedy() {
+    @Test func reportHasRowsForFindingsAndRemedies() {
         let remedy = "apt-get install" + String(repeating: " package", count: 30)
         let report = HostReport(hosts: [
             HostReport.Host(address: address, pool: "nodes", system: "Debian 13"),
@@ -30,7 +30,7 @@ import Testing
         #expect(rows == expected)
     }
 
-    @Test func aPlanNamesHostsAndTakesNoDisks() {
+    @Test func planNamesHostsAndDeletesNoDisks() {
         var design = Fixtures.design(name: "one", zone: "a", role: .worker, instanceType: "host")
         design.host = HostSpec(address: address)
         let machine = Address(.machine, "one")
@@ -63,7 +63,7 @@ import Testing
         #expect(words.contains("StrictHostKeyChecking=yes"))
         #expect(words.contains("/keys/ana"))
         #expect(check.contains("case %f in SHA256:a2|SHA256:b2)"))
-        // The outer client would put its own host's values in the place of single signs.
+        // The percent sign is doubled, or the outer client would substitute its own host's values.
         #expect(proxy.contains("case %%f in SHA256:a1|SHA256:b1)"))
         #expect(proxy.contains("192.0.2.2:2222"))
     }

@@ -21,7 +21,7 @@ import Testing
         """
     private static let all = "\(cluster)---\n\(master)"
 
-    @Test func theSpecGoesToTheOutputAndTheReportBesideIt() async throws {
+    @Test func specGoesToStdoutAndReportToStderr() async throws {
         try await Shell.with { shell in
             let run = await shell.run("import", "kops", "-", "--name", "demo", input: Self.all)
             #expect(run.code == 0, "\(run.messages)")
@@ -35,7 +35,7 @@ import Testing
         }
     }
 
-    @Test func jsonIsTheReportAloneAndStrictSaysNo() async throws {
+    @Test func jsonPrintsOnlyTheReportAndStrictFailsOnLoss() async throws {
         try await Shell.with { shell in
             let run = await shell.run("import", "kops", "-", "-o", "json", "--strict", input: Self.all)
             #expect(run.code == 2)
@@ -50,7 +50,7 @@ import Testing
         }
     }
 
-    @Test func ofAStateStoreOnlySpecsAndPublicKeysAreRead() async throws {
+    @Test func onlySpecsAndPublicKeysAreReadFromAStateStore() async throws {
         try await Shell.with { shell in
             for folder in ["instancegroup", "pki/ssh/public/admin", "pki/private", "secrets"] {
                 try FileManager.default.createDirectory(atPath: "\(shell.folder)/old/\(folder)", withIntermediateDirectories: true)
@@ -59,7 +59,7 @@ import Testing
             _ = try shell.write(Self.cluster, to: "old/config")
             _ = try shell.write(Self.master, to: "old/instancegroup/master")
             _ = try shell.write(key + "\n", to: "old/pki/ssh/public/admin/0a1b")
-            // Each would end the import.
+            // Reading any of these would fail the import.
             for name in ["pki/private/ca", "secrets/admin", "cluster-completed.spec", "instancegroup/.DS_Store"] {
                 _ = try shell.write("a: [", to: "old/\(name)")
             }
@@ -73,7 +73,7 @@ import Testing
         }
     }
 
-    @Test func aRefusalPrintsNoSpec() async throws {
+    @Test func refusedImportPrintsNoSpec() async throws {
         try await Shell.with { shell in
             let run = await shell.run("import", "kops", "-", input: Self.cluster)
             #expect(run.code == 77)
@@ -81,7 +81,7 @@ import Testing
         }
     }
 
-    @Test func createNamesTheImport() async throws {
+    @Test func createSuggestsImportForKopsFiles() async throws {
         try await Shell.with { shell in
             for text in [Self.cluster, Self.all] {
                 let run = await shell.run("create", "cluster", "demo", "-f", "-", input: text)

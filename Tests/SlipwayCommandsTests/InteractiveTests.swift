@@ -3,7 +3,7 @@ import Testing
 
 @testable import SlipwayCommands
 
-/// A roll that asks before each machine.
+/// Rolls that prompt before each machine.
 @Suite struct InteractiveTests {
     private func outdated(_ body: (inout Shell) async throws -> Void) async throws {
         try await Shell.withCluster { shell in
@@ -15,7 +15,7 @@ import Testing
 
     private static let roll = ["rolling-update", "cluster", "demo", "--yes", "--interactive"]
 
-    @Test func aYesContinuesAndANoLeavesTheMachineAsItIs() async throws {
+    @Test func machineIsReplacedOnlyAfterConfirmation() async throws {
         try await outdated { shell in
             shell.answers = ["n"]
             let no = await shell.run(Self.roll)
@@ -30,7 +30,7 @@ import Testing
         }
     }
 
-    @Test func withNobodyToAskNothingIsReplaced() async throws {
+    @Test func nothingIsReplacedWithoutATerminal() async throws {
         try await outdated { shell in
             let run = await shell.run(Self.roll)
             #expect(run.code == 75 && run.messages.contains("--interactive needs a terminal"), "\(run.messages)")

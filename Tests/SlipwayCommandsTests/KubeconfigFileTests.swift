@@ -48,22 +48,22 @@ import Testing
         (["HOME": "/home/me"], "/home/me/.kube/config"), (["HOME": "/home/me", "KUBECONFIG": "/one:/two"], "/one"),
         (["HOME": "/home/me", "KUBECONFIG": ""], "/home/me/.kube/config"), (["HOME": "/home/me", "KUBECONFIG": "::/two"], "/two"),
     ])
-    func theFirstFileOfTheVariableIsUsed(_ environment: [String: String], _ path: String) {
+    func firstPathInKubeconfigVariableIsUsed(_ environment: [String: String], _ path: String) {
         #expect(Places(environment: environment).kubeconfigs.first == path)
     }
 
-    @Test func aNewFileIsItsOwnersAlone() async throws {
+    @Test func newFileIsPrivate() async throws {
         try await withFolder { folder in
             let path = "\(folder)/.kube/deep/config"
             let name = try await KubeconfigFile(path: path).add(KubeconfigFileTests.entry())
             #expect(name == "demo")
             #expect(try mode(path) == 0o600)
             #expect(try mode("\(folder)/.kube") == 0o700)
-            #expect(try names("\(folder)/.kube/deep") == ["config"], "no lock and nothing half written stays")
+            #expect(try names("\(folder)/.kube/deep") == ["config"], "no lock or temporary file remains")
         }
     }
 
-    @Test func othersArePreservedAndAWideModeIsNarrowed() async throws {
+    @Test func otherEntriesAreKeptAndPermissionsTightened() async throws {
         try await withFolder { folder in
             let path = "\(folder)/config"
             try Data(KubeconfigFileTests.others.utf8).write(to: URL(fileURLWithPath: path))
@@ -77,7 +77,7 @@ import Testing
         }
     }
 
-    @Test func aLinkStaysALink() async throws {
+    @Test func symlinksArePreserved() async throws {
         try await withFolder { folder in
             try FileManager.default.createDirectory(atPath: "\(folder)/real", withIntermediateDirectories: true)
             try FileManager.default.createDirectory(atPath: "\(folder)/kube", withIntermediateDirectories: true)
@@ -90,11 +90,11 @@ import Testing
             #expect(try text("\(folder)/real/target").contains("slipway-demo-0011aabb"))
             #expect(try names("\(folder)/real") == ["second", "target"])
             #expect(try await file.remove(ClusterIdentity(name: "demo", uid: "0011aabb")))
-            #expect(try names("\(folder)/real") == ["second", "target"], "what a user's own link leads to stays, however empty")
+            #expect(try names("\(folder)/real") == ["second", "target"], "a symlink's target stays even if it is empty")
         }
     }
 
-    @Test func linksInARingAreAnError() async throws {
+    @Test func symlinkLoopIsAnError() async throws {
         try await withFolder { folder in
             try FileManager.default.createSymbolicLink(atPath: "\(folder)/a", withDestinationPath: "b")
             try FileManager.default.createSymbolicLink(atPath: "\(folder)/b", withDestinationPath: "a")
@@ -102,7 +102,7 @@ import Testing
         }
     }
 
-    @Test func aFileThatHeldNothingElseGoesAway() async throws {
+    @Test func fileIsDeletedWithItsLastEntry() async throws {
         try await withFolder { folder in
             let file = KubeconfigFile(path: "\(folder)/config")
             _ = try await file.add(KubeconfigFileTests.entry())
@@ -113,7 +113,7 @@ import Testing
         }
     }
 
-    @Test func aFileThatIsNoKubeconfigIsLeftAsItIs() async throws {
+    @Test func invalidKubeconfigIsLeftUnchanged() async throws {
         try await withFolder { folder in
             let path = "\(folder)/config"
             for bytes in [Array("kind: Pod\n".utf8), Array("clusters: [".utf8), [0xFF, 0xFE, 0x00]] {
@@ -125,11 +125,11 @@ import Testing
         }
     }
 
-    @Test func twentyEditorsAtOnceLoseNothing() async throws {
+    @Test func concurrentEditsLoseNothing() async throws {
         try await withFolder { folder in
             let path = "\(folder)/config"
             try Data(KubeconfigFileTests.others.utf8).write(to: URL(fileURLWithPath: path))
-            // Each has descriptors of its own, so to the kernel's locks they are as good as processes.
+            // Each task opens its own descriptors, so file locks treat the tasks like separate processes.
             try await withThrowingTaskGroup(of: Void.self) { group in
                 for index in 1...20 {
                     group.addTask {
@@ -151,8 +151,8 @@ import Testing
         }
     }
 
-    /// kubectl locks in another way, and editors not at all.
-    @Test func whatSomebodyElseWritesMeanwhileIsNotLost() throws {
+    /// kubectl uses a different kind of lock, and editors use none.
+    @Test func writeWithoutTheLockIsNotLost() throws {
         let path = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-edit-\(UUID().uuidString)").path
         defer { try? FileManager.default.removeItem(atPath: path) }
         try Data("one".utf8).write(to: URL(fileURLWithPath: path))
@@ -166,7 +166,7 @@ import Testing
         #expect(try text(path) == "two, theirs, ours")
     }
 
-    /// Counts who is inside at once.
+    /// Tracks how many callers are in the critical section at once.
     private final class Inside: Sendable {
         private let state = Mutex((now: 0, most: 0, count: 0))
 
@@ -188,8 +188,8 @@ import Testing
         var count: Int { state.withLock { $0.count } }
     }
 
-    /// A waiter gets the lock on a file that its holder has removed by then; it must not take that for the lock.
-    @Test func aLockOnARemovedFileIsNoLock() async throws {
+    /// A waiter may get the lock on a file that the previous holder has removed by then, and must not treat that as holding the lock.
+    @Test func lockOnRemovedFileIsRetried() async throws {
         let path = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-edit-\(UUID().uuidString)").path
         defer { try? FileManager.default.removeItem(atPath: path) }
         let inside = Inside()

@@ -7,11 +7,11 @@ import Testing
 
 @testable import SlipwayCommands
 
-/// Whole command lines against a world in memory, from the first preview to a delete that finds nothing.
+/// Runs complete command lines against an in-memory simulator, from the first preview to a delete that finds nothing.
 @Suite struct LifeTests {
     static let create = ["create", "cluster", "demo", "--cloud", "local", "--assets", "/mirror"]
 
-    @Test func aClustersLife() async throws {
+    @Test func previewCreateAndDelete() async throws {
         try await Shell.with { shell in
             let preview = await shell.run(LifeTests.create)
             #expect(preview.code == 0)
@@ -21,7 +21,7 @@ import Testing
 
             let made = await shell.run(LifeTests.create + ["--yes"])
             #expect(made.code == 0, "\(made.messages)")
-            #expect(made.output.isEmpty, "what is told while it runs is no data")
+            #expect(made.output.isEmpty, "progress goes to stderr")
             #expect(made.messages.contains("Plan to create cluster demo"))
             #expect(made.messages.contains("created the key \(shell.folder)/key"))
             #expect(made.messages.contains("kubectl context demo in \(shell.folder)/kube/config, valid for 18h"))
@@ -44,7 +44,7 @@ import Testing
         }
     }
 
-    @Test func aFileNamesItsCluster() async throws {
+    @Test func createTakesTheNameFromTheFile() async throws {
         try await Shell.with { shell in
             let spec = await shell.run(LifeTests.create + ["--dry-run", "-o", "yaml"])
             try Data(spec.output.utf8).write(to: URL(filePath: "\(shell.folder)/demo.yaml"))
@@ -52,13 +52,13 @@ import Testing
             #expect(made.code == 0, "\(made.messages)")
             #expect(shell.world.with { $0.machines.keys.contains("demo-nodes-a-1") })
             let other = await shell.run("create", "cluster", "other", "-f", "\(shell.folder)/demo.yaml", "--yes")
-            #expect(other.code == 65, "a name that is given is the file's")
+            #expect(other.code == 65, "the name must match the file's")
             let nothing = await shell.run("create", "cluster", "--yes")
-            #expect(nothing.code == 64 && nothing.messages.contains("Give the cluster's name, or its spec with -f."))
+            #expect(nothing.code == 64 && nothing.messages.contains("Specify a cluster name, or a spec file with -f."))
         }
     }
 
-    @Test func aRunThatFailsSaysWhatAndContinuesTheNextTime() async throws {
+    @Test func failedRunReportsTheErrorAndResumes() async throws {
         try await Shell.with { shell in
             shell.world.fail { what, _ in
                 what == "createMachine demo-nodes-a-1"
@@ -70,14 +70,14 @@ import Testing
             #expect(
                 failed.messages.contains("error: machine/demo-nodes-a-1: creating the machine: no space left\n  try: free up space\n")
                     && failed.messages.contains("steps were skipped"), "\(failed.messages)")
-            #expect(shell.exists("kube/config"), "its API serves")
+            #expect(shell.exists("kube/config"), "the API is up")
             shell.world.fail(nil)
             #expect(await shell.run(LifeTests.create + ["--yes"]).code == 0)
             #expect(await shell.run("validate", "cluster", "demo").code == 0)
         }
     }
 
-    @Test func whoseApplicationDoesNotRunHasAKubeconfigToFindOutWhy() async throws {
+    @Test func kubeconfigIsWrittenEvenIfAnAddonFails() async throws {
         try await Shell.with { shell in
             shell.world.fail { what, _ in
                 what.contains("slipway-addon-dns") ? SlipwayError(.failed, doing: "installing it", cause: "no pod is ready") : nil
@@ -88,14 +88,14 @@ import Testing
         }
     }
 
-    @Test func aLockedClusterIs75AndARefusalIs77() async throws {
+    @Test func lockExitsWith75AndRefusalWith77() async throws {
         try await Shell.withCluster { shell in
             let store = FileStateStore(root: "\(shell.folder)/state", keyFile: KeyFile(path: "\(shell.folder)/key"))
             let session = try await store.lock(
                 "demo", as: .current(operation: "update cluster demo", version: "0"), timeout: .zero, waiting: { _ in })
             let locked = await shell.run("update", "cluster", "demo", "--yes")
             #expect(locked.code == 75 && locked.messages.contains("update cluster demo"))
-            #expect(await shell.run("validate", "cluster", "demo").code == 0, "looking needs no lock")
+            #expect(await shell.run("validate", "cluster", "demo").code == 0, "reading needs no lock")
             await session.release()
             shell.world.with { $0.machines["demo-control-plane-a-1"] = nil }
             let refused = await shell.run("update", "cluster", "demo", "--yes")
@@ -103,7 +103,7 @@ import Testing
         }
     }
 
-    @Test func whatPipelinesReadIsAloneOnStandardOutput() async throws {
+    @Test func stdoutHasOnlyThePlanInJSONMode() async throws {
         try await Shell.with { shell in
             let made = await shell.run(LifeTests.create + ["--yes", "-o", "json"])
             #expect(made.code == 0)
@@ -116,8 +116,8 @@ import Testing
         }
     }
 
-    /// A program need not guess which lines it can read, whatever becomes of the run.
-    @Test func asJSONEachLineOfARunIsAnObject() async throws {
+    /// Programs must be able to parse every line, whether the run succeeds or fails.
+    @Test func everyOutputLineIsAnObjectInJSONMode() async throws {
         try await Shell.with { shell in
             func objects(_ run: Shell.Run) throws -> [[String: Any]] {
                 try (run.output + run.messages).split(separator: "\n").map { line in
@@ -150,7 +150,7 @@ import Testing
         }
     }
 
-    @Test func tablesAndData() async throws {
+    @Test func tablesMatchGoldenFile() async throws {
         try await Shell.with { shell in
             #expect(await shell.run("get", "clusters").output == "no clusters\n")
             _ = await shell.run(LifeTests.create)
@@ -177,7 +177,7 @@ import Testing
         }
     }
 
-    @Test func dataAsJSONAndYAMLHasAKind() async throws {
+    @Test func jsonAndYAMLOutputHaveAKind() async throws {
         try await Shell.withCluster { shell in
             var text = ""
             for (noun, kind) in [
@@ -206,7 +206,7 @@ import Testing
         ["validate", "cluster", "none"],
         ["export", "kubeconfig", "none"], ["ssh", "none", "machine"],
     ])
-    func anUnknownClusterIs66(_ arguments: [String]) async throws {
+    func unknownClusterExitsWith66(_ arguments: [String]) async throws {
         try await Shell.with { shell in
             let run = await shell.run(arguments)
             #expect(run.code == 66, "\(run.messages)")
@@ -214,7 +214,7 @@ import Testing
         }
     }
 
-    @Test func replaceStoresAndSaysWhatDiffers() async throws {
+    @Test func replaceStoresTheSpecAndPrintsTheDiff() async throws {
         try await Shell.with { shell in
             let spec = UsageTests.spec
             #expect(await shell.run("create", "cluster", "demo", "-f", "-", input: spec).code == 0)
@@ -230,7 +230,7 @@ import Testing
         }
     }
 
-    @Test func exportGivesAFreshCertificate() async throws {
+    @Test func exportIssuesAFreshCertificate() async throws {
         try await Shell.with { shell in
             _ = await shell.run(LifeTests.create)
             let early = await shell.run("export", "kubeconfig", "demo")
@@ -244,11 +244,11 @@ import Testing
         }
     }
 
-    /// What kubectl is told to run finds store and key from any folder, and prints what kubectl reads.
-    @Test func kubectlCanAskForAFreshCertificate() async throws {
+    /// The plugin command must find the store and key from any working directory, and print the format that kubectl expects.
+    @Test func authPluginPrintsAFreshCertificate() async throws {
         try await Shell.withCluster { shell in
             let run = await shell.run("export", "kubeconfig", "demo", "--auth-plugin")
-            #expect(run.code == 0 && run.messages.contains("for whoever has the state store and its key"))
+            #expect(run.code == 0 && run.messages.contains("for anyone with the state store and its key"))
             let text = try String(contentsOfFile: "\(shell.folder)/kube/config", encoding: .utf8)
             let program = try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
             #expect(!text.contains("client-key-data") && text.contains("command: \"\(program)\""))

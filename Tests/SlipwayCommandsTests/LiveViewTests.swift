@@ -6,9 +6,9 @@ import Testing
 
 @testable import SlipwayCommands
 
-/// The tree of a run, frame by frame.
+/// The frames of the live progress tree.
 @Suite struct LiveViewTests {
-    /// A create of that many workers, as far as the tree cares.
+    /// Returns a create plan for this many workers, with only the details that the tree uses.
     static func plan(workers: Int) -> Plan {
         var steps = [
             Step(
@@ -34,7 +34,7 @@ import Testing
             message: message)
     }
 
-    /// In the middle: a tenth is done, some are at work, one tries again, one failed.
+    /// Returns a view in mid-run: a tenth of the workers are done, some are running, one is retrying and one has failed.
     static func middle(workers: Int) -> LiveView {
         let plan = plan(workers: workers)
         var view = LiveView(plan: plan)
@@ -63,7 +63,7 @@ import Testing
         return view
     }
 
-    @Test(arguments: [6, 120], [80, 120]) func framesAreAsWanted(_ workers: Int, _ width: Int) throws {
+    @Test(arguments: [6, 120], [80, 120]) func framesMatchGoldenFiles(_ workers: Int, _ width: Int) throws {
         let page = Page(width: width, color: false, height: 24)
         let lines = LiveViewTests.middle(workers: workers).frame(page, height: 23, elapsed: 24.5)
         #expect(lines.count <= 23)
@@ -76,7 +76,7 @@ import Testing
             colored.joined(separator: "\n").replacing(/\u{1B}\[[0-9]*m/, with: "") + "\n" == text, "colours change no layout")
     }
 
-    @Test func whatIsGraveIsShownFirstHoweverLowTheWindow() {
+    @Test func failuresStayVisibleInShortWindows() {
         let view = LiveViewTests.middle(workers: 120)
         for height in 1...40 {
             let lines = view.frame(Page(width: 80, color: false, height: height), height: height, elapsed: 30)
@@ -85,7 +85,7 @@ import Testing
         }
     }
 
-    @Test func atTheEndEverythingIsDone() {
+    @Test func finishedRunShowsEverythingDone() {
         let plan = LiveViewTests.plan(workers: 2)
         var view = LiveView(plan: plan)
         for step in plan.steps {
@@ -98,14 +98,14 @@ import Testing
         #expect(lines.last?.contains("2 done") == true, "\(lines)")
     }
 
-    @Test func afterAnInterruptionNothingWaits() {
+    @Test func interruptSkipsWaitingSteps() {
         var view = LiveViewTests.middle(workers: 6)
         view.apply(RunEvent(time: Date(timeIntervalSince1970: 0), elapsed: 25, kind: .interrupted))
         #expect(view.groups.flatMap(\.branches).flatMap(\.steps).allSatisfy { $0.stage != .waiting })
-        #expect(view.groups.flatMap(\.branches).contains { $0.stage == .running }, "what runs is finished")
+        #expect(view.groups.flatMap(\.branches).contains { $0.stage == .running }, "running steps continue")
     }
 
-    @Test func linesStandInTheSameOrderWhateverThePlansIs() {
+    @Test func rowOrderIsIndependentOfStepOrder() {
         let steps = ["demo-nodes-a-10", "demo-nodes-a-9", "demo-control-plane-a-1"].map {
             Step(Address(.machine, $0), .cloud(.startMachine), reason: Reason("status"))
         }
@@ -124,7 +124,7 @@ import Testing
 
     // MARK: On a terminal
 
-    @Test func aTerminalIsGivenBackAsItWas() async throws {
+    @Test func cursorIsRestoredAfterARun() async throws {
         try await Shell.with { shell in
             var shell = shell
             shell.height = 24
@@ -135,11 +135,11 @@ import Testing
             #expect(hidden == 1 && shown == 1)
             let end = try #require(run.messages.components(separatedBy: "\u{1B}[?25h").last)
             #expect(!end.contains("\u{1B}[") && end.contains("finished:"), "nothing is drawn any more: \(end)")
-            #expect(run.messages.contains("created the key"), "what is said stays")
+            #expect(run.messages.contains("created the key"), "messages stay visible")
         }
     }
 
-    @Test func alsoAfterAFailure() async throws {
+    @Test func cursorIsRestoredAfterAFailure() async throws {
         try await Shell.withCluster { shell in
             var shell = shell
             shell.height = 24
@@ -154,7 +154,7 @@ import Testing
         }
     }
 
-    @Test func inAPipeThereAreLines() async throws {
+    @Test func pipeGetsPlainLines() async throws {
         try await Shell.with { shell in
             let run = await shell.run(LifeTests.create + ["--yes"])
             #expect(!run.messages.contains("\u{1B}") && run.messages.contains("  ok      ensure-secrets secrets/demo"))

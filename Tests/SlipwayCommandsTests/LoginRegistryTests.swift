@@ -6,12 +6,12 @@ import Testing
 @Suite struct LoginRegistryTests {
     private static let arguments = ["login", "registry", "demo", "registry.example", "--username", "deploy"]
 
-    @Test func thePasswordIsAmongTheSecretsAlone() async throws {
+    @Test func passwordIsOnlyStoredEncrypted() async throws {
         try await Shell.withCluster { shell in
             var asked = shell
             asked.hiddenAnswers = ["correct horse"]
             let preview = await shell.run(Self.arguments)
-            #expect(preview.code == 0 && preview.output.contains("demo-nodes-a-1"), "a preview asks for nothing: \(preview.messages)")
+            #expect(preview.code == 0 && preview.output.contains("demo-nodes-a-1"), "a preview doesn't prompt: \(preview.messages)")
             let done = await asked.run(Self.arguments + ["--yes"])
             #expect(done.code == 0, "\(done.messages)")
             let spec = await shell.run("get", "spec", "demo").output
@@ -22,7 +22,7 @@ import Testing
                 }
                 #expect(text?.contains("correct horse") != true, "it is in \(path)")
             }
-            // Neither another run nor a file that says nothing of it takes it away.
+            // Neither another run nor a spec file that omits the login removes it.
             let again = await shell.run("update", "cluster", "demo")
             #expect(again.output.contains("no changes"), "\(again)")
             let file = try shell.write(spec.replacing(/\n +registries:\n.*\n.*\n +login: .*/, with: ""), to: "demo.yaml")
@@ -33,7 +33,7 @@ import Testing
         }
     }
 
-    @Test func badInputIsToldBeforeAnythingIsKept() async throws {
+    @Test func badInputIsRejected() async throws {
         try await Shell.withCluster { shell in
             let nobody = await shell.run(Self.arguments + ["--yes"])
             #expect(nobody.code == 64 && nobody.messages.contains("--password-file"))

@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-/// Output that nobody takes ends no run.
+/// A run continues even if its output can't be written.
 @Suite struct LostOutputTests {
     private func expectWholeCluster(_ program: Program) async throws {
         let update = try await program.run("slipway update cluster demo --yes")
@@ -9,13 +9,13 @@ import Testing
     }
 
     @Test(arguments: [
-        // The reader of everything went away before the first line.
+        // The reader of both streams exits before the first line.
         "create --yes -o json 2>&1 | true; exit ${PIPESTATUS[0]}",
         "create --yes > /dev/full 2>&1",
         "create --yes -o json > /dev/full 2>&1",
         "create --yes >&- 2>&-",
     ])
-    func aRunContinuesToItsEnd(_ script: String) async throws {
+    func runFinishesWithoutWritableOutput(_ script: String) async throws {
         try await Program.with { program in
             let run = try await program.run(script)
             #expect(run.code == 0, "\(run.messages)")
@@ -23,7 +23,7 @@ import Testing
         }
     }
 
-    @Test func oneLineSaysThatOutputWasLost() async throws {
+    @Test func lostOutputIsReportedOnce() async throws {
         try await Program.with { program in
             let run = try await program.run("create --yes -o json > /dev/full")
             #expect(run.code == 0)
@@ -34,18 +34,18 @@ import Testing
         }
     }
 
-    @Test func dataThatDidNotArriveIsNoAnswer() async throws {
+    @Test func unwrittenDataFailsUnlessThePipeWasClosed() async throws {
         try await Program.with { program in
             let full = try await program.run("create && slipway get spec demo > /dev/full")
             #expect(full.code == 1, "\(full)")
             let closed = try await program.run("slipway get spec demo | true; exit ${PIPESTATUS[0]}")
-            #expect(closed.code == 0, "its reader had enough: \(closed)")
+            #expect(closed.code == 0, "the reader closed the pipe: \(closed)")
         }
     }
 
-    @Test func aClosedTerminalEndsNoRun() async throws {
+    @Test func hangupDoesNotStopARun() async throws {
         try await Program.with { program in
-            // It stands still in mid-run until it was told.
+            // The process suspends itself in mid-run, so that the signal arrives then.
             let run = try await program.run(
                 """
                 "$SLIPWAY" create cluster demo --cloud simulated --zones anywhere --node-count 2 --yes &
@@ -59,8 +59,8 @@ import Testing
         }
     }
 
-    /// Their numbers would go to files that are opened later, and so would what is printed.
-    @Test func streamsThatAreClosedGiveTheirNumbersToNoFile() async throws {
+    /// Otherwise files opened later would get descriptors 0 to 2, and receive the output.
+    @Test func closedStandardDescriptorsAreNotReused() async throws {
         try await Program.with { program in
             let made = try await program.run("create --yes <&- >&- 2>&-")
             #expect(made.code == 0)

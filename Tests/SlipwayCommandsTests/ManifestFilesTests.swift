@@ -7,7 +7,7 @@ import Testing
 
 @testable import SlipwayCommands
 
-/// Files with objects that a spec names.
+/// Reading the manifest files that a spec refers to.
 @Suite struct ManifestFilesTests {
     private func with(_ files: [String: String], _ body: (String) async throws -> Void) async throws {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-manifests-\(UUID().uuidString)").path
@@ -28,7 +28,7 @@ import Testing
         try await files.read(path, for: release).map(\.text).joined(separator: "---\n")
     }
 
-    @Test func aFolderIsAllOfItsObjects() async throws {
+    @Test func folderYieldsItsManifestFiles() async throws {
         try await with(["shop/b.json": "{\"b\": 1}", "shop/a.yaml": "a: 1\n", "shop/README.md": "no", "shop/sub/c.yaml": "c: 1"]) {
             (folder) async throws -> Void in
             #expect(try await read("shop", from: folder) == "a: 1\n---\n{\"b\": 1}\n")
@@ -37,8 +37,8 @@ import Testing
         }
     }
 
-    /// Names in capitals, notes beside the objects, and what Windows puts into files.
-    @Test func aFolderIsTakenAsPeopleHaveIt() async throws {
+    /// Covers upper-case extensions, unrelated files, and Windows encodings and line endings.
+    @Test func untidyFolderIsRead() async throws {
         let files = [
             "shop/A.YAML": "\u{FEFF}a: 1\r\nb: |\r\n  c\r\n", "shop/b.Yml": "b: 1", "shop/kustomization-notes.md": "",
             "shop/old/c.yaml": "c: 1",
@@ -49,7 +49,7 @@ import Testing
             let reader = ManifestFiles(folder: folder, environment: [:], warn: { warning in warnings.withLock { $0.append("\(warning)") } })
             let read = try await reader.read("shop/")
             #expect(read == [NamedText(name: "shop/A.YAML", text: "a: 1\nb: |\n  c\n"), NamedText(name: "shop/b.Yml", text: "b: 1\n")])
-            #expect(warnings.withLock { $0 } == ["shop: the folder 'old' in it is left out, as kubectl does"])
+            #expect(warnings.withLock { $0 } == ["shop: the folder 'old' in it is skipped, as with kubectl"])
             try Data([0xFF, 0xFE] + "a: 1\n".utf16.flatMap { [UInt8($0), 0] }).write(to: URL(filePath: "\(folder)/utf16.yaml"))
             #expect(try await self.read("utf16.yaml", from: folder) == "a: 1\n")
             try Data("a: 1\nb: ".utf8 + [0xE4, 0x0A]).write(to: URL(filePath: "\(folder)/shop/latin.yaml"))
@@ -60,11 +60,11 @@ import Testing
 
     @Test(arguments: [
         ("none.yaml", "there is no such file", nil), ("empty", "there is no YAML or JSON file in this folder", nil),
-        ("https://example.com/a.yaml", "an address needs the digest of the file: another one may be there tomorrow", "#sha256=DIGEST"),
-        ("built", "this is a kustomization, and there is no kubectl here to read it", "install kubectl"),
-        ("chart", "this is a chart, and there is no helm here to read it", "install helm"),
+        ("https://example.com/a.yaml", "the URL needs a digest, because the file behind it could change", "#sha256=DIGEST"),
+        ("built", "this is a kustomization, but kubectl is not installed", "install kubectl"),
+        ("chart", "this is a chart, but helm is not installed", "install helm"),
     ])
-    func whatIsNoObjectsIsSaid(_ path: String, _ cause: String, _ hint: String?) async throws {
+    func unreadableSourcesAreExplained(_ path: String, _ cause: String, _ hint: String?) async throws {
         try await with(["empty/x.txt": "", "built/kustomization.yaml": "", "chart/Chart.yaml": "", "chart/values.yaml": ""]) {
             (folder) async throws -> Void in
             let error = await #expect(throws: SlipwayError.self) { try await read(path, from: folder) }
@@ -75,20 +75,19 @@ import Testing
     private static let path = ProcessInfo.processInfo.environment["PATH"] ?? ""
     private static let hasKubectl = path.split(separator: ":").contains { FileManager.default.isExecutableFile(atPath: "\($0)/kubectl") }
 
-    @Test(.enabled(if: hasKubectl, "no kubectl on PATH: run this with make test")) func aKustomizationIsWhatKubectlMakesOfIt() async throws
-    {
+    @Test(.enabled(if: hasKubectl, "no kubectl on PATH: run this with make test")) func kustomizationIsBuiltByKubectl() async throws {
         let object = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: web\n"
         try await with(["built/kustomization.yaml": "namePrefix: shop-\nresources: [web.yaml]\n", "built/web.yaml": object]) {
             (folder) async throws -> Void in
             #expect(try await read("built", from: folder, programs: Self.path).contains("name: shop-web"))
             try FileManager.default.removeItem(atPath: "\(folder)/built/web.yaml")
             let error = await #expect(throws: SlipwayError.self) { try await read("built", from: folder, programs: Self.path) }
-            #expect(error?.cause.hasPrefix("kubectl says: ") == true, "\(String(describing: error))")
+            #expect(error?.cause.hasPrefix("kubectl failed: ") == true, "\(String(describing: error))")
         }
     }
 
-    /// A stand-in for helm, which the distribution does not have, says how it was called.
-    @Test func aChartIsRenderedUnderItsFoldersName() async throws {
+    /// The distribution has no helm package, so a stub prints its arguments.
+    @Test func chartIsRenderedUnderItsFolderName() async throws {
         try await with(["chart/Chart.yaml": "", "bin/helm": "#!/bin/sh\nprintf 'called: \"%s\"' \"$*\"\n"]) {
             (folder) async throws -> Void in
             try ProgramFile.finish("\(folder)/bin/helm")
@@ -99,8 +98,8 @@ import Testing
         }
     }
 
-    /// Helm's last line is the same for every mistake in a template.
-    @Test func aMistakeInAChartIsNamedByItsFileAndLine() async throws {
+    /// Helm's last line is the same for every template error.
+    @Test func chartErrorShowsFileAndLine() async throws {
         let lines = [
             "WARNING: deprecated", "Error: chart/templates/a.yaml:3:9", "  nil pointer", "", "Use --debug flag to render out invalid YAML",
         ]
@@ -108,11 +107,11 @@ import Testing
         try await with(["chart/Chart.yaml": "", "bin/helm": script]) { (folder) async throws -> Void in
             try ProgramFile.finish("\(folder)/bin/helm")
             let error = await #expect(throws: SlipwayError.self) { try await read("chart", from: folder, programs: "\(folder)/bin") }
-            #expect(error?.cause == "helm says: Error: chart/templates/a.yaml:3:9 nil pointer")
+            #expect(error?.cause == "helm failed: Error: chart/templates/a.yaml:3:9 nil pointer")
         }
     }
 
-    @Test func programsDoNotSeeWhatOpensTheStore() async throws {
+    @Test func childProcessesDoNotGetThePassphrase() async throws {
         try await with(["chart/Chart.yaml": "", "bin/helm": "#!/bin/sh\necho \"seen: ${SLIPWAY_PASSPHRASE-nothing} $OTHER\"\n"]) {
             (folder) async throws -> Void in
             try ProgramFile.finish("\(folder)/bin/helm")
@@ -121,8 +120,8 @@ import Testing
         }
     }
 
-    /// The spec keeps what was in them, beside whichever folder it was run from.
-    @Test func aSpecHoldsWhatItsFilesSaid() async throws {
+    /// Paths are relative to the spec, not to the working directory.
+    @Test func specEmbedsTheContentOfItsFiles() async throws {
         let object = "{apiVersion: v1, kind: Namespace, metadata: {name: shop}}\n"
         let spec = """
             apiVersion: slipway.dev/v1alpha1
@@ -143,7 +142,7 @@ import Testing
         }
     }
 
-    @Test func aMistakeIsNamedByItsFileAndLine() async throws {
+    @Test func manifestErrorShowsFileAndLine() async throws {
         let object = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n"
         let spec = """
             apiVersion: slipway.dev/v1alpha1

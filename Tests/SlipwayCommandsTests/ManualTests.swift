@@ -4,7 +4,7 @@ import Testing
 
 @testable import SlipwayCommands
 
-/// Whoever types what the manual has in its examples gets no error.
+/// Checks that the commands in the manual are valid.
 @Suite struct ManualTests {
     private static let clouds = [
         UsageTests.spec,
@@ -22,10 +22,10 @@ import Testing
         """,
     ]
 
-    @Test func everyCommandIsTaken() throws {
+    @Test func everyCommandParses() throws {
         var count = 0
         for page in try Manual.all {
-            // Those in sentences, too, unless they leave something out or to choose.
+            // Include inline commands, unless they have an ellipsis or alternatives.
             let named = page.text.matches(of: /`(slipway [^`\n]+)`/).map { String($0.1) }
                 .filter { !$0.contains("...") && !$0.contains("|") && !$0.contains(/--help|--version/) }
             for (examples, areWhole) in [(page.examples("sh") + page.examples("console"), true), (named, false)] {
@@ -45,18 +45,18 @@ import Testing
         #expect(count > 100)
     }
 
-    @Test func everyChangeOfASpecIsTaken() async throws {
+    @Test func everySetExampleIsAccepted() async throws {
         let changes = try Manual.all.flatMap { $0.text.matches(of: /slipway set cluster \w+ ([^`#\n]+)/).map { String($0.1) } }
         #expect(changes.count > 8)
         for change in changes {
             let text = change.replacing("NEW/32", with: "203.0.113.7/32").replacing("BUCKET/PREFIX", with: "clusters/demo")
             let assignments = text.matches(of: /'([^']+)'|([^'\s]+)/).map { String($0.1 ?? $0.2 ?? "") }
-            // One of the clouds has what it speaks of.
+            // The fields must exist for at least one of the clouds.
             var messages: [String] = []
             for spec in Self.clouds {
                 let run = try await Shell.with { shell in
                     var shell = shell
-                    // What upstreams have is not fetched here.
+                    // Block downloads from upstreams.
                     shell.environment["HTTPS_PROXY"] = "http://127.0.0.1:9"
                     #expect(await shell.run("create", "cluster", "demo", "-f", "-", input: spec).code == 0)
                     return await shell.run(["set", "cluster", "demo"] + assignments)

@@ -11,7 +11,7 @@ import Testing
             #expect(unnamed.code == 0 && unnamed.output == named.output, "\(unnamed)")
             #expect(await shell.run(verb, "cluster", "other", "-f", file).code == 65)
             let neither = await shell.run(verb, "cluster")
-            #expect(neither.code == 64 && neither.messages.contains("its spec with -f"), "\(neither)")
+            #expect(neither.code == 64 && neither.messages.replacing(/\s+/, with: " ").contains("a spec file with -f"), "\(neither)")
         }
     }
 }

@@ -10,11 +10,11 @@ import Testing
             (true, [:], true), (false, [:], false), (true, ["NO_COLOR": "1"], false), (true, ["NO_COLOR": ""], true),
             (true, ["TERM": "dumb"], false), (true, ["TERM": "xterm"], true), (false, ["TERM": "xterm"], false),
         ] as [(Bool, [String: String], Bool)])
-    func coloursAreForTerminalsThatWantThem(_ isTerminal: Bool, _ environment: [String: String], _ wanted: Bool) {
+    func colorDependsOnTerminalAndEnvironment(_ isTerminal: Bool, _ environment: [String: String], _ wanted: Bool) {
         #expect(Page.takesColor(isTerminal: isTerminal, environment: environment) == wanted)
     }
 
-    @Test func aPipeIsPlainAnd80Wide() throws {
+    @Test func pipeIsPlainAnd80ColumnsWide() throws {
         let pipe = Pipe()
         let descriptor = pipe.fileHandleForWriting.fileDescriptor
         #expect(Page(of: descriptor, environment: ["TERM": "xterm"]) == Page(width: 80, color: false))
@@ -23,7 +23,7 @@ import Testing
         #expect(Page(of: descriptor, environment: ["COLUMNS": "0"]).width == 80)
     }
 
-    @Test func aTerminalHasItsOwnWidthAndColours() throws {
+    @Test func terminalProvidesSizeAndColor() throws {
         var first: Int32 = -1
         var second: Int32 = -1
         var size = winsize(ws_row: 30, ws_col: 97, ws_xpixel: 0, ws_ypixel: 0)
@@ -33,7 +33,7 @@ import Testing
             close(second)
         }
         #expect(Page(of: second, environment: ["TERM": "xterm"]) == Page(width: 97, color: true, height: 30))
-        #expect(Page(of: second, environment: ["TERM": "dumb"]).height == nil, "it cannot be drawn over")
+        #expect(Page(of: second, environment: ["TERM": "dumb"]).height == nil, "a dumb terminal can't redraw")
         #expect(Page(of: second, environment: ["NO_COLOR": "1"]).color == false)
         #expect(Page(of: second, environment: ["COLUMNS": "60"]).width == 60, "as for every other program")
     }
@@ -64,7 +64,7 @@ import Testing
         func shown(_ text: String, color: Bool = true) -> String { said(color: color) { $0.print(text) } }
         #expect(shown("a\u{1B}[31mb\rc\u{7}\u{9B}31m\nd\te") == "a\u{FFFD}[31mb\u{FFFD}c\u{FFFD}\u{FFFD}31m\nd\te\n")
         #expect(shown("größe ✓ 漢字\u{202E}") == "größe ✓ 漢字\u{FFFD}\n")
-        // A style that is ended again is our own, or as good as that.
+        // Known styles that are reset again pass through, because they can't be told from Slipway's own.
         let styled = Page(width: 80, color: true).styled("failed", .red)
         #expect(shown("\(styled) \u{1B}[8mhidden\u{1B}[0m") == "\(styled) \u{FFFD}[8mhidden\u{FFFD}[0m\n")
         #expect(shown(styled, color: false) == "\u{FFFD}[31mfailed\u{FFFD}[0m\n")

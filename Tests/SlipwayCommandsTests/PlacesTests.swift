@@ -6,9 +6,9 @@ import Testing
 
 @testable import SlipwayCommands
 
-/// A path means the same wherever it is written, and messages name the file that was meant.
+/// Paths resolve the same way in flags and variables, and messages name the resolved file.
 @Suite struct PlacesTests {
-    @Test(arguments: ["~/clusters", "$SLIPWAY_STATE"]) func aTildeIsHomeAlsoWhereNoShellSawIt(_ written: String) async throws {
+    @Test(arguments: ["~/clusters", "$SLIPWAY_STATE"]) func tildeIsExpandedWithoutAShell(_ written: String) async throws {
         try await Shell.with { shell in
             var shell = shell
             var create = LifeTests.create
@@ -23,9 +23,9 @@ import Testing
         }
     }
 
-    @Test func aFolderThatIsCalledTildeIsNotForgotten() async throws {
+    @Test func storeInLiteralTildeFolderIsStillFound() async throws {
         try await Program.with { program in
-            // As an earlier release left it.
+            // An earlier release created such folders.
             let home = ["HOME": "\(program.folder)/home"]
             let run = try await program.run(
                 "mkdir -p '~'; create --state=./~/old && slipway get clusters --state='~/old'", environment: home)
@@ -35,7 +35,7 @@ import Testing
         }
     }
 
-    @Test func deleteFindsTheContextInWhicheverFileHasIt() async throws {
+    @Test func deleteSearchesAllKubeconfigFiles() async throws {
         try await Shell.withCluster { shell in
             var shell = shell
             let first = try shell.write("apiVersion: v1\nkind: Config\n", to: "first")
@@ -47,7 +47,7 @@ import Testing
         }
     }
 
-    @Test func aClusterIsMadeThoughItsKubeconfigIsNot() async throws {
+    @Test func clusterIsCreatedEvenIfKubeconfigIsUnwritable() async throws {
         try await Shell.with { shell in
             var shell = shell
             let file = try shell.write("a file", to: "file")
@@ -61,8 +61,8 @@ import Testing
         }
     }
 
-    /// What comes after may wait for something that only kubectl brings.
-    @Test func theContextIsThereOnceTheAPIServes() async throws {
+    /// Later steps may wait for something that the user has to install with kubectl.
+    @Test func contextIsWrittenOnceTheAPIIsUp() async throws {
         try await Shell.with { shell in
             shell.world.fail { change, _ in
                 change.contains("patch node") ? SlipwayError(.failed, doing: "changing the node", cause: "it is not taken") : nil

@@ -7,9 +7,9 @@ import Testing
 
 @testable import SlipwayCommands
 
-/// Plans as graphs and as files that are applied later.
+/// Plan graphs, and plan files that are applied later.
 @Suite struct PlanFileTests {
-    @Test func aGraphShowsEveryStepOnceAndItsOrder() async throws {
+    @Test func graphShowsEveryStepAndItsOrder() async throws {
         try await Shell.with { shell in
             #expect(await shell.run(LifeTests.create).code == 0)
             let run = await shell.run("plan", "cluster", "demo", "--graph")
@@ -18,7 +18,7 @@ import Testing
             let json = await shell.run("plan", "cluster", "demo", "-o", "json")
             let plan = try JSONDecoder().decode(Plan.self, from: Data(json.output.utf8))
             for step in plan.steps { #expect(run.output.contains("  \"\(step.id)\" [label="), "\(step.id)") }
-            // What the fewer arrows leave out follows from the others.
+            // The edges that the graph omits must follow from the remaining ones.
             var reachable: [String: Set<String>] = [:]
             let edges = PlanGraph.edges(plan)
             #expect(edges.count < plan.steps.map(\.after.count).reduce(0, +))
@@ -31,7 +31,7 @@ import Testing
         }
     }
 
-    @Test func aPlanIsAppliedAsItWasShown() async throws {
+    @Test func savedPlanIsAppliedAsShown() async throws {
         try await Shell.with { shell in
             #expect(await shell.run(LifeTests.create).code == 0)
             let file = "\(shell.folder)/demo.plan"
@@ -49,7 +49,7 @@ import Testing
         }
     }
 
-    @Test func itCarriesTheSpecThatItWasMadeFor() async throws {
+    @Test func savedPlanIncludesItsSpec() async throws {
         try await Shell.withCluster { shell in
             let spec = try shell.write(
                 await shell.run("get", "spec", "demo").output.replacing("deletionProtection: false", with: "deletionProtection: true")
@@ -64,7 +64,7 @@ import Testing
         }
     }
 
-    @Test func whatChangedMeanwhileIsShownAndNothingIsDone() async throws {
+    @Test func stalePlanIsRefusedWithTheDifference() async throws {
         try await Shell.withCluster { shell in
             #expect(await shell.run("set", "cluster", "demo", "pools.nodes.count=2").code == 0)
             let file = "\(shell.folder)/demo.plan"
@@ -82,8 +82,8 @@ import Testing
         }
     }
 
-    /// Pods come and go while a plan waits for its reader: they are advice, and looked at again when a node is drained.
-    @Test func podsThatCameMeanwhileChangeNothing() async throws {
+    /// Pods change while a plan is under review. They are only advisory, and are checked again when a node is drained.
+    @Test func newPodsDoNotInvalidateAPlan() async throws {
         try await Shell.withCluster { shell in
             #expect(await shell.run("set", "cluster", "demo", "pools.nodes.count=2").code == 0)
             #expect(await shell.run("update", "cluster", "demo", "--yes").code == 0)
@@ -102,12 +102,12 @@ import Testing
             }
             let run = await shell.run("apply", file, "--yes")
             #expect(run.code == 0, "\(run.messages)")
-            #expect(await shell.run("get", "machines", "demo").output.contains(leaving) == false, "what was shown is what was done")
+            #expect(await shell.run("get", "machines", "demo").output.contains(leaving) == false, "the planned machine is removed")
         }
     }
 
-    /// What the planner looked at has moved, though the plan would be the same.
-    @Test func aFactThatMovedIsShown() async throws {
+    /// An observation has changed, although the plan's steps would be the same.
+    @Test func changedObservationInvalidatesAPlan() async throws {
         try await Shell.withCluster { shell in
             #expect(await shell.run("set", "cluster", "demo", "pools.nodes.count=2").code == 0)
             let file = "\(shell.folder)/demo.plan"
@@ -129,7 +129,7 @@ import Testing
         }
     }
 
-    @Test func anotherClusterOfThatNameIsNotTouched() async throws {
+    @Test func planIsRefusedForARecreatedCluster() async throws {
         try await Shell.with { shell in
             #expect(await shell.run(LifeTests.create).code == 0)
             let file = "\(shell.folder)/demo.plan"
@@ -143,7 +143,7 @@ import Testing
         }
     }
 
-    @Test func whatIsNoPlanIsRefused() async throws {
+    @Test func invalidPlanFileIsRejected() async throws {
         try await Shell.with { shell in
             #expect(await shell.run(LifeTests.create).code == 0)
             let file = "\(shell.folder)/demo.plan"
@@ -156,7 +156,10 @@ import Testing
                     text.replacing("\"formatVersion\" : 1,\n  \"kind\"", with: "\"formatVersion\" : 9,\n  \"kind\"")
                 ),
                 ("its spec is not the one", text.replacing("local.small", with: "local.large")),
-                ("what it was planned from was changed", text.replacing("\"status\" : \"unreachable\"", with: "\"status\" : \"ready\"")),
+                (
+                    "the observation saved in it was modified",
+                    text.replacing("\"status\" : \"unreachable\"", with: "\"status\" : \"ready\"")
+                ),
             ] {
                 try #require(damaged != text, "\(name)")
                 let path = try shell.write(damaged, to: "damaged.plan")
@@ -169,7 +172,7 @@ import Testing
         }
     }
 
-    @Test func aPlanFileHoldsNoSecret() async throws {
+    @Test func planFileHasNoSecrets() async throws {
         try await Shell.withCluster { shell in
             #expect(await shell.run("set", "cluster", "demo", "pools.nodes.count=2").code == 0)
             let file = "\(shell.folder)/demo.plan"

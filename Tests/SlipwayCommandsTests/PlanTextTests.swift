@@ -17,7 +17,7 @@ import Testing
                 #expect(run.code == 0, "\(run.messages)")
                 expectFits(run.output + run.messages, width)
                 try Golden.expect(run.output, equals: "plans/\(name)-\(width)\(suffix).txt")
-                // A plan that has everything to do, of a cluster as small as it gets.
+                // For the smallest cluster, the outline must fit on one screen even if everything changes.
                 if flags.isEmpty { #expect(run.output.split(separator: "\n", omittingEmptySubsequences: false).count <= 21) }
             }
         }
@@ -76,7 +76,7 @@ import Testing
         }
     }
 
-    /// However many machines: what is the same for all is said once, and what differs is seen.
+    /// For any number of machines, shared steps are printed once and exceptions stay visible.
     @Test func manyMachinesAreListedByTheirNumbers() {
         let machines = (Array(1...13) + [20, 22, 23]).map { "demo-nodes-a-\($0)" }
         #expect(MachineNames(cluster: "demo").list(machines) == "numbers 1-13, 20, 22-23")
@@ -107,7 +107,7 @@ import Testing
         }
     }
 
-    /// Digests differ with every change of what nodes are made of, so this plan is made by hand.
+    /// A hand-written plan, because real digests change whenever the nodes' files do.
     static let contentChange: Plan = {
         let name = "demo-nodes-a-1"
         let host = Address(.host, name)
@@ -164,22 +164,22 @@ import Testing
         try Golden.expect(text, equals: "plans/update-content-\(width).txt")
     }
 
-    @Test func onATerminalItHasColours() throws {
+    @Test func planIsColoredOnATerminal() throws {
         let text = PlanText(plan: PlanTextTests.contentChange, page: Page(width: 80, color: true)).text
         #expect(text.contains("\u{1B}[1mPlan to update cluster demo\u{1B}[0m"))
         let plain = text.replacing(/\u{1B}\[[0-9]*m/, with: "")
         #expect(plain == PlanText(plan: PlanTextTests.contentChange, page: Page(width: 80, color: false)).text, "and nothing else differs")
     }
 
-    @Test(arguments: [true, false]) func anEmptyPlanSpeaksOfARollOnlyIfOneIsNeeded(needsRoll: Bool) {
+    @Test(arguments: [true, false]) func emptyPlanMentionsARollOnlyIfNeeded(needsRoll: Bool) {
         let plan = Plan(
             intent: .update, cluster: Fixtures.state.identity, steps: [], warnings: ["demo-payroll-a-1 does not answer"],
             needsRoll: needsRoll)
         let text = PlanText(plan: plan, page: Page(width: 80, color: false)).text
-        #expect(text.contains("apart from what has to be rolled") == needsRoll)
+        #expect(text.contains("apart from a pending rolling update") == needsRoll)
     }
 
-    @Test func aSpotInstanceIsCalledOne() {
+    @Test func spotInstancesAreLabeled() {
         let machine = Fixtures.machine(.worker)
         var design = MachineDesign(
             name: machine.name, pool: machine.pool, zone: machine.zone, role: machine.role, ordinal: 1, instanceType: "t3.medium",
@@ -193,8 +193,8 @@ import Testing
         #expect(text().contains("worker, t3.medium spot, zone"))
     }
 
-    /// Every action has its words, symbol and section; none is forgotten and none shows how it is spelled in the code.
-    @Test func everyActionHasWords() {
+    /// Every action needs a description, a symbol and a section, and must not show its name from the code.
+    @Test func everyActionHasADescription() {
         let machine = Fixtures.machine(.worker)
         let design = MachineDesign(
             name: machine.name, pool: machine.pool, zone: machine.zone, role: machine.role, ordinal: 1, instanceType: "local.small",
@@ -238,8 +238,8 @@ import Testing
         }
     }
 
-    /// In the short preview and in the whole one.
-    @Test func objectsThatGoAreNamed() {
+    /// Checks both the outline and the full preview.
+    @Test func deletedObjectsAreListed() {
         var step = Step(Address(.addon, "shop"), .cluster(.removeAddon), reason: Reason("add-on", old: "not in the spec"))
         step.deletes = [
             DeletedObject("Deployment shop/web"), DeletedObject("Cluster shop/orders", holdsData: true), DeletedObject("Service shop/web"),
@@ -256,7 +256,7 @@ import Testing
         }
     }
 
-    @Test func asJSONItIsTheWholePlan() async throws {
+    @Test func jsonHasTheFullPlan() async throws {
         try await Shell.with { shell in
             let run = await shell.run("create", "cluster", "demo", "--cloud", "local", "--assets", "/mirror", "-o", "json")
             #expect(run.code == 0)
@@ -268,13 +268,13 @@ import Testing
             let head = try JSONDecoder().decode(Head.self, from: Data(run.output.utf8))
             #expect(head.apiVersion == "slipway.dev/v1alpha1" && head.kind == "Plan")
             let plan = try JSONDecoder().decode(Plan.self, from: Data(run.output.utf8))
-            #expect(plan.steps.contains { $0.reason == Reason("pod range", new: "10.244.0.0/24") }, "reasons are whole in JSON")
+            #expect(plan.steps.contains { $0.reason == Reason("pod range", new: "10.244.0.0/24") }, "JSON has the full reasons")
             let again = await shell.run("plan", "cluster", "demo", "-o", "json")
             #expect(try JSONDecoder().decode(Plan.self, from: Data(again.output.utf8)).steps == plan.steps)
         }
     }
 
-    @Test func withDetailedExitCodeAPreviewSaysWhetherThereIsSomethingToDo() async throws {
+    @Test func detailedExitCodeReportsPendingChanges() async throws {
         try await Shell.with { shell in
             let create = ["create", "cluster", "demo", "--cloud", "local", "--assets", "/mirror"]
             #expect(await shell.run(create + ["--detailed-exit-code"]).code == 2)

@@ -6,7 +6,7 @@ import Testing
 
 /// `export trust-policy` and `export issuer`.
 @Suite struct PodRolesTests {
-    /// Both commands read only the store, so a state that speaks of AWS is enough.
+    /// Adds an issuer to the stored spec. Both commands only read the store, so AWS settings in the state are enough.
     /// - Returns: the cluster's uid.
     private func giveIssuer(in shell: Shell) async throws -> String {
         let store = FileStateStore(root: "\(shell.folder)/state", keyFile: KeyFile(path: "\(shell.folder)/key"))
@@ -22,7 +22,7 @@ import Testing
         return state.uid
     }
 
-    @Test func thePolicyTrustsOneServiceAccountOfOneCluster() async throws {
+    @Test func policyTrustsOneServiceAccountOfOneCluster() async throws {
         try await Shell.withCluster { shell in
             let uid = try await giveIssuer(in: shell)
             let issuer = "id.example.com/\(uid)"
@@ -39,7 +39,7 @@ import Testing
         }
     }
 
-    @Test func theDocumentsLieWhereTheirURLsSay() async throws {
+    @Test func documentPathsMatchTheirURLs() async throws {
         try await Shell.withCluster { shell in
             let uid = try await giveIssuer(in: shell)
             let run = await shell.run("export", "issuer", "demo", "--out", "\(shell.folder)/site")
@@ -50,12 +50,12 @@ import Testing
             #expect(discovery["issuer"]?.text == "https://id.example.com/\(uid)")
             #expect(discovery["jwks_uri"]?.text == "https://id.example.com/\(uid)/openid/v1/jwks")
             let keys = try String(contentsOfFile: "\(folder)/openid/v1/jwks", encoding: .utf8)
-            // A key's private half would be "d".
+            // "d" would be the private part of the key.
             #expect(keys.contains("\"kid\":") && !keys.contains("\"d\":"))
         }
     }
 
-    @Test func withoutAnIssuerBothAre66() async throws {
+    @Test func missingIssuerExitsWith66() async throws {
         try await Shell.withCluster { shell in
             let policy = await shell.run("export", "trust-policy", "demo", "shop/web")
             #expect(policy.code == 66 && policy.output.isEmpty, "\(policy.messages)")
@@ -65,7 +65,7 @@ import Testing
     }
 
     @Test(arguments: ["web", "shop/", "shop/*", "Shop/web", "a/b/c"])
-    func whatNamesNoServiceAccountIs64(_ account: String) async throws {
+    func invalidServiceAccountExitsWith64(_ account: String) async throws {
         try await Shell.with { shell in
             let run = await shell.run("export", "trust-policy", "demo", account)
             #expect(run.code == 64, "\(run.messages)")

@@ -6,13 +6,15 @@ import Testing
 
 @testable import SlipwayCommands
 
-/// What new users and contributors type first works as it is printed. The same commands run on real machines in EndToEndTests.
+/// Checks the first commands that new users and contributors type. EndToEndTests runs the same commands on real machines.
 @Suite struct ReadmeTests {
-    @Test(arguments: ["README.md", "docs/start/local.md", "docs/start/tutorial.md"]) func itsCommandsRun(_ page: String) async throws {
+    @Test(arguments: ["README.md", "docs/start/local.md", "docs/start/tutorial.md"]) func gettingStartedCommandsRun(_ page: String)
+        async throws
+    {
         let image = ImageArchive(name: "shop:1", files: [.init(path: "/shop", content: .bytes([1]))])
         try await Shell.with { shell in
             var shell = shell
-            // What others publish is not fetched here.
+            // Block downloads from upstreams.
             let nowhere = "127.0.0.1:9"
             shell.environment["HTTPS_PROXY"] = "http://\(nowhere)"
             let archive = "\(shell.folder)/image.tar"
@@ -20,7 +22,7 @@ import Testing
             let commands = try Manual.commandLines(Manual(page).examples("sh").joined())
             #expect(commands.count > 2)
             for var words in commands {
-                // There is no docker here that has built it.
+                // Docker isn't available to build the image, so pass an archive.
                 if words.starts(with: ["load", "image"]) { words[3] = archive }
                 let run = await shell.run(words)
                 #expect(run.code == 0 || run.messages.contains(nowhere), "\(words): \(run.messages)")
@@ -28,10 +30,10 @@ import Testing
         }
     }
 
-    @Test func thePlanOfTheReadmeIsReal() async throws {
+    @Test func readmePlanMatchesRealOutput() async throws {
         let printed = try #require(try Manual("README.md").examples("text", under: "Create a cluster").first)
         let run = try await Shell.with { await $0.run("create", "cluster", "demo") }
-        // Each release of Kubernetes has the same.
+        // The plan is the same for every Kubernetes release.
         let lines = [printed, run.output].map { text in
             text.replacing(/Kubernetes [0-9.]+/, with: "Kubernetes").split(separator: "\n").map(String.init)
         }
@@ -39,8 +41,8 @@ import Testing
         #expect(lines[1].starts(with: lines[0]), "\(run.output)\(run.messages)")
     }
 
-    /// Targets, scripts, folders and tests that contributors are told of.
-    @Test func whatContributorsAreToldOfExists() throws {
+    /// Checks the make targets, scripts, folders and tests that the contributor docs mention.
+    @Test func contributingGuideReferencesExist() throws {
         let (page, files) = (try Manual("CONTRIBUTING.md"), FileManager.default)
         let targets = try String(contentsOf: Manual.root.appending(path: "Makefile"), encoding: .utf8)
             .matches(of: /\n([a-z-]+):.*##/).map { String($0.1) }
@@ -62,7 +64,7 @@ import Testing
         }
     }
 
-    @Test func aShellReadsEveryExample() async throws {
+    @Test func everyExampleIsValidBash() async throws {
         try await Program.with { program in
             for page in try Manual.all {
                 let file = "\(program.folder)/\(page.page.replacing("/", with: "-"))"

@@ -8,18 +8,18 @@ import Testing
 
 @testable import SlipwayCommands
 
-/// `--recover` and what errors say of it.
+/// `--recover`, and the errors that suggest it.
 @Suite struct RecoverTests {
     private func withCluster(_ body: (Shell) async throws -> Void) async throws {
         try await Shell.withCluster { shell in
-            // The copy is another store.
+            // The cluster was copied into a different store, so update its tag.
             let uid = try #require(shell.world.with { $0.networks.keys.first })
             shell.world.network(uid) { $0.tags[Tag.store] = "file://\(shell.folder)/state" }
             try await body(shell)
         }
     }
 
-    @Test func aLostStateSaysTheWayBackAndComesBack() async throws {
+    @Test func lostStateSuggestsRecoverAndIsRebuilt() async throws {
         try await withCluster { shell in
             let before = await shell.run("get", "machines", "demo").output
             try FileManager.default.removeItem(atPath: "\(shell.folder)/state/demo/state.json")
@@ -36,7 +36,7 @@ import Testing
         }
     }
 
-    @Test func aKeyOfTheOperatorBringsAStoreBack() async throws {
+    @Test func operatorKeyRecoversALostStore() async throws {
         try await withCluster { shell in
             let key = SSHKeyPair()
             let set = await shell.run("set", "cluster", "demo", "access.sshPublicKeys=['\(key.authorizedKey(comment: "ann"))']")
@@ -62,7 +62,7 @@ import Testing
         }
     }
 
-    @Test func itIsLookedForOnAWSWhereARegionIsNamed() throws {
+    @Test func awsIsSearchedOnlyIfARegionIsSet() throws {
         let options = try StoreOptions.parse(["--recover"])
         for (region, places) in [("", [CloudPlace(.local)]), ("eu-central-1", [CloudPlace(.local), CloudPlace(.aws)])] {
             var surroundings = Surroundings.process
@@ -72,10 +72,10 @@ import Testing
         }
     }
 
-    @Test func whatIsMissingOrOutOfPlaceIsSaid() async throws {
+    @Test func badRecoverArgumentsAreRejected() async throws {
         try await withCluster { shell in
             let alone = await shell.run("update", "cluster", "demo", "--ssh-key", "/none")
-            #expect(alone.code == 64 && alone.messages.contains("--ssh-key belongs to --recover"))
+            #expect(alone.code == 64 && alone.messages.contains("--ssh-key needs --recover"))
             let none = await shell.run("update", "cluster", "demo", "--recover", "--ssh-key", "\(shell.folder)/none")
             #expect(none.code == 66 && none.messages.replacing(/\s+/, with: " ").contains("there is no such file"))
             let unknown = await shell.run("update", "cluster", "none", "--recover")

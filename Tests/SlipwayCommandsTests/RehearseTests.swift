@@ -10,7 +10,7 @@ import Testing
 @Suite struct RehearseTests {
     private static let zones = ["--cloud", "local", "--assets", "/mirror", "--zones", "local-a,local-b"]
 
-    /// A file that describes a cluster of so many nodes.
+    /// Writes a spec with this many workers, and returns its path.
     private func spec(_ nodes: Int, _ shell: Shell) async throws -> String {
         let run = await shell.run(
             ["create", "cluster", "demo", "--node-count", "\(nodes)", "--kubernetes-version", "1.20.2", "--dry-run"] + Self.zones)
@@ -23,7 +23,7 @@ import Testing
         return try JSONDecoder().decode(Rehearsal.self, from: Data(run.output.utf8))
     }
 
-    @Test(arguments: [80, 120]) func aCreateIsRehearsedBeforeThereIsAnything(_ width: Int) async throws {
+    @Test(arguments: [80, 120]) func createIsRehearsedWithoutAnyState(_ width: Int) async throws {
         try await Shell.with { shell in
             var shell = shell
             shell.width = width
@@ -36,7 +36,7 @@ import Testing
         }
     }
 
-    @Test func theSameSeedGivesTheSameAndAnotherOneDoesNot() async throws {
+    @Test func seedDeterminesTheRehearsal() async throws {
         try await Shell.with { shell in
             let file = try await spec(3, shell)
             let one = try rehearsal(await shell.run("rehearse", "cluster", "demo", "-f", file, "-o", "json"))
@@ -47,7 +47,7 @@ import Testing
         }
     }
 
-    @Test func whatIsSaidOfOrderAndConcurrencyHolds() async throws {
+    @Test func criticalPathAndConcurrencyAreConsistent() async throws {
         try await Shell.with { shell in
             let file = try await spec(9, shell)
             let wide = try rehearsal(await shell.run("rehearse", "cluster", "demo", "-f", file, "-o", "json"))
@@ -60,13 +60,13 @@ import Testing
                 #expect(path.last?.end == rehearsal.duration && path.first?.start == 0)
                 for (earlier, later) in zip(path, path.dropFirst()) { #expect(earlier.end <= later.start + 0.001) }
                 let idle = zip(path, path.dropFirst()).map { $1.start - $0.end }.reduce(0, +)
-                #expect(idle < 0.1, "the end waits for nothing but these")
+                #expect(idle < 0.1, "the critical path has no gaps")
                 #expect(rehearsal.steps.filter(\.isCritical).map(\.id).count == path.count)
             }
         }
     }
 
-    @Test func aClusterThatStandsIsLookedAtAndLeftAlone() async throws {
+    @Test func existingClusterIsObservedButNotChanged() async throws {
         try await Shell.withCluster { shell in
             let before = shell.world.with { $0 }
             shell.world.changes.clear()
@@ -89,7 +89,7 @@ import Testing
         }
     }
 
-    @Test func afterARebootItSaysHowLongTheWayBackTakes() async throws {
+    @Test func restartAfterRebootIsRehearsed() async throws {
         try await Shell.withCluster { shell in
             shell.world.reboot()
             let run = try rehearsal(await shell.run("rehearse", "cluster", "demo", "-o", "json"))
@@ -97,7 +97,7 @@ import Testing
         }
     }
 
-    @Test func withoutStateAndFileThereIsNothingToRehearse() async throws {
+    @Test func missingClusterAndBadOptionsAreRejected() async throws {
         try await Shell.with { shell in
             #expect(await shell.run("rehearse", "cluster", "demo").code == 66)
             #expect(await shell.run("rehearse", "cluster", "demo", "--delete", "-f", "x.yaml").code == 64)

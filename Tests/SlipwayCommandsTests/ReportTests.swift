@@ -8,7 +8,7 @@ import Testing
 @testable import SlipwayCommands
 
 @Suite struct ReportTests {
-    @Test func aHealthyCluster() async throws {
+    @Test func healthyClusterPassesValidation() async throws {
         try await Shell.withCluster { shell in
             let run = await shell.run("validate", "cluster", "demo")
             #expect(run.code == 0 && run.messages.isEmpty)
@@ -19,7 +19,7 @@ import Testing
         }
     }
 
-    @Test func aClusterWithProblems() async throws {
+    @Test func problemsAreReported() async throws {
         try await Shell.withCluster { shell in
             shell.world.machine("demo-nodes-a-1") { machine in
                 machine.services[.kubelet] = "failed"
@@ -47,7 +47,7 @@ import Testing
         }
     }
 
-    @Test func waitingGivesUpInTimeAndSaysWhatItWaitsFor() async throws {
+    @Test func waitTimesOutAndReportsTheProblemOnce() async throws {
         try await Shell.withCluster { shell in
             shell.world.machine("demo-nodes-a-1") { $0.services[.kubelet] = "inactive" }
             let start = shell.clock.now
@@ -60,7 +60,7 @@ import Testing
         }
     }
 
-    @Test func onATerminalTheVerdictHasColour() {
+    @Test func verdictIsColoredOnATerminal() {
         let report = ValidationReport(cluster: "demo", isHealthy: true, conditions: [])
         #expect(ReportText.text(report, page: Page(width: 80, color: true)).contains("\u{1B}[32mhealthy\u{1B}[0m"))
         #expect(!ReportText.text(report, page: Page(width: 80, color: false)).contains("\u{1B}"))
@@ -75,5 +75,5 @@ import Testing
         #expect(table.text == "NAME          N       REST\na             10000   x y\nlonger-name\n")
     }
 
-    @Test func withoutRowsTheHeadingsStay() { #expect(Table("A", "B").text == "A   B\n") }
+    @Test func emptyTableKeepsItsHeadings() { #expect(Table("A", "B").text == "A   B\n") }
 }

@@ -8,11 +8,11 @@ import Testing
 
 @testable import SlipwayCommands
 
-/// `slipway ssh` of the built program, to an sshd that has a machine's address and host key in a network of the test's own.
-@Suite(.enabled(if: geteuid() == 0, "only root makes networks")) struct SSHSessionTests {
+/// Runs the built binary's `slipway ssh` against an sshd that has a machine's address and host key, in a private network namespace.
+@Suite(.enabled(if: geteuid() == 0, "creating network namespaces needs root")) struct SSHSessionTests {
     private static let machine = "demo-nodes-a-1"
 
-    /// What people have for the hosts that they know.
+    /// A user's SSH configuration, meant for their other hosts.
     private static let configuration = """
         Host *
           IdentitiesOnly yes
@@ -26,7 +26,7 @@ import Testing
 
         """
 
-    /// Runs a script where the machine answers.
+    /// Runs a script in a namespace where the machine is reachable.
     private func run(_ script: String) async throws -> Program.Run {
         try await Shell.withCluster { shell in
             let store = FileStateStore(root: "\(shell.folder)/state", keyFile: KeyFile(path: "\(shell.folder)/key"))
@@ -56,7 +56,7 @@ import Testing
                 ip link set lo up
                 ip address add \(address)/32 dev lo
                 mount --bind run /run
-                # The program may be in the home that is covered.
+                # The binary may be in the home folder, which is mounted over below.
                 mkdir bin
                 mount --bind "${SLIPWAY%/*}" bin
                 SLIPWAY=$PWD/bin/${SLIPWAY##*/}
@@ -68,14 +68,14 @@ import Testing
                 export TMPDIR=$PWD/tmp
                 """
             _ = try shell.write("\(place)\n\(script)\n", to: "script")
-            // Tests that compare the host would find these processes.
+            // Tests that compare the host before and after would notice these processes.
             return try await HostLock.with {
                 try await Program(folder: shell.folder).run("unshare -mn --propagation private bash script")
             }
         }
     }
 
-    @Test func aPersonsOwnConfigurationChangesNothing() async throws {
+    @Test func userSSHConfigurationIsIgnored() async throws {
         let run = try await run(
             """
             "$SLIPWAY" ssh demo \(Self.machine) -- 'echo "hello, ${SSH_AUTH_SOCK:-no agent}"; exit 3' < /dev/null
@@ -86,20 +86,20 @@ import Testing
         #expect(run.output == "hello, no agent\nstatus 3, left: home/.ssh: config tmp:\n", "\(run)")
     }
 
-    @Test func itsStandardInputIsTheRemoteCommands() async throws {
+    @Test func stdinIsPassedToTheRemoteCommand() async throws {
         let run = try await run("echo to the machine | \"$SLIPWAY\" ssh demo \(Self.machine) -- cat")
         #expect(run.code == 0 && run.output == "to the machine\n", "\(run)")
     }
 
-    @Test func theAgentEndsWithTheSession() async throws {
+    @Test func agentExitsWithTheSession() async throws {
         let run = try await run(
             """
-            # Known by its command: its socket is in no folder of ours, since it runs with the rights of a group of its own.
+            # Find the agent by its command line: it runs setgid, so its socket isn't in our TMPDIR.
             agent() { pgrep -f '^[^ ]*ssh-agent .*touch here'; }
             setsid "$SLIPWAY" ssh demo \(Self.machine) -- 'touch here; sleep 600' < /dev/null &
             for _ in $(seq 6000); do [[ -e home/here ]] && break; sleep 0.05; done
             [[ -n $(agent) ]] || echo "there was no agent"
-            # As a terminal that is closed does to all that it started.
+            # Signal the whole process group, as closing a terminal does.
             kill -HUP -- -$!
             for _ in $(seq 6000); do [[ -z $(agent) ]] && break; sleep 0.05; done
             echo "left: $(agent | xargs)"

@@ -8,10 +8,10 @@ import Testing
 @testable import SlipwayCommands
 @testable import StateStore
 
-/// A cluster's whole life on a world in memory, and then a search for every secret in all that came of it: outputs, messages,
-/// events, plans, logs, scripts, and every file but the encrypted ones, the keys and what a person exported.
+/// Runs a cluster's whole lifecycle on the simulator, then searches for every secret in the output, messages, events, plans, logs, scripts
+/// and files. Only the key files and the exported kubeconfig are exempt.
 @Suite struct SecretExposureTests {
-    @Test func noSecretIsAnywhereElse() async throws {
+    @Test func noSecretLeaks() async throws {
         try await Shell.with { original in
             var shell = original
             var texts: [(name: String, text: String)] = []
@@ -85,7 +85,7 @@ import Testing
             }
 
             texts.append(("scripts", shell.world.scripts.all.joined(separator: "\n")))
-            texts.append(("what was changed in the world", shell.world.changes.all.joined(separator: "\n")))
+            texts.append(("the simulator's change log", shell.world.changes.all.joined(separator: "\n")))
             let needles = secrets.flatMap { secret in
                 (SecretForms.of(secret.bytes) + SecretForms.ofLines(String(decoding: secret.bytes, as: UTF8.self))).map {
                     (secret.name, $0)
@@ -97,7 +97,7 @@ import Testing
                 for (name, needle) in needles where data.range(of: needle) != nil { Issue.record("\(name) is in \(place)") }
             }
             for (name, text) in texts { search(Data(text.utf8), name) }
-            // What a person asked for, what opens the store, and the encrypted store itself.
+            // These files are meant to hold secrets: the store's keys and the exported kubeconfig.
             let meant = ["key", "passphrase", "kube/config"]
             var searched: [String] = []
             for path in try FileManager.default.subpathsOfDirectory(atPath: shell.folder) where !meant.contains(path) {
@@ -108,13 +108,13 @@ import Testing
             #expect(searched.contains { $0.hasSuffix("secrets.enc") } && searched.contains("demo.plan"))
             #expect(searched.count { $0.contains("/runs/") && $0.hasSuffix(".jsonl") } >= 4, "\(searched)")
 
-            // The search finds what is there.
+            // Check that the search can find a secret at all.
             #expect(needles.contains { Data(kubeconfig.utf8).range(of: $0.1) != nil && $0.0 == "the kubeconfig's key" })
             try await run(["delete", "cluster", "demo", "--yes"])
         }
     }
 
-    /// As KMS opens it.
+    /// Returns the data key, decrypted by KMS.
     private func dataKey(in file: String, of shell: Shell) async throws -> [UInt8] {
         let bytes = try [UInt8](Data(contentsOf: URL(fileURLWithPath: "\(shell.folder)/\(file)")))
         let envelope = try #require(try SecretsDocument(bytes, cluster: "demo").envelope)
@@ -123,7 +123,7 @@ import Testing
         return try await source.open(encrypted, under: envelope.kmsKey, context: ["slipway:cluster": "demo"]).plaintext.reveal()
     }
 
-    @Test func anEditorHasNoPassphrase() async throws {
+    @Test func editorDoesNotGetThePassphrase() async throws {
         try await Shell.withCluster { original in
             var shell = original
             shell.environment["SLIPWAY_PASSPHRASE"] = "seven words that nobody knows"
@@ -135,7 +135,7 @@ import Testing
         }
     }
 
-    @Test func memoryWithKeysIsInNoCoreFile() {
+    @Test func processMemoryIsKeptOutOfCoreDumps() {
         #expect(!ProcessMemory.isPrivate)
         ProcessMemory.keepPrivate()
         defer { ProcessMemory.release() }

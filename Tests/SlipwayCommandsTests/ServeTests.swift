@@ -14,7 +14,7 @@ import Testing
         ["serve", "--port", "70000"], ["serve", "-o", "yaml"], ["serve", "--timeout", "1h"], ["serve", "--recover"],
         ["serve", "--sockets", "/nonexistent"], ["serve", "pause", "demo"], ["serve", "pause", "demo", "--for", "0s"],
     ])
-    func wrongOptionsAre64(_ arguments: [String]) async throws {
+    func invalidOptionsExitWith64(_ arguments: [String]) async throws {
         try await Shell.with { shell in
             let run = await shell.run(arguments)
             #expect(run.code == 64, "\(run.messages)")
@@ -22,14 +22,14 @@ import Testing
     }
 
     @Test(arguments: [["serve", "other", "--yes"], ["serve", "pause", "other", "--for", "2h"], ["serve", "resume", "other"]])
-    func anUnknownClusterIs66(_ arguments: [String]) async throws {
+    func unknownClusterExitsWith66(_ arguments: [String]) async throws {
         try await Shell.with { shell in
             let run = await shell.run(arguments)
             #expect(run.code == 66, "\(run.messages)")
         }
     }
 
-    @Test func theHelpListsNothingThatIsRefused() async throws {
+    @Test func helpOmitsUnsupportedOptions() async throws {
         try await Shell.with { shell in
             let help = await shell.run("serve", "run", "--help").output
             #expect(help.contains("--state") && help.contains("--log-level"))
@@ -42,7 +42,7 @@ import Testing
         "update cluster demo --lock-timeout 5min -o json", "rolling-update cluster demo --drain-timeout 1s1m",
         "export kubeconfig demo --admin-ttl 1y",
     ])
-    func aWrongDurationIsToldWhatIsRight(_ line: String) async throws {
+    func invalidDurationExplainsTheFormat(_ line: String) async throws {
         let arguments: [String] = line.split(separator: " ").map { String($0) }
         try await Shell.with { shell in
             let run = await shell.run(arguments)
@@ -50,14 +50,14 @@ import Testing
         }
     }
 
-    @Test func aPauseMayLastDays() async throws {
+    @Test func pauseAcceptsDays() async throws {
         let pause = try await ServePause.asyncParse(["demo", "--for", "2d"])
         #expect(pause.time == Seconds(48 * 3600))
         #expect(Seconds(argument: "1d12h") == Seconds(36 * 3600))
         for wrong in ["d", "1h2d", "1d1d", "1.5d", "1d2", "99999999999999999d"] { #expect(Seconds(argument: wrong) == nil, "\(wrong)") }
     }
 
-    @Test func onlyAClusterWithAKeeperShowsOne() async throws {
+    @Test func keeperIsShownOnlyIfThereIsOne() async throws {
         try await Shell.withCluster { shell in
             let paused = await shell.run("serve", "pause", "demo", "--for", "2h")
             #expect(paused.code == 0 && paused.messages.contains("until"), "\(paused.messages)")
@@ -78,7 +78,7 @@ import Testing
         }
     }
 
-    @Test func theBoardHasMetricsAndKnowsALoopThatStands() {
+    @Test func boardExportsMetricsAndDetectsAStuckLoop() {
         let now = Date(timeIntervalSince1970: 1_800_000_000)
         let board = KeeperBoard(now: { now })
         var status = KeeperStatus(uid: "", keeper: LockInfo.current(operation: "serve", version: "0"), time: now, phase: .held, detail: "")
@@ -92,13 +92,13 @@ import Testing
         #expect(board.stuck == ["demo"])
     }
 
-    @Test func aPassThatGivesWaySaysNothingOfCtrlC() {
+    @Test func yieldingPassDoesNotMentionCtrlC() {
         let event = RunEvent(time: Date(timeIntervalSince1970: 0), elapsed: 0, kind: .interrupted, message: "leaving out 4")
         let line = EventLines.text(event, page: Page(width: 80, color: false, height: nil), namesCtrlC: false)
         #expect(line == "00:00.0  stop    interrupted: leaving out 4")
     }
 
-    @Test func aPortThatIsTakenIsAnError() async throws {
+    @Test func portInUseIsAnError() async throws {
         let board = KeeperBoard(now: { Date() })
         let server = try await StatusServer(port: 0, board: board)
         defer { server.close() }

@@ -9,15 +9,15 @@ import Testing
 
 @testable import SlipwayCommands
 
-/// The provider of the program that tests run, whose world is in a file.
+/// The simulated provider of the test binary, which keeps its cloud in a file.
 @Suite struct SimulatedTests {
     private static let create = ["create", "cluster", "demo", "--cloud", "simulated", "--zones", "anywhere", "--node-count", "2", "--yes"]
 
-    @Test func aWholeLifeWithNothingButFiles() async throws {
+    @Test func lifecycleUsesOnlyFiles() async throws {
         try await Shell.with { shell in
             let created = await shell.run(Self.create)
             #expect(created.code == 0, "\(created.messages)")
-            #expect(shell.world.isEmpty, "it is in none of this process")
+            #expect(shell.world.isEmpty, "the in-memory simulator isn't used")
             #expect(shell.exists("state/.simulated-world.json"))
             #expect(await shell.run("update", "cluster", "demo", "--yes").messages.contains("no changes"))
             #expect(await shell.run("validate", "cluster", "demo").output.contains("cluster demo is healthy"))
@@ -28,7 +28,7 @@ import Testing
         }
     }
 
-    @Test func aClusterWhoseStateWasLostIsFoundInTheFile() async throws {
+    @Test func clusterWithLostStateIsFoundInTheFile() async throws {
         try await Shell.with { shell in
             var shell = shell
             shell.environment["SLIPWAY_SIMULATED_WORLD"] = "\(shell.folder)/elsewhere/world.json"
@@ -44,7 +44,7 @@ import Testing
         }
     }
 
-    @Test func eachRoundOfAKeeperSeesTheWorld() async throws {
+    @Test func eachKeeperRoundSeesTheSimulator() async throws {
         try await Shell.with { shell in
             #expect(await shell.run(Self.create).code == 0)
             let store = FileStateStore(root: "\(shell.folder)/state", keyFile: KeyFile(path: "\(shell.folder)/key"))
@@ -58,7 +58,7 @@ import Testing
         }
     }
 
-    @Test func itIsNotOffered() async throws {
+    @Test func simulatedProviderIsNotAdvertised() async throws {
         try await Shell.with { shell in
             for arguments in [["create", "cluster", "x", "--cloud", "nowhere"], ["delete", "cluster", "x", "--cloud", "nowhere"]] {
                 let run = await shell.run(arguments)
@@ -68,7 +68,7 @@ import Testing
         }
     }
 
-    @Test func theShippedProgramHasNone() async throws {
+    @Test func shippedBinaryHasNoSimulator() async throws {
         try await Program.with { program in
             let run = try await program.run("create --yes", environment: ["SLIPWAY": Program.shipped])
             #expect(run.code == 64 && run.messages.contains("this binary has no simulated cloud"), "\(run)")
@@ -76,7 +76,7 @@ import Testing
         }
     }
 
-    @Test func noRealClusterIsKilledForATest() async throws {
+    @Test func killVariableIsRefusedForRealProviders() async throws {
         try await Shell.with { shell in
             var shell = shell
             shell.environment["SLIPWAY_SIMULATED_KILL"] = "1000"
@@ -88,7 +88,7 @@ import Testing
         }
     }
 
-    @Test func aSimulatedMachineHasNoShell() async throws {
+    @Test func simulatedMachineHasNoShell() async throws {
         try await Shell.with { shell in
             #expect(await shell.run(Self.create).code == 0)
             let run = await shell.run("ssh", "demo", "demo-nodes-anywhere-1")
@@ -96,7 +96,7 @@ import Testing
         }
     }
 
-    @Test func whatIsPassedIsTraced() async throws {
+    @Test func failpointsAreTraced() async throws {
         try await Shell.with { shell in
             var shell = shell
             shell.environment["SLIPWAY_SIMULATED_TRACE"] = "\(shell.folder)/trace"

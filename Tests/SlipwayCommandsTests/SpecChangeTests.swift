@@ -27,7 +27,7 @@ import Testing
             "spec.pools[nodes].taints: [] -> [dedicated=gpu:NoSchedule]"
         ),
         ("pools.nodes.update.drainTimeout=5m", "spec.pools[nodes].update.drainTimeout: 15m -> 5m"),
-    ]) func aFieldIsSetByItsPath(_ assignment: String, _ difference: String) async throws {
+    ]) func fieldIsSetByItsPath(_ assignment: String, _ difference: String) async throws {
         try await withSpec { shell in
             let run = await shell.run("set", "cluster", "demo", assignment)
             #expect(run.code == 0, "\(run.messages)")
@@ -45,10 +45,10 @@ import Testing
         ("pools.nodes.count.more=3", 64, "has no fields"), ("pools.nodes.count=many", 65, "expected a whole number"),
         ("pools.nodes.cuont=3", 65, "did you mean 'count'?"), ("pools.nodes.count=-1", 65, "cannot have -1 machines"),
         ("metadata.name=other", 65, "'other'"), ("access.api=[", 64, "is not YAML"),
-    ]) func whatIsWrongIsSaidAndNothingIsStored(_ assignment: String, _ code: Int32, _ words: String) async throws {
+    ]) func invalidAssignmentStoresNothing(_ assignment: String, _ code: Int32, _ words: String) async throws {
         try await withSpec { shell in
             let before = await shell.run("get", "spec", "demo").output
-            // All or none: the first would be right.
+            // Assignments are atomic: the first one is valid, but must not be stored either.
             let run = await shell.run("set", "cluster", "demo", "deletionProtection=true", assignment)
             #expect(run.code == code, "\(run.messages)")
             #expect(run.messages.replacing(/\s+/, with: " ").contains(words), "\(run.messages)")
@@ -56,7 +56,7 @@ import Testing
         }
     }
 
-    @Test func filesWithObjectsAreRead() async throws {
+    @Test func setReadsManifestFiles() async throws {
         try await withSpec { shell in
             let file = try shell.write("{apiVersion: v1, kind: Namespace, metadata: {name: shop}}\n", to: "shop.yaml")
             let run = await shell.run("set", "cluster", "demo", "manifests=[{name: shop, files: [\(file)]}]")
@@ -65,8 +65,8 @@ import Testing
         }
     }
 
-    /// Objects as people have them are no obstacle to any later command.
-    @Test func objectsOfAnyKindLeaveTheSpecOpen() async throws {
+    /// Unusual but valid YAML in a manifest must not break later commands.
+    @Test func unusualManifestsKeepTheSpecEditable() async throws {
         try await withSpec { shell in
             let objects = """
                 apiVersion: v1
@@ -91,7 +91,7 @@ import Testing
         }
     }
 
-    @Test func anEmptyValueTakesALabelAway() async throws {
+    @Test func emptyValueRemovesALabel() async throws {
         try await withSpec { shell in
             #expect(await shell.run("set", "cluster", "demo", "pools.nodes.labels.tier=web").code == 0)
             let run = await shell.run("set", "cluster", "demo", "pools.nodes.labels.tier=")
@@ -102,7 +102,7 @@ import Testing
         }
     }
 
-    @Test func aPreviewSaysWhatItsFileChanges() async throws {
+    @Test func previewShowsTheSpecDiff() async throws {
         try await withSpec { shell in
             let spec = await shell.run("get", "spec", "demo").output
             let file = try shell.write(spec.replacing("deletionProtection: false", with: "deletionProtection: true"), to: "demo.yaml")
@@ -113,12 +113,14 @@ import Testing
         }
     }
 
-    @Test func protectionIsLiftedTheWayTheRefusalSays() async throws {
+    @Test func suggestedCommandTurnsOffDeletionProtection() async throws {
         try await withSpec { shell in
             #expect(await shell.run("set", "cluster", "demo", "deletionProtection=true").code == 0)
             let refused = await shell.run("delete", "cluster", "demo", "--yes")
             #expect(refused.code == 77)
-            #expect(refused.messages.contains("try: lift it first: slipway set cluster demo spec.deletionProtection=false"))
+            #expect(
+                refused.messages.replacing(/\s+/, with: " ").contains(
+                    "try: turn it off first: slipway set cluster demo spec.deletionProtection=false"))
             #expect(await shell.run("set", "cluster", "demo", "spec.deletionProtection=false").code == 0)
             #expect(await shell.run("delete", "cluster", "demo", "--yes").code == 0)
         }
@@ -135,13 +137,13 @@ import Testing
     }
 
     private func kept(_ run: Shell.Run) throws -> String {
-        let path = try #require(run.messages.firstMatch(of: /is kept in (\S+);/)).1
+        let path = try #require(run.messages.firstMatch(of: /are saved in (\S+);/)).1
         defer { try? FileManager.default.removeItem(atPath: (String(path) as NSString).deletingLastPathComponent) }
         return try String(contentsOfFile: String(path), encoding: .utf8)
     }
 
-    /// They are where the person is, not beside the editor's copy.
-    @Test func filesThatAnEditNamesAreFound() async throws {
+    /// Paths are relative to the working directory, not to the editor's temporary file.
+    @Test func editResolvesRelativeManifestPaths() async throws {
         try await withSpec { shell in
             let here = URL(fileURLWithPath: FileManager.default.currentDirectoryPath)
             let file = here.appendingPathComponent("slipway-\(UUID().uuidString).yaml")
@@ -153,7 +155,7 @@ import Testing
         }
     }
 
-    @Test func whatIsEditedIsStored() async throws {
+    @Test func editedSpecIsStored() async throws {
         try await withSpec { shell in
             let run = try await edit(shell, "sed -i 's/count: 3/count: 4/' \"$1\"\n")
             #expect(run.code == 0, "\(run.messages)")
@@ -164,7 +166,7 @@ import Testing
         }
     }
 
-    @Test func aMistakeIsShownAndTheFileIsKept() async throws {
+    @Test func invalidEditIsReportedAndSaved() async throws {
         try await withSpec { shell in
             let run = try await edit(shell, "sed -i 's/count: 3/count: three/' \"$1\"\n")
             #expect(run.code == 65)
@@ -174,7 +176,7 @@ import Testing
         }
     }
 
-    @Test func aMistakeIsFixedInTheSameFile() async throws {
+    @Test func invalidEditCanBeFixedInTheSameFile() async throws {
         try await withSpec { shell in
             let script = "if grep -q three \"$1\"; then sed -i 's/three/5/' \"$1\"; else sed -i 's/count: 3/count: three/' \"$1\"; fi\n"
             let run = try await edit(shell, script, answers: [""])
@@ -186,17 +188,17 @@ import Testing
         }
     }
 
-    @Test func anEditorThatFailsChangesNothing() async throws {
+    @Test func failedEditorChangesNothing() async throws {
         try await withSpec { shell in
             let run = try await edit(shell, "exit 3\n")
-            #expect(run.code == 1 && run.messages.contains("ended with 3") && !run.messages.contains("is kept"))
+            #expect(run.code == 1 && run.messages.contains(/exited\s+with\s+3/) && !run.messages.contains("are saved"))
             let written = try await edit(shell, "echo '# a note' >> \"$1\"; exit 1\n")
             #expect(written.code == 1)
-            #expect(try kept(written).contains("# a note"), "what was written is not lost")
+            #expect(try kept(written).contains("# a note"), "the edits are not lost")
         }
     }
 
-    @Test func whatSomebodyElseStoredMeanwhileIsNotOverwritten() async throws {
+    @Test func editDoesNotOverwriteAConcurrentChange() async throws {
         try await withSpec { shell in
             let document = "\(shell.folder)/state/demo/state.json"
             #expect(await shell.run("set", "cluster", "demo", "pools.nodes.count=7").code == 0)
@@ -208,16 +210,17 @@ import Testing
                 shell, "cp \(copy) \(document); rm -f \(shell.folder)/state/demo/journal.jsonl; sed -i 's/count: 3/count: 4/' \"$1\"\n")
             #expect(run.code == 75, "\(run.messages)")
             #expect(
-                run.messages.replacing(/\s+/, with: " ").contains("somebody else changed it meanwhile: spec.pools[nodes].count: 3 -> 7"))
+                run.messages.replacing(/\s+/, with: " ").contains(
+                    "another command changed it in the meantime: spec.pools[nodes].count: 3 -> 7"))
             #expect(try kept(run).contains("count: 4"))
         }
     }
 
     // MARK: unlock
 
-    @Test func aLockIsRemovedByItsExactIDOnceItsProcessIsGone() async throws {
+    @Test func unlockNeedsTheExactIDAndADeadHolder() async throws {
         try await withSpec { shell in
-            #expect(await shell.run("unlock", "demo", "abc").code == 66, "there is none")
+            #expect(await shell.run("unlock", "demo", "abc").code == 66, "there is no lock")
             let store = FileStateStore(root: "\(shell.folder)/state", keyFile: KeyFile(path: "\(shell.folder)/key"))
             let owner = LockInfo.current(operation: "update cluster demo", version: "0")
             let session = try await store.lock("demo", as: owner, timeout: .zero, waiting: { _ in })

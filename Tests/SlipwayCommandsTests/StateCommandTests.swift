@@ -8,11 +8,11 @@ import Testing
 
 @testable import SlipwayCommands
 
-/// What is remembered: looked at, moved, and sealed with another key.
+/// Inspecting a cluster's state, moving it, and rotating the key for its secrets.
 @Suite struct StateCommandTests {
     // MARK: History and pull
 
-    @Test func theHistorySaysWhatChanged() async throws {
+    @Test func historyListsChanges() async throws {
         try await Shell.withCluster { shell in
             #expect(await shell.run("set", "cluster", "demo", "pools.nodes.count=2").code == 0)
             #expect(await shell.run("update", "cluster", "demo", "--yes").code == 0)
@@ -31,12 +31,12 @@ import Testing
             #expect(list.kind == "StateHistory" && list.items.map(\.serial) == list.items.map(\.serial).sorted())
             #expect(list.items.last?.machines.contains("demo-nodes-a-2") == true)
 
-            // An earlier one is printed, and nothing takes it back.
+            // An earlier version can be printed, but not restored.
             let first = try #require(list.items.dropLast().last)
             let old = await shell.run("state", "pull", "demo", "--serial", "\(first.serial)")
             #expect(old.code == 0 && !old.output.contains("demo-nodes-a-2"))
             let none = await shell.run("state", "pull", "demo", "--serial", "99999")
-            #expect(none.code == 66 && none.messages.contains("there is none of serial 99999"))
+            #expect(none.code == 66 && none.messages.replacing(/\s+/, with: " ").contains("there is no state with serial 99999"))
             #expect(await shell.run("get", "state", "history", "other").code == 66)
         }
     }
@@ -51,12 +51,12 @@ import Testing
             #expect(value["desired"]?["metadata"]?["name"]?.text == "demo")
             #expect(await shell.run("state", "pull", "demo", "-o", "yaml").output.contains("lineage: "))
             #expect(try FolderCopy(of: shell.folder).digest == before, "reading changes nothing")
-            #expect(await shell.run("state", "push", "demo").code == 64, "nothing writes a state")
+            #expect(await shell.run("state", "push", "demo").code == 64, "there is no command to write a state")
         }
     }
 
     @Test(arguments: [("state", "a state document"), ("journal", "a line of the journal")])
-    func theirSchemasArePrinted(_ name: String, _ what: String) async throws {
+    func stateSchemasArePrinted(_ name: String, _ what: String) async throws {
         try await Shell.with { shell in
             let run = await shell.run("schema", name)
             #expect(run.code == 0 && run.messages.isEmpty)
@@ -67,14 +67,14 @@ import Testing
 
     // MARK: Move
 
-    @Test func aStateMovesToAnotherStore() async throws {
+    @Test func stateMovesToAnotherStore() async throws {
         try await Shell.withCluster { shell in
             let other = "\(shell.folder)/elsewhere"
             let pulled = await shell.run("state", "pull", "demo").output
             let run = await shell.run("state", "move", "demo", "--to", other)
             #expect(run.code == 0, "\(run.messages)")
             #expect(run.messages.contains("moved cluster demo to file://\(other)"))
-            #expect(await shell.run("get", "cluster", "demo").code == 66, "it is nowhere else")
+            #expect(await shell.run("get", "cluster", "demo").code == 66, "the old store no longer has it")
             #expect(!shell.exists("state/demo/secrets.enc"))
             var there = shell
             there.environment["SLIPWAY_STATE"] = other
@@ -89,7 +89,7 @@ import Testing
         }
     }
 
-    @Test func aMoveThatWasInterruptedIsEndedOrTakenBack() async throws {
+    @Test func interruptedMoveCanBeFinishedOrCancelled() async throws {
         try await Shell.withCluster { shell in
             let other = "\(shell.folder)/elsewhere"
             let store = FileStateStore(root: "\(shell.folder)/state", keyFile: KeyFile(path: "\(shell.folder)/key"))
@@ -98,7 +98,7 @@ import Testing
                     try await session.record(.moving(to: "file://\(other)"))
                 }
             }
-            // Killed after the announcement: nothing else works here, and everything can be read.
+            // Killed after recording the move: other changes are refused, but reading still works.
             try await announce()
             for words in [
                 ["update", "cluster", "demo", "--yes"], ["delete", "cluster", "demo", "--yes"],
@@ -111,12 +111,14 @@ import Testing
             }
             #expect(await shell.run("get", "clusters").output.contains("moving"))
             let elsewhere = await shell.run("state", "move", "demo", "--to", "\(shell.folder)/third")
-            #expect(elsewhere.code == 77 && elsewhere.messages.contains("began and did not end"), "\(elsewhere.messages)")
+            #expect(
+                elsewhere.code == 77 && elsewhere.messages.replacing(/\s+/, with: " ").contains("was started and did not finish"),
+                "\(elsewhere.messages)")
             let back = await shell.run("state", "move", "demo", "--to", "\(shell.folder)/state")
-            #expect(back.code == 0 && back.messages.contains("took the move back"), "\(back.messages)")
+            #expect(back.code == 0 && back.messages.contains("cancelled the move"), "\(back.messages)")
             #expect(await shell.run("update", "cluster", "demo", "--yes").code == 0)
 
-            // Killed when the state was there and the secrets were not: it cannot be taken back, and it can be ended.
+            // Killed after copying the state but not the secrets: the move can be finished, but no longer cancelled.
             try await announce()
             let target = FileStateStore(root: other, keyFile: KeyFile(path: "\(shell.folder)/key"))
             var arriving = try #require(try await store.readState("demo"))
@@ -129,7 +131,7 @@ import Testing
         }
     }
 
-    @Test func aMoveTakesNobodysPlace() async throws {
+    @Test func moveDoesNotOverwriteAnotherCluster() async throws {
         try await Shell.withCluster { shell in
             let target = FileStateStore(root: "\(shell.folder)/elsewhere", keyFile: KeyFile(path: "\(shell.folder)/key"))
             try await target.withLock("demo", as: .current(operation: "test", version: "0")) { session in
@@ -139,13 +141,13 @@ import Testing
             #expect(taken.code == 73 && taken.messages.contains("another cluster of that name"), "\(taken.messages)")
             #expect(await shell.run("state", "move", "demo", "--to", "\(shell.folder)/state").code == 64)
             #expect(await shell.run("state", "move", "none", "--to", "\(shell.folder)/third").code == 66)
-            #expect(await shell.run("update", "cluster", "demo", "--yes").code == 0, "nothing was begun")
+            #expect(await shell.run("update", "cluster", "demo", "--yes").code == 0, "no move was started")
         }
     }
 
     // MARK: Keys
 
-    @Test func theKeyIsRotated() async throws {
+    @Test func keyIsRotated() async throws {
         try await Shell.withCluster { shell in
             let before = try String(contentsOfFile: "\(shell.folder)/key", encoding: .utf8)
             let run = await shell.run("state", "rotate-key")
@@ -157,7 +159,7 @@ import Testing
             #expect(lines.count == 2)
             #expect(before.contains(lines[1]) && !before.contains(lines[0]))
             #expect(await shell.run("update", "cluster", "demo", "--yes").messages.contains("no changes"))
-            // The old key alone opens nothing any more.
+            // The old key alone no longer decrypts the secrets.
             try FileManager.default.removeItem(atPath: "\(shell.folder)/key")
             _ = try shell.write(before, to: "key")
             chmod("\(shell.folder)/key", 0o600)
@@ -180,7 +182,7 @@ import Testing
         }
     }
 
-    @Test func backupWithLostKeyIsNamedAndBlocksNoRotation() async throws {
+    @Test func backupWithLostKeyDoesNotBlockRotation() async throws {
         try await Shell.withCluster { shell in
             await shell.expectDone("backup", "cluster", "demo")
             await shell.expectDone("delete", "cluster", "demo", "--yes")
@@ -192,7 +194,7 @@ import Testing
         }
     }
 
-    @Test func aPassphraseTakesThePlaceOfTheKeyFile() async throws {
+    @Test func passphraseReplacesTheKeyFile() async throws {
         try await Shell.withCluster { original in
             let file = try original.write("correct horse battery\n", to: "passphrase")
             chmod(file, 0o600)
@@ -201,8 +203,10 @@ import Testing
             try FileManager.default.removeItem(atPath: "\(original.folder)/key")
 
             let none = await original.run("export", "kubeconfig", "demo")
-            #expect(none.code == 66 && none.messages.replacing(/\s+/, with: " ").contains("there is nobody to ask"), "\(none.messages)")
-            #expect(await original.run("get", "machines", "demo").code == 0, "what needs no secret works without")
+            #expect(
+                none.code == 66 && none.messages.replacing(/\s+/, with: " ").contains("there is no terminal to prompt on"),
+                "\(none.messages)")
+            #expect(await original.run("get", "machines", "demo").code == 0, "this needs no secrets")
             #expect(await original.run("export", "kubeconfig", "demo", "--passphrase-file", file).code == 0)
             var shell = original
             shell.environment["SLIPWAY_PASSPHRASE"] = "correct horse battery"
@@ -212,16 +216,16 @@ import Testing
             shell.environment["SLIPWAY_PASSPHRASE"] = nil
             shell.environment["SLIPWAY_PASSPHRASE_FILE"] = file
             #expect(await shell.run("export", "kubeconfig", "demo").code == 0)
-            // Asked for on a terminal.
+            // On a terminal, the user is prompted.
             var asked = original
             asked.hiddenAnswers = ["correct horse battery"]
             #expect(await asked.run("export", "kubeconfig", "demo").code == 0)
-            // What comes next has to be said.
+            // Rotating away from a passphrase needs an explicit new key.
             let next = await shell.run("state", "rotate-key", "demo")
             #expect([64, 66].contains(next.code), "\(next.messages)")
             asked.hiddenAnswers = ["correct horse battery", "seven words that nobody knows", "seven words that nobody knew"]
             let differing = await asked.run("state", "rotate-key", "demo", "--new-passphrase-file", "-")
-            #expect(differing.code == 64 && differing.messages.contains("the two differ"), "\(differing.messages)")
+            #expect(differing.code == 64 && differing.messages.contains("the passphrases don't match"), "\(differing.messages)")
             asked.hiddenAnswers = ["correct horse battery", "seven words that nobody knows", "seven words that nobody knows"]
             #expect(await asked.run("state", "rotate-key", "demo", "--new-passphrase-file", "-").code == 0)
             #expect(await shell.run("export", "kubeconfig", "demo").code == 77)
@@ -229,19 +233,19 @@ import Testing
         }
     }
 
-    @Test func aKMSKeyIsNamedAndNotReached() async throws {
+    @Test func kmsOptionsAreCheckedWithoutCallingKMS() async throws {
         try await Shell.withCluster { original in
             #expect(await original.run("export", "kubeconfig", "demo", "--kms-key", "no name").code == 64)
             #expect(await original.run("state", "rotate-key", "--new-kms-key", "alias/x", "--new-key-file", "x").code == 64)
             var shell = original
             shell.environment["SLIPWAY_KMS_KEY"] = "alias/slipway"
-            #expect(await shell.run("export", "kubeconfig", "demo").code == 0, "the key file goes on opening what it sealed")
+            #expect(await shell.run("export", "kubeconfig", "demo").code == 0, "the key file still decrypts its secrets")
         }
     }
 
-    /// A whole life with a store on S3 and keys of KMS, by a server that speaks as both do.
+    /// Runs a whole lifecycle against a server that emulates both S3 and KMS.
     @Test(.enabled(if: S3Server.python != nil, "$SLIPWAY_TEST_S3_PYTHON names a Python with the server"))
-    func aKMSKeySealsTheSecretsOfAStoreOnS3() async throws {
+    func kmsKeyEncryptsSecretsInAnS3Store() async throws {
         let server = try S3Server()
         defer { withExtendedLifetime(server) {} }
         let first = try server.createKMSKey(alias: "alias/slipway")
@@ -259,16 +263,16 @@ import Testing
             }
             let created = await shell.run(LifeTests.create + ["--yes", "--kms-key", "alias/slipway"])
             #expect(created.code == 0 && !created.messages.contains("created the key"), "\(created.messages)")
-            #expect(!shell.exists("key"), "no key file is made")
+            #expect(!shell.exists("key"), "no key file is created")
             await run("get", "machines", "demo")
-            await run("update", "cluster", "demo", "--yes", code: 66, says: "\(first) encrypted them, and none is named")
+            await run("update", "cluster", "demo", "--yes", code: 66, says: "\(first) encrypted them, and none is specified")
 
             shell.environment["SLIPWAY_KMS_KEY"] = "alias/slipway"
             await run("update", "cluster", "demo", "--yes", says: "no changes")
             await run("state", "rotate-key", "demo", "--new-kms-key", second, says: "the secrets of demo are encrypted with the key")
             shell.environment["SLIPWAY_KMS_KEY"] = first
             await run("export", "kubeconfig", "demo", code: 77, says: "is not the KMS key that encrypted them: that is \(second)")
-            // What is said here and now comes before what is set.
+            // The flag overrides the environment variable.
             await run("export", "kubeconfig", "demo", "--kms-key", second)
 
             shell.environment["SLIPWAY_KMS_KEY"] = second
@@ -283,7 +287,7 @@ import Testing
         }
     }
 
-    @Test func aClusterIsCreatedWithAPassphrase() async throws {
+    @Test func clusterIsCreatedWithAPassphrase() async throws {
         try await Shell.with { original in
             var shell = original
             shell.environment["SLIPWAY_PASSPHRASE"] = "correct horse battery"
@@ -297,8 +301,7 @@ import Testing
         }
     }
 
-    /// Everything that needs no secret works without the key.
-    @Test func withoutTheKeyTheRestWorks() async throws {
+    @Test func commandsWithoutSecretsNeedNoKey() async throws {
         try await Shell.withCluster { shell in
             try FileManager.default.removeItem(atPath: "\(shell.folder)/key")
             let run = try #require(await shell.run("get", "runs", "demo").output.firstMatch(of: /\S+-create/).map { String($0.0) })
@@ -317,7 +320,7 @@ import Testing
                 #expect(run.code == 66, "\(words): \(run.code) \(run.messages)")
                 #expect(run.messages.replacing(/\s+/, with: " ").contains("key"), "\(run.messages)")
             }
-            #expect(!shell.exists("key"), "no new key in the place of the lost one")
+            #expect(!shell.exists("key"), "the lost key is not replaced")
             #expect(await shell.run("delete", "cluster", "demo", "--yes").code == 0, "and the cluster can be deleted")
             #expect(shell.world.isEmpty)
         }

@@ -92,7 +92,7 @@ import Testing
         }
     }
 
-    @Test func withoutTheKeyItShowsWhatItCanAndFails() async throws {
+    @Test func missingKeyShowsPartialStatusAndFails() async throws {
         try await Shell.withCluster { shell in
             try shell.remove("key")
             let run = await shell.run("status")

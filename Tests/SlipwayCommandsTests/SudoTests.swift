@@ -55,7 +55,7 @@ import Testing
         #expect(run.messages.replacing(/\s+/, with: " ").contains("the file belongs to user 61234"), "\(run.messages)")
     }
 
-    @Test func theKeeperAcceptsOnlyTheSudoUsersStore() async throws {
+    @Test func keeperAcceptsOnlyTheSudoUsersStore() async throws {
         let script = """
             create --yes >&2
             SUDO_UID=61236 timeout 60 "$SLIPWAY" serve demo --yes 2>../refusal || echo "another user: $?"

@@ -1,9 +1,9 @@
 import Testing
 
-/// The program as a process, on clusters and among files that are not the usual ones.
+/// Runs the built binary on unusual clusters and file systems.
 @Suite struct SurroundingsTests {
-    /// Docker and Kubernetes mount secrets so, and nobody inside could change the mode.
-    @Test func aKeyThatAllMayReadServesOnlyFromAReadOnlyMount() async throws {
+    /// Docker and Kubernetes mount secrets this way, and the mode can't be changed from inside the container.
+    @Test func worldReadableKeyNeedsAReadOnlyMount() async throws {
         try await Program.with { program in
             let run = try await program.run(
                 """
@@ -16,14 +16,14 @@ import Testing
         }
     }
 
-    @Test func aReleaseWithoutAnUpgradeIsToldSo() async throws {
+    @Test func missingUpgradePathIsReported() async throws {
         try await Program.with { program in
             let run = try await program.run("create --yes >/dev/null 2>&1 && slipway upgrade cluster demo --yes")
             #expect(run.code == 0 && run.messages.contains("there is no upgrade path from 1.20.2"), "\(run.messages)")
         }
     }
 
-    @Test func hostsAreUpgradedWhereTheyAre() async throws {
+    @Test func hostsAreUpgradedInPlace() async throws {
         try await Program.with { program in
             let run = try await program.run(
                 """
@@ -36,7 +36,7 @@ import Testing
         }
     }
 
-    @Test func whatTheSystemRefusesIsNoBug() async throws {
+    @Test func fileSystemErrorIsNotReportedAsABug() async throws {
         try await Program.with { program in
             let run = try await program.run(
                 """

@@ -12,7 +12,7 @@ import Testing
         "create", "cluster", "demo", "--cloud", "aws", "--zones", "us-east-1a", "--access", "10.0.0.0/8", "--kubernetes-version", "1.20.2",
     ]
 
-    @Test func theNetworkIsWrittenAndWhatFollowsIsSaid() async throws {
+    @Test func networkIsWrittenWithNextSteps() async throws {
         try await Shell.with { shell in
             let spec = try shell.write(await shell.run(Self.flags + ["--dry-run"]).output, to: "demo.yaml")
             let plan = ["plan", "cluster", "demo", "-f", spec, "--target", "terraform", "--out", "\(shell.folder)/net work"]
@@ -30,17 +30,19 @@ import Testing
         }
     }
 
-    @Test func aFileOfSomebodyElseStays() async throws {
+    @Test func foreignFileIsNotOverwritten() async throws {
         try await Shell.with { shell in
             let spec = try shell.write(await shell.run(Self.flags + ["--dry-run"]).output, to: "demo.yaml")
             let file = try shell.write("# mine\n", to: "main.tf")
             let run = await shell.run("plan", "cluster", "demo", "-f", spec, "--target", "terraform", "--out", shell.folder)
-            #expect(run.code == 77 && run.messages.contains("is not this cluster's"), "\(run.messages)")
+            #expect(
+                run.code == 77 && run.messages.replacing(/\s+/, with: " ").contains("was not generated for this cluster"), "\(run.messages)"
+            )
             #expect(try String(contentsOfFile: file, encoding: .utf8) == "# mine\n")
         }
     }
 
-    @Test func aClusterWithANetworkIsRefused() async throws {
+    @Test func clusterWithANetworkIsRefused() async throws {
         try await Shell.with { shell in
             let made = await shell.run(Self.flags + ["--assets", "/mirror", "--yes"])
             #expect(made.code == 0, "\(made.messages)")
@@ -54,7 +56,7 @@ import Testing
     @Test(arguments: [
         ["--target", "terraform"], ["--target", "pulumi", "--out", "x"], ["--target", "terraform", "--out", "x", "--graph"],
     ])
-    func whatDoesNotGoTogetherIsSaid(_ options: [String]) async throws {
+    func invalidTargetOptionsExitWith64(_ options: [String]) async throws {
         try await Shell.with { shell in #expect(await shell.run(["plan", "cluster", "demo"] + options).code == 64) }
     }
 }

@@ -35,17 +35,17 @@ import Testing
         ["--node-count", "2"], ["--node-size", "local.small"], ["--kubernetes-version", "1.20.2"], ["--access", "10.0.0.0/8"],
         ["--local-cidr", "100.96.9.0/24"], ["--pod-cidr", "10.1.0.0/16"], ["--service-cidr", "10.2.0.0/16"],
     ])
-    func aFileAndFlagsTogetherAreRefused(_ flags: [String]) async throws {
+    func fileAndFlagsTogetherAreRefused(_ flags: [String]) async throws {
         try await Shell.with { shell in
             let path = try shell.write(UsageTests.spec, to: "demo.yaml")
             let run = await shell.run(["create", "cluster", "demo", "-f", path] + flags)
             #expect(run.code == 64, "\(run)")
-            #expect(run.messages.contains("by -f and by flags"))
+            #expect(run.messages.contains("-f can't be combined with flags"))
             #expect(!shell.exists("state"))
         }
     }
 
-    @Test func assetsMayBeGivenBesideAFile() async throws {
+    @Test func assetsFlagIsAllowedWithAFile() async throws {
         try await Shell.with { shell in
             let path = try shell.write(UsageTests.spec, to: "demo.yaml")
             let run = await shell.run("create", "cluster", "demo", "-f", path, "--assets", "/mirror", "--dry-run")
@@ -54,7 +54,7 @@ import Testing
         }
     }
 
-    @Test func aRepeatedListTakesAllItsItems() async throws {
+    @Test func repeatedListOptionsAreMerged() async throws {
         try await Shell.with { shell in
             let create = ["create", "cluster", "demo", "--cloud", "local", "--dry-run"]
             let together = await shell.run(create + ["--zones", "local-a,local-b,local-c", "--access", "10.0.0.0/8,192.168.0.0/16"])
@@ -69,7 +69,7 @@ import Testing
         (["create", "cluster", "demo", "--node-count", "1", "--node-count", "3"], "--node-count is given 2 times: 1, 3"),
         (["validate", "spec", "-f", "one.yaml", "--file=two.yaml"], "--file is given 2 times: one.yaml, two.yaml"),
         (["get", "clusters", "-o", "json", "-o", "yaml"], "--output is given 2 times: json, yaml"),
-    ]) func anotherRepeatedOptionIsRefused(_ arguments: [String], _ words: String) async throws {
+    ]) func otherRepeatedOptionsAreRefused(_ arguments: [String], _ words: String) async throws {
         try await Shell.with { shell in
             let run = await shell.run(arguments)
             #expect(run.code == 64 && run.messages.contains(words), "\(run)")
@@ -77,7 +77,7 @@ import Testing
         }
     }
 
-    @Test func whatIsTheSameTwiceIsSaidOnce() async throws {
+    @Test func repeatedIdenticalValueIsAccepted() async throws {
         try await Shell.with { shell in
             let run = await shell.run("get", "clusters", "-o", "json", "--output", "json")
             #expect(run.code == 0 && run.output.contains("ClusterList"), "\(run)")
@@ -120,7 +120,7 @@ import Testing
         }
     }
 
-    @Test func theEnvironmentNamesTheAssetSource() async throws {
+    @Test func environmentSetsTheAssetSource() async throws {
         try await Shell.with { shell in
             var shell = shell
             shell.environment["SLIPWAY_ASSETS"] = "/other"
@@ -128,7 +128,7 @@ import Testing
             #expect(run.output.contains("source: /other"))
             let flag = await shell.run("create", "cluster", "demo", "--cloud", "local", "--assets", "/mirror", "--dry-run")
             #expect(flag.output.contains("source: /mirror"))
-            // A file has the last word, and need not say any.
+            // A file's source overrides the variable, but the file may omit it.
             let silent = UsageTests.spec.replacing("  assets: {source: /mirror}\n", with: "")
             for (text, source) in [(UsageTests.spec, "/mirror"), (silent, "/other")] {
                 let path = try shell.write(text, to: "demo.yaml")
@@ -138,7 +138,7 @@ import Testing
         }
     }
 
-    @Test func aDryRunComesBackThroughValidate() async throws {
+    @Test func dryRunOutputRoundTrips() async throws {
         try await Shell.with { shell in
             let dry = await shell.run(["create", "cluster", "demo"] + UsageTests.flags + ["--dry-run", "-o", "yaml"])
             #expect(dry.code == 0)
@@ -155,7 +155,7 @@ import Testing
         }
     }
 
-    @Test func aBadSpecIsReportedWhole() async throws {
+    @Test func allSpecErrorsAreReportedAtOnce() async throws {
         try await Shell.with { shell in
             let text = """
                 apiVersion: slipway.dev/v1alpha1
@@ -178,7 +178,7 @@ import Testing
         }
     }
 
-    @Test func aSpecOfAnotherClusterIsRefused() async throws {
+    @Test func specOfAnotherClusterIsRefused() async throws {
         try await Shell.with { shell in
             let path = try shell.write(UsageTests.spec, to: "demo.yaml")
             let run = await shell.run("create", "cluster", "other", "-f", path)
@@ -188,7 +188,7 @@ import Testing
     }
 
     @Test(arguments: [["validate", "spec", "-f"], ["create", "cluster", "demo", "-f"], ["replace", "-f"]])
-    func aFileThatIsNotThereIs66(_ arguments: [String]) async throws {
+    func missingFileExitsWith66(_ arguments: [String]) async throws {
         try await Shell.with { shell in
             let run = await shell.run(arguments + ["\(shell.folder)/none.yaml"])
             #expect(run.code == 66)
@@ -196,7 +196,7 @@ import Testing
         }
     }
 
-    @Test func whatFollowsTwoDashesIsTheCommand() throws {
+    @Test func argumentsAfterDoubleDashAreTheRemoteCommand() throws {
         let parsed = try Slipway.parseAsRoot(["ssh", "demo", "demo-nodes-a-1", "--", "journalctl", "-u", "kubelet", "--yes"])
         let command = try #require(parsed as? SSHCommand)
         #expect(command.name == "demo" && command.machine == "demo-nodes-a-1")

@@ -6,7 +6,7 @@ import Testing
 
 @testable import SlipwayCommands
 
-/// Files that people name are read and written as what they are.
+/// Paths from users may be devices, links, pipes or mount points, and must stay what they are.
 @Suite struct UserFileTests {
     private static let isRoot = geteuid() == 0
 
@@ -18,14 +18,14 @@ import Testing
         return found
     }
 
-    /// A character device of the test's own that swallows all, as /dev/null does.
+    /// Creates a private character device that behaves like /dev/null.
     private func device(_ shell: Shell) throws -> String {
         let path = "\(shell.folder)/null"
         try #require(mknod(path, S_IFCHR | 0o666, 1 << 8 | 3) == 0, "mknod: \(String(cString: strerror(errno)))")
         return path
     }
 
-    @Test(.enabled(if: isRoot, "only root makes devices")) func aDeviceStaysADevice() async throws {
+    @Test(.enabled(if: isRoot, "creating devices needs root")) func deviceIsNotReplaced() async throws {
         try await Shell.withCluster { shell in
             var shell = shell
             let null = try device(shell)
@@ -40,7 +40,7 @@ import Testing
         }
     }
 
-    @Test func aPlanGoesThroughLinksAndKeepsTheFilesPermissions() async throws {
+    @Test func planFollowsSymlinksAndKeepsPermissions() async throws {
         try await Shell.withCluster { shell in
             let real = try shell.write("old", to: "real.plan")
             chmod(real, 0o640)
@@ -51,8 +51,8 @@ import Testing
         }
     }
 
-    /// As a container has it: the kernel lets nobody rename over such a file.
-    @Test(.enabled(if: isRoot, "only root mounts")) func aFileThatIsMountedOnItsOwnIsWrittenInPlace() async throws {
+    /// Containers mount single files, and the kernel doesn't allow renaming over them.
+    @Test(.enabled(if: isRoot, "mounting needs root")) func bindMountedFileIsWrittenInPlace() async throws {
         try await Program.with { program in
             let made = try await program.run("create --yes")
             #expect(made.code == 0, "\(made.messages)")
@@ -82,7 +82,7 @@ import Testing
         }
     }
 
-    @Test func whatIsWrittenIsAllThatIsThere() throws {
+    @Test func writeReplacesContentAndRejectsBadPaths() throws {
         let path = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-file-\(UUID().uuidString)").path
         defer { unlink(path) }
         try UserFile.write(Array("old".utf8), to: path)
@@ -95,20 +95,20 @@ import Testing
 
     // MARK: Reading
 
-    @Test func aSpecComesThroughAPipe() async throws {
+    @Test func specIsReadFromAPipe() async throws {
         try await Shell.with { shell in
             var ends: [Int32] = [0, 0]
             try #require(pipe(&ends) == 0)
             defer { close(ends[0]) }
             _ = Array(UsageTests.spec.utf8).withUnsafeBytes { write(ends[1], $0.baseAddress, $0.count) }
             close(ends[1])
-            // As bash names what `<(...)` gives.
+            // This is the path that bash passes for `<(...)`.
             let run = await shell.run("create", "cluster", "demo", "-f", "/dev/fd/\(ends[0])", "--dry-run")
             #expect(run.code == 0 && run.output.contains("name: demo"), "\(run.messages)")
         }
     }
 
-    @Test func shellsHandSpecsOverInManyWays() async throws {
+    @Test func specIsReadFromShellRedirections() async throws {
         try await Program.with { program in
             try Data(UsageTests.spec.utf8).write(to: URL(fileURLWithPath: "\(program.folder)/demo.yaml"))
             for script in [

@@ -70,7 +70,7 @@ import Testing
         }
     }
 
-    @Test func markupStaysTextAndThePolicyBlocksScripts() async throws {
+    @Test func markupIsEscapedAndPolicyBlocksScripts() async throws {
         try await Shell.with { shell in
             let text = #""'></title></td><img src="missing.png"><script>window.ran = true</script>"#
             let path = try shell.write(ReportPage(report: ReportPageTests.report(text: text)).html.markup, to: "report.html")

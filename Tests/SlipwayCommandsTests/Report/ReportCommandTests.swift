@@ -70,7 +70,7 @@ import Testing
         }
     }
 
-    @Test func aDeadMachineDoesNotHideTheOthers() async throws {
+    @Test func deadMachineDoesNotHideTheOthers() async throws {
         try await Shell.withCluster { shell in
             shell.world.machine(controlPlane) { machine in
                 machine.hangs = true

@@ -23,7 +23,7 @@ import Testing
         #expect(JournalCollector.select(from: machines, unreachable: [], limit: 0).isEmpty)
     }
 
-    @Test func theScriptLimitsEachUnitToWholeLines() async throws {
+    @Test func scriptLimitsEachUnitToWholeLines() async throws {
         try await Program.with { program in
             let journalctl = """
                 #!/bin/sh

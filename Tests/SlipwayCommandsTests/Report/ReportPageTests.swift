@@ -39,7 +39,7 @@ import Testing
         #expect(try archive.compressed(folder: ReportArchive.name(cluster: name, time: Date())).starts(with: [0x1F, 0x8B]))
     }
 
-    @Test func aLargePoolShowsItsUnhealthyMachinesFirst() throws {
+    @Test func largePoolShowsUnhealthyMachinesFirst() throws {
         var report = ClusterReport(cluster: "demo", time: Date())
         report.machines = (1...100).map { number in
             ReportedMachine(

@@ -12,7 +12,7 @@ import Testing
         RunEvent(.stepDone, "quick", at: 4), RunEvent(.stepDone, "slow", at: 5), RunEvent(.stepStarted, "last", at: 5),
     ]
 
-    @Test func followsTheStepsThatTheEndWaitedFor() {
+    @Test func findsTheCriticalPath() {
         let ending = [
             RunEvent(.stepFailed, "last", at: 7, message: "no capacity"), RunEvent(.stepSkipped, "never", at: 7),
             RunEvent(.runFinished, at: 7),
@@ -24,7 +24,7 @@ import Testing
         #expect(timeline.mostRelevantSteps(limit: 2).map(\.address.name) == ["slow", "last"])
     }
 
-    @Test func aKilledRunEndsWithItsLastEvent() {
+    @Test func killedRunEndsWithItsLastEvent() {
         let timeline = RunTimeline(events + [RunEvent(.stepProgress, "last", at: 9)])
         #expect(!timeline.isFinished && timeline.steps.last?.outcome == .unfinished && timeline.steps.last?.end == 9)
         #expect(criticalPath(timeline) == ["slow", "last"])

@@ -23,7 +23,7 @@ struct MatrixCase: Sendable, CustomStringConvertible {
 
     var description: String { "\(command)/\(situation)/\(change)/\(cluster)" }
 
-    /// Such a roll is refused, whatever else is wrong.
+    /// Whether the change moves the only control plane node to another zone, which is always refused.
     private var isMovingTheOnlyControlPlaneNode: Bool { cluster.controlPlaneCount == 1 && change == .controlPlaneZone }
 
     /// Previews the command, applies it, and follows its advice.
@@ -86,7 +86,7 @@ struct MatrixCase: Sendable, CustomStringConvertible {
         }
     }
 
-    /// The ids of the backups in the store.
+    /// Returns the ids of the backups in the store.
     private func backups(in shell: Shell) -> [String] {
         (try? FileManager.default.contentsOfDirectory(atPath: "\(shell.folder)/state/.backups/demo")) ?? []
     }
@@ -115,7 +115,7 @@ struct MatrixCase: Sendable, CustomStringConvertible {
         return hasNewBackup ? [] : ["release: it was installed without a backup"]
     }
 
-    /// A pool that is to have fewer but larger machines keeps the small ones until the large ones serve.
+    /// A pool that changes to fewer but larger machines keeps the small ones until the large ones are ready.
     private func capacityViolations(in shell: Shell) -> [String] {
         let workers = shell.machines(.worker)
         guard change == .fewerAndLarger, situation == .healthy, command != .delete, workers.count < MatrixCluster.workerCount,
@@ -158,7 +158,7 @@ struct MatrixCase: Sendable, CustomStringConvertible {
         return found
     }
 
-    /// A command that succeeds leaves a usable cluster. The advice of one that fails leads out within three commands.
+    /// A command that succeeds leaves a usable cluster. If it fails, its advice solves the problem within three commands.
     private func outcomeViolations(of line: [String], machine: String, run: Shell.Run, in shell: Shell) async throws -> [String] {
         guard run.code != 0 else {
             guard [.create, .update, .reconcile].contains(command), !situation.isLasting, situation != .workerRecovers else { return [] }
@@ -197,7 +197,8 @@ struct MatrixCase: Sendable, CustomStringConvertible {
         return situation.isLasting ? ["advice: none gets past the broken machine: \(followed) \(answer.messages.suffix(1000))"] : []
     }
 
-    /// The first command in an error's hint that changes something and needs no further input. After a `set`, also the one that applies it.
+    /// Returns the first command in an error's hint that changes something and needs no further input. After a `set`, also returns the
+    /// command that applies it.
     private static func advice(in messages: String) -> [[String]]? {
         var commands: [[String]] = []
         guard let hint = messages.components(separatedBy: "try: ").dropFirst().last?.replacing(/\s+/, with: " ") else { return nil }

@@ -4,7 +4,7 @@ import SimulatedCloud
 import TestSupport
 import Testing
 
-/// What has happened to a cluster or its store before a command runs. Faults stay in place while the command is judged.
+/// The condition of a cluster or its store before a command runs. Faults stay in place while the command is checked.
 enum MatrixSituation: String, CaseIterable {
     case healthy
     case workerGone, workerStopped, workerHung, workerRecovers, workerKubeletBroken

@@ -34,7 +34,7 @@ import Testing
 
     // MARK: Drains
 
-    @Test func aMistypedTaintCostsNoMachineUntilTheWaitIsSkipped() async throws {
+    @Test func mistypedTaintBlocksRemovalUntilWaitIsSkipped() async throws {
         try await with { shell in
             let spec = Self.local.spec(.renamedPool).replacing(
                 "name: workers,", with: "name: workers, taints: [{key: typo, effect: NoSchedule}],")
@@ -47,7 +47,7 @@ import Testing
         }
     }
 
-    @Test func aForcedDrainGetsPastABudget() async throws {
+    @Test func forcedDrainOverridesABudget() async throws {
         try await with { shell in
             shell.world.network(try shell.uid) { $0.deploy("database", replicas: 1, minAvailable: 1) }
             await expect(77, "rolling-update --all --yes --drain-timeout 10s", shell, says: "--force-drain")
@@ -56,7 +56,7 @@ import Testing
         }
     }
 
-    @Test func theSurplusIsDrainedOnlyAfterTheReplacedMachinesAreGone() async throws {
+    @Test func surplusIsDrainedAfterReplacedMachinesAreDeleted() async throws {
         try await with { shell in
             try await shell.require("set pools.nodes.count=1 pools.nodes.instanceType=local.large")
             try await shell.require("rolling-update --yes")
@@ -66,7 +66,7 @@ import Testing
         }
     }
 
-    @Test func aShrinkTakesTheMachineThatRefusesLogins() async throws {
+    @Test func scaleDownPrefersTheUnreachableMachine() async throws {
         try await with { shell in
             shell.world.machine("demo-nodes-a-1") { $0.hangs = true }
             try await shell.require("set pools.nodes.count=2")
@@ -75,7 +75,7 @@ import Testing
         }
     }
 
-    @Test func aPreviewNamesEveryMachineThatGoes() async throws {
+    @Test func previewListsEveryDeletedMachine() async throws {
         try await with { shell in
             for line in ["set pools.nodes.count=5", "update --yes", "set pools.nodes.count=0"] { try await shell.require(line) }
             for command in ["update", "restore"] {
@@ -86,7 +86,7 @@ import Testing
         }
     }
 
-    @Test func aCommandWithoutDrainFlagsNamesOneThatHasThem() async throws {
+    @Test func commandWithoutDrainFlagsSuggestsOneWithThem() async throws {
         try await with { shell in
             shell.world.network(try shell.uid) { $0.deploy("database", replicas: 3, minAvailable: 3) }
             for line in ["backup", "set pools.nodes.count=2 pools.nodes.update.drainTimeout=10s"] { try await shell.require(line) }
@@ -95,7 +95,7 @@ import Testing
         }
     }
 
-    @Test func stopAndStartKeepAnInterruptedRollOfAll() async throws {
+    @Test func interruptedRollOfAllSurvivesStopAndStart() async throws {
         try await with { shell in
             await shell.cut(at: "deleteMachine", "rolling-update", "cluster", "demo", "--all", "--yes")
             for line in ["stop --yes", "start --yes", "rolling-update --all --yes"] { try await shell.require(line) }
@@ -105,7 +105,7 @@ import Testing
 
     // MARK: Machines
 
-    @Test func aSizeThatTheCloudRefusedIsNotRequestedAgain() async throws {
+    @Test func refusedSizeIsNotRequestedAgain() async throws {
         try await with { shell in
             try await shell.require("set pools.nodes.count=4 pools.nodes.instanceType=local.large")
             await shell.cut(at: "createMachine", "update", "cluster", "demo", "--yes")
@@ -115,7 +115,7 @@ import Testing
         }
     }
 
-    @Test(arguments: ["update", "reconcile"]) func theFirstControlPlaneNodeCanGetAnotherSize(_ command: String) async throws {
+    @Test(arguments: ["update", "reconcile"]) func firstControlPlaneNodeCanChangeSizeAfterFailedCreate(_ command: String) async throws {
         try await Shell.with { shell in
             await shell.cut(
                 at: "createMachine", "create", "cluster", "demo", "--assets", "/m", "--control-plane-size", "local.large", "--yes")
@@ -136,7 +136,7 @@ import Testing
         }
     }
 
-    @Test func theLoadBalancerKeepsAZoneUntilItsMachineIsGone() async throws {
+    @Test func loadBalancerKeepsAZoneUntilItsMachineIsDeleted() async throws {
         let cluster = MatrixCluster(provider: .aws, controlPlaneCount: 3)
         try await with(cluster) { shell in
             func hasZone() -> Bool {
@@ -152,7 +152,7 @@ import Testing
         }
     }
 
-    @Test func onAWSAMissingRouteIsSetOnceItsMachineRuns() async throws {
+    @Test func missingAWSRouteIsSetOnceItsMachineRuns() async throws {
         try await with(MatrixCluster(provider: .aws, controlPlaneCount: 1)) { shell in
             try await shell.require("stop --yes")
             shell.world.network(try shell.uid) { $0.routes = [:] }
@@ -165,26 +165,26 @@ import Testing
         }
     }
 
-    @Test func aRollOutOfAZoneDoesNotWaitForTheLoadBalancer() async throws {
+    @Test func rollOutOfAZoneDoesNotWaitForTheLoadBalancer() async throws {
         let cluster = MatrixCluster(provider: .aws, controlPlaneCount: 3)
         #expect(
             try await MatrixCase(command: .rollAll, situation: .healthy, change: .controlPlaneZone, cluster: cluster).violations() == [])
     }
 
-    @Test func aSuccessorIsNotHeldUpByOneThatIsOnlyIntended() async throws {
+    @Test func replacementIsNotBlockedByAnUncreatedMachine() async throws {
         let cluster = MatrixCluster(provider: .aws, controlPlaneCount: 3)
         #expect(try await MatrixCase(command: .upgrade, situation: .controlPlaneHung, change: .none, cluster: cluster).violations() == [])
     }
 
     @Test(arguments: [(CloudProvider.local, MatrixCluster.Change.sizeInPlace), (.hosts, .release)])
-    func aBrokenWorkerDoesNotStopARollInPlace(_ provider: CloudProvider, _ change: MatrixCluster.Change) async throws {
+    func brokenWorkerDoesNotStopAnInPlaceRoll(_ provider: CloudProvider, _ change: MatrixCluster.Change) async throws {
         let cluster = MatrixCluster(provider: provider, controlPlaneCount: 1)
         #expect(try await MatrixCase(command: .roll, situation: .workerKubeletBroken, change: change, cluster: cluster).violations() == [])
     }
 
     // MARK: Releases
 
-    @Test func aReleaseWithoutAssetsIsNotStored() async throws {
+    @Test func releaseWithoutAssetsIsNotStored() async throws {
         try await with { shell in
             await expect(69, "upgrade --to \(Self.new.major).\(Self.new.minor).99 --yes", shell)
             #expect(try await state(shell).desired.spec.kubernetesVersion == Self.old)
@@ -203,7 +203,7 @@ import Testing
         }
     }
 
-    @Test func anUpgradeThatEndsAfterItsLastMachineGoesNoFurther() async throws {
+    @Test func resumedUpgradeDoesNotStartTheNextRelease() async throws {
         let releases = SupportedVersions.tested.suffix(3).map(\.version)
         try await Shell.with(world: SimulatedWorld(versions: releases)) { shell in
             try await shell.require("create --assets /m --node-count 0 --kubernetes-version \(releases[0]) --yes")
@@ -220,14 +220,14 @@ import Testing
         }
     }
 
-    @Test func aRestoreAfterADeleteKeepsTheReleaseOfItsData() async throws {
+    @Test func restoreAfterDeleteKeepsTheReleaseOfItsData() async throws {
         try await with { shell in
             for line in ["set kubernetesVersion=\(Self.new)", "backup", "delete --yes", "restore --yes"] { try await shell.require(line) }
             #expect(shell.world.with { Set($0.machines.values.map(\.kubeletRelease)) } == ["\(Self.old)"])
         }
     }
 
-    @Test func thePreviewOfARotationNamesItsRoll() async throws {
+    @Test func rotationPreviewIncludesItsRoll() async throws {
         try await with { shell in
             let said = await expect(0, "rotate --authorities", shell, says: "drain, delete: demo-nodes-a-1, demo-nodes-a-2, demo-nodes-a-3")
             #expect(said.contains("Afterwards, the same command continues:"))
@@ -247,7 +247,7 @@ import Testing
         }
     }
 
-    @Test func aClusterThatLeftCanBeTakenBack() async throws {
+    @Test func movedClusterCanBeReclaimed() async throws {
         try await with { shell in
             try await MatrixSituation.movedStore.arrange(Self.local, machine: "", in: shell)
             await expect(77, "delete --uid \(try shell.uid) --yes", shell, says: "belongs to another store")
@@ -258,7 +258,7 @@ import Testing
         }
     }
 
-    @Test(arguments: [MatrixSituation.movedStore, .olderSpec, .olderStore]) func aStaleStoreCannotBeMoved(_ situation: MatrixSituation)
+    @Test(arguments: [MatrixSituation.movedStore, .olderSpec, .olderStore]) func staleStoreCannotBeMoved(_ situation: MatrixSituation)
         async throws
     {
         try await with { shell in
@@ -269,7 +269,7 @@ import Testing
         }
     }
 
-    @Test func withoutAKitARecoveryAsksForTheNewerSpec() async throws {
+    @Test func recoveryWithoutABundleNeedsTheNewerSpec() async throws {
         try await with { shell in
             try await MatrixSituation.olderSpec.arrange(Self.local, machine: "", in: shell)
             shell.world.machine("demo-control-plane-a-1") { ($0.recoveryKit.value, $0.recoveryDigest) = (nil, nil) }
@@ -279,7 +279,7 @@ import Testing
         }
     }
 
-    @Test func aRecoveryPrefersTheAppliedSpecToEditsOfAnOlderCopy() async throws {
+    @Test func recoveryPrefersTheAppliedSpecToStaleEdits() async throws {
         try await with { shell in
             try await MatrixSituation.olderSpec.arrange(Self.local, machine: "", in: shell)
             await expect(77, "delete --uid \(try shell.uid) --yes", shell)
@@ -288,7 +288,7 @@ import Testing
         }
     }
 
-    @Test func aCopyFromBeforeTheFirstRunCanBeRecovered() async throws {
+    @Test func copyFromBeforeTheFirstRunCanBeRecovered() async throws {
         try await Shell.with { shell in
             try await shell.require("create --assets /m")
             let copy = try FolderCopy(of: "\(shell.folder)/state/demo")
@@ -303,7 +303,7 @@ import Testing
 
     // MARK: Backups
 
-    @Test func aPreviewOfCreateDoesNotHideTheBackups() async throws {
+    @Test func createPreviewDoesNotHideBackups() async throws {
         try await with { shell in
             let uid = try shell.uid
             try await MatrixSituation.onlyPreviewed.arrange(Self.local, machine: "", in: shell)
@@ -312,7 +312,7 @@ import Testing
         }
     }
 
-    @Test func theBackupsOfAnEarlierClusterCanBeFoundAndRemoved() async throws {
+    @Test func backupsOfAnEarlierClusterCanBeListedAndDeleted() async throws {
         try await with { shell in
             let uid = try shell.uid
             try await MatrixSituation.createdAgain.arrange(Self.local, machine: "", in: shell)
@@ -325,7 +325,7 @@ import Testing
         }
     }
 
-    @Test func aRestoreAfterADeleteKeepsRotatedKeys() async throws {
+    @Test func restoreAfterDeleteKeepsRotatedKeys() async throws {
         try await with { shell in
             let store = FileStateStore(root: "\(shell.folder)/state", keyFile: KeyFile(path: "\(shell.folder)/key"))
             try await shell.require("rotate --login-key --yes")
@@ -347,7 +347,7 @@ import Testing
         }
     }
 
-    @Test(arguments: ["reconcile", "rolling-update"]) func anyCommandThatCompletesARestoreEndsIt(_ command: String) async throws {
+    @Test(arguments: ["reconcile", "rolling-update"]) func otherCommandsCanFinishARestore(_ command: String) async throws {
         try await with { shell in
             await shell.cut(at: "kube-apiserver.service && systemctl start", "restore", "cluster", "demo", "--yes")
             #expect(try await state(shell).restoring != nil)

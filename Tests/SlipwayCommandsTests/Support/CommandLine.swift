@@ -9,21 +9,21 @@ import Testing
 
 @testable import SlipwayCommands
 
-/// Runs command lines as a process would, with files in a folder of its own and a world in memory.
+/// Runs command lines in-process, with a temporary folder and an in-memory simulator.
 struct Shell: Sendable {
     let folder: String
     let world: SimulatedWorld
     let clock: TestClock
     var width = 80
     var color = false
-    /// Nil: no terminal.
+    /// The terminal's height, or nil if there is no terminal.
     var height: Int?
     var environment: [String: String]
-    /// In the place of the world's machines.
+    /// Replaces the simulator's access to machines.
     var hosts: (any HostAccess)?
-    /// What is typed when something is asked. Nobody is there to ask once they are used up.
+    /// The user's replies to prompts. Once they run out, prompts behave as without a terminal.
     var answers: [String] = []
-    /// The same for what is asked unseen.
+    /// The user's replies to password prompts.
     var hiddenAnswers: [String] = []
     var parser: CachingParser?
 
@@ -35,7 +35,7 @@ struct Shell: Sendable {
         var messages: String
     }
 
-    /// - Parameter world: how the shell's own one looks in the beginning.
+    /// - Parameter world: the simulator that the shell starts with a copy of.
     static func with<Result>(world: SimulatedWorld = SimulatedWorld(), _ body: (Shell) async throws -> Result) async throws -> Result {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-commands-\(UUID().uuidString)").path
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
@@ -47,7 +47,8 @@ struct Shell: Sendable {
             Shell(folder: folder, world: SimulatedWorld(copying: world, run: clock.context, monitor: monitor), clock: clock))
     }
 
-    /// With the cluster demo of one control plane node and one worker, created by `LifeTests.create`. It is made once and copied.
+    /// Runs `body` with the cluster demo, of one control plane node and one worker. `LifeTests.create` creates it once, and each test gets
+    /// a copy.
     static func withCluster<Result>(_ body: (Shell) async throws -> Result) async throws -> Result {
         let created = try await created.value
         return try await with(world: SimulatedWorld(copying: created.world)) { shell in
@@ -104,7 +105,7 @@ struct Shell: Sendable {
         return run
     }
 
-    /// Writes a file and gives its path.
+    /// Writes a file and returns its path.
     func write(_ text: String, to name: String) throws -> String {
         let path = "\(folder)/\(name)"
         try Data(text.utf8).write(to: URL(fileURLWithPath: path))
@@ -113,7 +114,7 @@ struct Shell: Sendable {
 
     func exists(_ name: String) -> Bool { FileManager.default.fileExists(atPath: "\(folder)/\(name)") }
 
-    /// The text without what differs from run to run: the folder, digests, fingerprints, keys' names, who ran a command.
+    /// Replaces the parts that differ between runs with placeholders: the folder, digests, fingerprints, user and host.
     func stable(_ text: String) -> String {
         text.replacing(folder, with: "FOLDER")
             .replacing(/[0-9a-f]{64}/, with: "DIGEST")
@@ -123,7 +124,7 @@ struct Shell: Sendable {
     }
 }
 
-/// Every line fits.
+/// Expects that no line is wider than `width`.
 func expectFits(_ text: String, _ width: Int, sourceLocation: SourceLocation = #_sourceLocation) {
     for line in text.split(separator: "\n") where line.count > width {
         Issue.record("\(line.count) columns, more than \(width): \(line)", sourceLocation: sourceLocation)

@@ -1,10 +1,10 @@
 import Foundation
 
-/// The pages of the manual, and the examples in them.
+/// A page of the manual, and its examples.
 struct Manual {
     static let root = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../..").standardized
 
-    /// From the root of the repository.
+    /// The path, relative to the repository root.
     let page: String
     let text: String
 
@@ -21,7 +21,7 @@ struct Manual {
         }
     }
 
-    /// The examples in a language, in their order; those under a heading, if one is given.
+    /// Returns the code blocks in a language, in order, optionally only those under a heading.
     func examples(_ language: String, under heading: String? = nil) -> [String] {
         var section = text[...]
         if let heading {
@@ -32,13 +32,13 @@ struct Manual {
         return section.components(separatedBy: "```\(language)\n").dropFirst().map { $0.components(separatedBy: "```")[0] }
     }
 
-    /// The arguments of every `slipway` that begins a line of the text, as a shell gives them.
+    /// Returns the arguments of each line that starts with `slipway`, split as a shell would.
     static func commandLines(_ text: String) -> [[String]] {
         text.replacing("\\\n", with: "").split(separator: "\n").compactMap { line in
             guard let match = line.wholeMatch(of: /(?:\$ )?slipway (.*)/) else { return nil }
             var words: [String] = []
             for word in match.1.matches(of: /(?:'[^']*'|"[^"]*"|[^\s'"])+/).map({ String($0.0) }) {
-                // What follows is the shell's.
+                // The rest of the line is for the shell.
                 if word.hasPrefix("#") || ["&&", "||", "|", ">", ">>", "{"].contains(word) { break }
                 words.append(word.filter { $0 != "'" && $0 != "\"" })
             }

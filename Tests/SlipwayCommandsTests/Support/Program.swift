@@ -3,18 +3,18 @@ import Testing
 
 @testable import SlipwayCommands
 
-/// The built program in a shell, with a simulated world and everything else in a folder of its own: for what only a process has.
+/// Runs the built binary from bash, with a simulator and all files in a temporary folder, for tests that need a real process.
 struct Program: Sendable {
     let folder: String
 
     struct Run: Sendable {
         var code: Int32
-        /// Of the whole script.
+        /// The standard output of the whole script.
         var output: String
         var messages: String
     }
 
-    /// The one with a simulated cloud, beside `$SLIPWAY_TEST_BINARY` or these tests.
+    /// The binary with the simulated cloud, next to `$SLIPWAY_TEST_BINARY` or the test executable.
     private static var path: String { "\(shipped)-simulated" }
 
     static var shipped: String {
@@ -30,10 +30,10 @@ struct Program: Sendable {
         return try await body(Program(folder: folder))
     }
 
-    /// Runs a script of bash in the folder, where `slipway` is the program and `create` a command line that makes a cluster.
+    /// Runs a bash script in the folder. In it, `slipway` runs the binary and `create` creates a cluster.
     func run(_ script: String, environment: [String: String] = [:]) async throws -> Run {
         let process = Process()
-        // A process inherits the signals that its starter ignores. Here one test may not change them for all others.
+        // A child inherits ignored signals, and one test can't reset them for the whole test process, so env does it.
         process.executableURL = URL(fileURLWithPath: "/usr/bin/env")
         let create = "slipway create cluster demo --cloud simulated --zones anywhere --node-count 2"
         process.arguments = [
@@ -52,7 +52,7 @@ struct Program: Sendable {
         process.standardInput = FileHandle.nullDevice
         process.standardOutput = files[0]
         process.standardError = files[1]
-        // `waitUntilExit` takes a whole processor while it waits.
+        // `waitUntilExit` would busy-wait on a whole core.
         let (running, end) = AsyncStream.makeStream(of: Void.self)
         process.terminationHandler = { _ in end.finish() }
         try process.runUnblocked()
@@ -63,8 +63,8 @@ struct Program: Sendable {
 }
 
 extension Process {
-    /// Starts the process with no signal blocked. It inherits those that the starting thread blocks, and the threads that Swift's tasks
-    /// run on block nearly all: an agent started there could not be ended, nor a remote command interrupted.
+    /// Starts the process with no signals blocked. A child inherits the calling thread's mask, and Swift's task threads block nearly all
+    /// signals, so an agent could not be terminated, nor a remote command interrupted.
     func runUnblocked() throws {
         var none = sigset_t()
         var blocked = sigset_t()

@@ -2,7 +2,7 @@ import Synchronization
 
 @testable import SlipwayCommands
 
-/// What a console passes on, of both streams.
+/// Returns everything that `body` prints to a console, on both streams.
 func said(width: Int = 80, color: Bool = false, _ body: (Console) throws -> Void) rethrows -> String {
     let (console, text) = Console.heard(width: width, color: color)
     try body(console)
@@ -10,7 +10,7 @@ func said(width: Int = 80, color: Bool = false, _ body: (Console) throws -> Void
 }
 
 extension Console {
-    /// One with all that it passes on.
+    /// Returns a console, and a buffer that captures both of its streams.
     static func heard(width: Int = 80, color: Bool = false) -> (Console, Text) {
         let text = Text()
         let page = Page(width: width, color: color)
@@ -18,7 +18,7 @@ extension Console {
     }
 }
 
-/// Text that grows, from any thread.
+/// A thread-safe text buffer.
 final class Text: Sendable {
     private let parts = Mutex("")
     func add(_ text: String) { parts.withLock { $0 += text } }

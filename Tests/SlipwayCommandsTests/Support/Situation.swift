@@ -6,51 +6,51 @@ import Testing
 
 @testable import SlipwayCommands
 
-/// Where a message names a command that deletes, restores, exchanges or replaces something.
+/// A situation in which a message suggests a command that deletes, restores, rotates or replaces something.
 struct Situation: Sendable, CustomTestStringConvertible {
     enum End: Sendable {
-        /// These clusters are healthy, and have all machines that they had before but for those that are named.
+        /// These clusters are healthy and still have all their machines, except those in `without`.
         case healthy(_ clusters: [String] = ["demo"], without: Set<String> = [])
-        /// There is nothing left of a cluster.
+        /// No cluster is left.
         case gone
     }
 
     var testDescription: String
-    /// Parts of the lines in the sources that have the advice.
+    /// Fragments of the source lines that contain the advice.
     var sources: [String]
-    /// How the commands begin that are named, in the order in which they are typed. One that begins with an option is the command
-    /// before it with that option.
+    /// Prefixes of the suggested commands, in the order to run them. An entry that starts with an option stands for the previous command
+    /// with that option added.
     var commands: [String]
     var end = End.healthy()
-    /// Nil: the one that `Shell.withCluster` has.
+    /// The simulator to start with, or nil for the one of `Shell.withCluster`.
     var world: (@Sendable () -> SimulatedWorld)?
-    /// Brings it about. Gives the command line that the message answers.
+    /// Sets up the situation, and returns the command line that prints the advice.
     var happen: @Sendable (Shell) async throws -> [String]
 }
 
 extension Shell {
-    /// Types what the message names, as it stands there, and sees that all is well afterwards.
+    /// Runs the suggested commands exactly as printed, and checks the result.
     func follow(_ situation: Situation) async throws {
         var shell = self
-        // No command is cut at the end of a line.
+        // Wide enough that no command is wrapped.
         shell.width = 120
         var command = try await situation.happen(shell)
         var answer = await shell.run(command)
         let machines = shell.world.with { Set($0.machines.keys) }
         var said = answer.output + answer.messages
         let restores = situation.commands.contains { $0.hasPrefix("restore") }
-        #expect(restores || !said.contains("slipway restore"), "what is written to the API since a backup is lost with a restore")
+        #expect(restores || !said.contains("slipway restore"), "a restore would lose everything written since the backup")
         for (number, beginning) in situation.commands.enumerated() {
             command = try #require(Self.command(beginning, after: command, in: said), "\(beginning): \(said)")
             if !command.contains("--yes"), !["set", "get"].contains(command[0]) {
-                // It is looked at before it is done.
+                // Preview the command before applying it.
                 shell.world.changes.clear()
                 answer = await shell.run(command)
                 #expect(shell.world.changes.all.isEmpty && [0, 77].contains(answer.code), "\(command): \(answer)")
                 command.append("--yes")
             }
             answer = await shell.run(command)
-            // An answer may lead on.
+            // Earlier commands may fail and print further advice.
             if number == situation.commands.count - 1 { #expect(answer.code == 0, "\(command): \(answer.messages)") }
             said = answer.output + answer.messages + said
         }
@@ -61,14 +61,14 @@ extension Shell {
                 #expect(validated.code == 0, "\(validated.output)")
             }
             let lost = shell.world.with { machines.subtracting($0.machines.keys) }
-            #expect(lost == without, "what nobody had to lose is there")
+            #expect(lost == without, "no other machine may be lost")
         case .gone:
             #expect(shell.world.isEmpty)
             #expect(await !shell.run("get", "clusters").output.contains("demo"))
         }
     }
 
-    /// The first command of a text that begins so, without the words around it.
+    /// Returns the first command in `text` that has this prefix, without the surrounding words.
     private static func command(_ beginning: String, after last: [String], in text: String) -> [String]? {
         let text = text.replacing(/\s+/, with: " ")
         guard !beginning.hasPrefix("--") else { return text.contains(beginning) ? last + [beginning] : nil }
@@ -81,11 +81,11 @@ extension Shell {
     /// The uid of the only cluster.
     var uid: String { get throws { try #require(world.with { $0.networks.keys.first }) } }
 
-    /// Runs a command that is interrupted at the first change of this kind.
+    /// Runs a command, and makes it fail at the simulator calls that contain `fragment`.
     func cut(at fragment: String, _ command: String...) async {
         world.fail { what, _ in what.contains(fragment) ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil }
         let answer = await run(command)
-        #expect(answer.code != 0, "nothing has cut \(command) short")
+        #expect(answer.code != 0, "\(command) was not interrupted")
         world.fail(nil)
     }
 
