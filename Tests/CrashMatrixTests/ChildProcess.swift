@@ -2,7 +2,7 @@ import Foundation
 import Glibc
 import TestSupport
 
-/// A process of the built program that a test stops, lets go on, and waits for.
+/// A process of the built binary that a test can suspend, resume and wait for.
 final class ChildProcess: Sendable {
     enum Turn: Sendable, Equatable {
         case stopped
@@ -26,7 +26,7 @@ final class ChildProcess: Sendable {
         posix_spawn_file_actions_addopen(&actions, 1, "/dev/null", O_WRONLY, 0)
         posix_spawn_file_actions_addopen(&actions, 2, errorsPath, O_WRONLY | O_CREAT | O_TRUNC, 0o600)
         ChildFiles.closeOthers(&actions)
-        // Signals as they are by default, whatever this thread blocks.
+        // Unblock all signals in the child, whichever ones this thread blocks.
         var attributes = posix_spawnattr_t()
         posix_spawnattr_init(&attributes)
         defer { posix_spawnattr_destroy(&attributes) }
@@ -45,7 +45,7 @@ final class ChildProcess: Sendable {
 
     var errors: String { (try? String(contentsOfFile: errorsPath, encoding: .utf8)) ?? "" }
 
-    /// Waits until it stops or ends.
+    /// Waits until the process is suspended or exits.
     func wait(for limit: Duration = .seconds(600)) async throws -> Turn {
         let deadline = ContinuousClock.now + limit
         while ContinuousClock.now < deadline {
@@ -59,7 +59,7 @@ final class ChildProcess: Sendable {
         }
         kill(pid, SIGKILL)
         waitpid(pid, nil, 0)
-        throw Failure(description: "it did not end within \(limit): \(errors.suffix(1500))")
+        throw Failure(description: "the process did not exit within \(limit): \(errors.suffix(1500))")
     }
 
     func proceed() { kill(pid, SIGCONT) }

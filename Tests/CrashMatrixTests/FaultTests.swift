@@ -3,14 +3,14 @@ import SimulatedCloud
 import TestSupport
 import Testing
 
-/// Scenarios in a world in which calls fail at random, or that is behind with what it says.
+/// Runs the scenarios on a cloud whose calls fail at random or return stale data.
 @Suite(.serialized) struct FaultTests {
-    /// Runs that a person would start, at most, until it is done.
+    /// The maximum number of times that a user would run the command.
     private static let patience = 40
 
-    /// One call in five goes wrong, in one of four ways; of the many calls of a roll one in ten.
+    /// One call in five fails, in one of four ways. Rolls make many more calls, so only one in ten fails there.
     @Test(arguments: Scenario.tried)
-    func faultsHoldUpButDoNoHarm(_ scenario: Scenario) async throws {
+    func randomFaultsOnlyDelayConvergence(_ scenario: Scenario) async throws {
         let beginning = try await Stage.beginning(of: scenario)
         let wanted = try await picture(scenario, beginning)
         let share = scenario.wish == .roll ? 0.1 : 0.2
@@ -21,9 +21,9 @@ import Testing
         print("crash matrix: \(scenario): \(share) of all calls fail, \(runs.count) seeds, done after \(runs.max() ?? 0) runs at most")
     }
 
-    /// A cloud that says for some seconds what was true before.
+    /// The cloud's responses are up to a few seconds out of date.
     @Test(arguments: Scenario.tried)
-    func aCloudThatIsBehindDoesNoHarm(_ scenario: Scenario) async throws {
+    func eventuallyConsistentCloudConverges(_ scenario: Scenario) async throws {
         let beginning = try await Stage.beginning(of: scenario)
         let wanted = try await picture(scenario, beginning)
         for lag in [0.5, 4] {
@@ -39,7 +39,7 @@ import Testing
         }
     }
 
-    /// How many runs it took.
+    /// Repeats the command until it succeeds, and returns the number of runs.
     private func runsUntilDone(
         _ scenario: Scenario, _ beginning: Stage.Beginning, _ conditions: Conditions, wanted: Picture, _ label: String
     ) async throws -> Int {
@@ -54,7 +54,7 @@ import Testing
                     return run
                 } catch {
                     last = error
-                    // A person who tries again does not do so in the same moment.
+                    // A user waits a little before retrying.
                     try await stage.clock.context.sleep(.seconds(10))
                 }
             }

@@ -7,11 +7,10 @@ import Synchronization
 import TestSupport
 import Testing
 
-/// Ctrl-C at any moment of every scenario: what acts comes to its end, what waits stops, nothing has failed, and the same command
-/// goes on.
+/// Sends Ctrl-C at any point of a scenario. Running changes finish, waits stop, nothing fails, and the same command resumes the work.
 @Suite(.serialized) struct InterruptTests {
     @Test(arguments: Scenario.tried.filter(\.isSmall) + Scenario.restored.prefix(1))
-    func whereverItIsInterruptedTheSameCommandConverges(_ scenario: Scenario) async throws {
+    func rerunConvergesAfterInterrupt(_ scenario: Scenario) async throws {
         let beginning = try await Stage.beginning(of: scenario)
         let all = Failpoints()
         let wanted = try await beginning.stage(failpoints: all) { stage in
@@ -41,21 +40,21 @@ import Testing
         return try await beginning.stage(conditions: .typical(seed: UInt64(number)), failpoints: failpoints) { stage in
             do {
                 try await Interrupt.$current.withValue(interrupt) { try await stage.perform(scenario, failpoints, interrupt: interrupt) }
-                // The interrupt came too late. The same command would be a second restore.
+                // The interrupt came too late. Repeating the command would start a second restore.
                 if case .restore = scenario.wish { return try await stage.next().wrongs(scenario, wanted: wanted) }
             } catch let error as SlipwayError where error.code == .tryAgain {
             } catch is CancellationError {
             } catch {
                 return ["it failed: \((error as? RunFailure)?.report.errors.map(\.description).joined(separator: "; ") ?? "\(error)")"]
             }
-            // A person who tries again does not do so in the same moment: machines that boot have come up.
+            // A user waits a little before retrying, so booting machines have come up by then.
             try await stage.clock.context.sleep(.seconds(10))
             let next = stage.next()
             do {
                 try await next.repeating(scenario)
                 return try await next.wrongs(scenario, wanted: wanted)
             } catch {
-                return ["the same again failed: \(error)"]
+                return ["the rerun failed: \(error)"]
             }
         }
     }

@@ -4,35 +4,35 @@ import SimulatedCloud
 import StateStore
 import Testing
 
-/// Every scenario is killed at failpoints of all its steps, and asked for again: at every one by `make test-long`, and at a part
-/// of those of the longer scenarios, spread over all of them, each day.
+/// Kills each scenario at the failpoints of its steps, and runs it again. `make test-long` tries every failpoint. The daily run tries an
+/// evenly spread sample in the longer scenarios.
 @Suite(.serialized) struct KillTests {
     @Test(arguments: Scenario.tried)
-    func whereverItIsKilledTheSameCommandConverges(_ scenario: Scenario) async throws { try await expectConvergence(scenario) }
+    func rerunConvergesAfterKill(_ scenario: Scenario) async throws { try await expectConvergence(scenario) }
 
-    /// What differs there is little of each scenario, so each day tries few points.
+    /// Only a small part of each scenario differs on such a cloud, so the daily run tries few points.
     @Test(arguments: Scenario.onCloud)
-    func soItIsOnACloudWithItsOwnEndpoint(_ scenario: Scenario) async throws { try await expectConvergence(scenario, daily: 8) }
+    func rerunConvergesOnCloudWithOwnEndpoint(_ scenario: Scenario) async throws { try await expectConvergence(scenario, daily: 8) }
 
-    /// A bastion that is not there yet, or not any more, hides all the others.
+    /// Before the bastion is created and after it is deleted, all other machines are unreachable.
     @Test(arguments: Scenario.hidden)
-    func soItIsBehindABastion(_ scenario: Scenario) async throws { try await expectConvergence(scenario, daily: 12) }
+    func rerunConvergesBehindBastion(_ scenario: Scenario) async throws { try await expectConvergence(scenario, daily: 12) }
 
     @Test(arguments: Scenario.restored)
-    func soItIsWithARestore(_ scenario: Scenario) async throws { try await expectConvergence(scenario) }
+    func killedRestoreConverges(_ scenario: Scenario) async throws { try await expectConvergence(scenario) }
 
     @Test(arguments: Scenario.upgraded)
-    func soItIsWithAnUpgrade(_ scenario: Scenario) async throws { try await expectConvergence(scenario) }
+    func killedUpgradeConverges(_ scenario: Scenario) async throws { try await expectConvergence(scenario) }
 
     @Test(arguments: Scenario.upgradedInPlace)
-    func soItIsWithAnUpgradeInPlace(_ scenario: Scenario) async throws { try await expectConvergence(scenario) }
+    func killedInPlaceUpgradeConverges(_ scenario: Scenario) async throws { try await expectConvergence(scenario) }
 
     @Test(arguments: Scenario.crowded)
-    func soItIsWhereThePodRangeIsFull(_ scenario: Scenario) async throws { try await expectConvergence(scenario) }
+    func rerunConvergesWithFullPodRange(_ scenario: Scenario) async throws { try await expectConvergence(scenario) }
 
-    @Test func soItIsWhereHostsAreSwapped() async throws { try await expectConvergence(Scenario.relisted, daily: 8) }
+    @Test func killedHostSwapConverges() async throws { try await expectConvergence(Scenario.relisted, daily: 8) }
 
-    @Test func soItIsWithARollThroughASpareHost() async throws { try await expectConvergence(Scenario.throughSpare) }
+    @Test func killedRollThroughSpareHostConverges() async throws { try await expectConvergence(Scenario.throughSpare) }
 
     private func expectConvergence(_ scenario: Scenario, daily: Int? = nil) async throws {
         let beginning = try await Stage.beginning(of: scenario)
@@ -74,21 +74,21 @@ import Testing
             let secrets = try await stage.store.readSecrets(scenario.wanted.name)
             let next = stage.next()
             do {
-                // Asked for once more, a restore that has ended would be another one.
+                // Repeating a restore that has finished would start another one.
                 if !failpoints.names.contains("no restore: recorded") { try await next.repeating(scenario) }
                 outcome.wrongs = try await next.wrongs(scenario, wanted: wanted)
                 if let secrets, scenario.wish != .delete, try await next.store.readSecrets(scenario.wanted.name) != secrets {
-                    outcome.wrongs.append("the secrets were made anew")
+                    outcome.wrongs.append("the secrets were regenerated")
                 }
             } catch {
-                outcome.wrongs = ["the same again failed: \(error)"]
+                outcome.wrongs = ["the rerun failed: \(error)"]
             }
             return outcome
         }
     }
 }
 
-/// The results for all numbers, a few at a time, in their order.
+/// Runs `work` for each number, `width` at a time, and returns the results sorted by number.
 func concurrently<Result: Sendable>(
     _ numbers: some Sequence<Int>, width: Int = 4, _ work: @escaping @Sendable (Int) async throws -> Result
 ) async throws -> [Result] {

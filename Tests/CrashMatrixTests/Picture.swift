@@ -2,12 +2,12 @@ import ClusterModel
 import Glibc
 import SimulatedCloud
 
-/// What is there in the end, without what differs between two clusters anyway.
+/// The final state of a cluster, without the values that differ between any two clusters.
 struct Picture: Equatable {
     var lines: [String]
 
-    /// - Parameter namesRanges: whether a pod range and an address are called after their machine: what a machine gave up may be
-    ///   given to another one by the next run and could not be by the same.
+    /// - Parameter namesRanges: whether to replace pod ranges and addresses with their machine's name. A rerun may reuse those that a
+    ///   machine released, which a single run can't.
     init(_ world: SimulatedWorld.Contents, _ state: ClusterState?, namesRanges: Bool = false) {
         var lines: [String] = []
         for machine in world.machines.values.sorted(by: { $0.record.name < $1.record.name }) {
@@ -16,8 +16,8 @@ struct Picture: Equatable {
             lines.append("\(name) has a host key of its own: \(machine.ownHostKey != nil), one ready: \(machine.stagedHostKey != nil)")
             lines.append(
                 "\(name) services \(machine.services.sorted { $0.key.rawValue < $1.key.rawValue }.map { "\($0.key) \($0.value)" })")
-            // Each restore has an id of its own, and each run of an upgrade begins with a backup.
-            // A regular expression is slow, and hardly any file has an id.
+            // Each restore has its own id, and each run of an upgrade starts with a backup.
+            // Regular expressions are slow and few file names have an id, so check for one first.
             let files = machine.files.keys.filter { !$0.hasSuffix(".db.gz") }
                 .map { strstr($0, "Z-") == nil ? $0 : $0.replacing(/\d{8}T\d{6}Z-[0-9a-f]{4}\b/, with: "ID") }.sorted()
             lines.append("\(name) runs \(machine.kubeletRelease ?? "no kubelet"), starts \(machine.enabled.map(\.rawValue).sorted())")
@@ -34,7 +34,7 @@ struct Picture: Equatable {
             lines.append("endpoint \(network.endpointMachines.map { "\($0)" } ?? "none")")
             let tags = network.tags.filter { ![Tag.store, Tag.storeID, Tag.clusterUID, Tag.appliedSerial].contains($0.key) }
             let members = network.etcd.members.sorted { $0.name < $1.name }
-            lines.append("etcd \(members.map { "\($0.name) \($0.url) \($0.isLearner ? "learns" : "votes")" })")
+            lines.append("etcd \(members.map { "\($0.name) \($0.url) \($0.isLearner ? "learner" : "voter")" })")
             lines.append("objects \(network.objects.keys.sorted()) tags \(tags.sorted { $0.key < $1.key })")
         }
         lines.append("made \(world.made.sorted())")
@@ -54,24 +54,26 @@ struct Picture: Equatable {
         }
     }
 
-    /// What is wrong by itself, whatever was wished for.
+    /// Returns the violations of invariants that hold for every scenario.
     static func wrongs(_ world: SimulatedWorld.Contents, _ state: ClusterState?) -> [String] {
         var wrongs: [String] = []
-        if Set(world.made).count != world.made.count { wrongs.append("a machine was made twice: \(world.made.sorted())") }
+        if Set(world.made).count != world.made.count { wrongs.append("a machine was created twice: \(world.made.sorted())") }
         let known = Set(state?.machines.keys.map { $0 } ?? [])
         let there = Set(world.machines.keys)
-        if known != there { wrongs.append("the state knows \(known.sorted()), the cloud has \(there.sorted())") }
+        if known != there { wrongs.append("the state has \(known.sorted()), the cloud has \(there.sorted())") }
         for machine in world.machines.values {
             let name = machine.record.name
             if let served = machine.servedHostKey,
                 served != machine.record.tags[Tag.hostKey] || served != state?.machines[name]?.hostKeyFingerprint
             {
-                wrongs.append("\(name) serves \(served), its tag and the state say otherwise")
+                wrongs.append("\(name) serves \(served), which differs from its tag or the state")
             }
-            if machine.record.accessAddress != state?.machines[name]?.accessAddress { wrongs.append("\(name) is elsewhere") }
+            if machine.record.accessAddress != state?.machines[name]?.accessAddress {
+                wrongs.append("\(name) has a different access address in the state")
+            }
         }
         for network in world.networks.values {
-            if network.cluster.uid != state?.uid { wrongs.append("a network of nobody: \(network.cluster)") }
+            if network.cluster.uid != state?.uid { wrongs.append("a network is orphaned: \(network.cluster)") }
             let nodes = Set(network.nodes.map(\.name))
             let wanted = Set(world.machines.values.filter { $0.record.role.isOfNodes }.map(\.record.name))
             if nodes != wanted { wrongs.append("nodes \(nodes.sorted()) of machines \(wanted.sorted())") }
@@ -80,9 +82,9 @@ struct Picture: Equatable {
             }
         }
         let addresses = world.machines.values.map { "\($0.record.address)" }
-        if Set(addresses).count != addresses.count { wrongs.append("an address was given out twice: \(addresses.sorted())") }
+        if Set(addresses).count != addresses.count { wrongs.append("an address was assigned twice: \(addresses.sorted())") }
         let ranges = state?.machines.values.map { "\($0.podCIDR)" } ?? []
-        if Set(ranges).count != ranges.count { wrongs.append("a pod range was given out twice: \(ranges.sorted())") }
+        if Set(ranges).count != ranges.count { wrongs.append("a pod range was assigned twice: \(ranges.sorted())") }
         return wrongs
     }
 

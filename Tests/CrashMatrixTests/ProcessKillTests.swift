@@ -10,18 +10,18 @@ import Testing
 
 @testable import SimulatedCloud
 
-/// The built program, as real processes that kill themselves with SIGKILL: nothing of theirs runs afterwards, and what is on
-/// disk is all that the next one has.
+/// Runs the built binary as processes that kill themselves with SIGKILL. No cleanup code runs, and the next process has only what is on
+/// disk.
 @Suite(.serialized, .enabled(if: ProgramStage.binary != nil, "$SLIPWAY_TEST_BINARY names the program")) struct ProcessKillTests {
     @Test(arguments: Scenario.tried)
-    func aKilledProcessIsFollowedByOneThatConverges(_ scenario: Scenario) async throws {
+    func rerunConvergesAfterSIGKILL(_ scenario: Scenario) async throws {
         let beginning = try await ProgramStage.beginning(of: scenario)
         let (wanted, count) = try await beginning.stage { stage in
             try await stage.run(scenario, ["SLIPWAY_SIMULATED_TRACE": "\(stage.folder)/trace"]).expect(0)
             let trace = try String(contentsOfFile: "\(stage.folder)/trace", encoding: .utf8)
             return (try await stage.picture(scenario), trace.split(separator: "\n").count)
         }
-        // Spread over all of them, both ends included.
+        // Spread the points evenly, including the first and the last.
         let wishes = scenario.wish == .create ? 28 : scenario.times(15, roll: 8)
         let points = (0..<wishes).map { 1 + $0 * (count - 1) / (wishes - 1) }
         let wrongs = try await concurrently(points) { last in
@@ -33,8 +33,8 @@ import Testing
         #expect(failed.isEmpty, "\(failed.count) of \(points.count) points")
     }
 
-    /// Ctrl-C while the program waits for a machine that does not answer.
-    @Test func anInterruptedWaitEndsWithItsOwnExitCode() async throws {
+    /// Sends Ctrl-C while the process waits for an unresponsive machine.
+    @Test func interruptedWaitExitsWith75() async throws {
         let beginning = try await ProgramStage.beginning(of: try #require(Scenario.tried.first { $0.isSmall && $0.wish == .delete }))
         try await beginning.stage { stage in
             let start = ["start", "cluster", "demo", "--yes"]
@@ -53,7 +53,7 @@ import Testing
         }
     }
 
-    /// What is wrong in the end.
+    /// Kills the command at a failpoint, runs it again, and returns the problems that remain.
     private func kill(at last: Int, _ scenario: Scenario, _ stage: ProgramStage, wanted: Picture) async throws -> [String] {
         let killed = try await stage.run(
             scenario, ["SLIPWAY_SIMULATED_KILL": "\(last)", "SLIPWAY_SIMULATED_TRACE": "\(stage.folder)/trace"])
@@ -63,14 +63,14 @@ import Testing
         let secrets = try await stage.store.readSecrets("demo")
         let again = try await stage.run(scenario, [:])
         let isOver = scenario.wish == .delete && again.status == 66
-        if again.status != 0, !isOver { wrongs.append("the same again: \(again)") }
+        if again.status != 0, !isOver { wrongs.append("the rerun: \(again)") }
         wrongs += Picture.wrongs(try stage.contents(), try await stage.store.readState("demo"))
         wrongs += try await stage.picture(scenario).differences(from: wanted)
         if scenario.wish == .delete {
             let third = try await stage.run(scenario, [:])
             if third.status != 66 { wrongs.append("a second delete finds something: \(third)") }
         } else {
-            if let secrets, try await stage.store.readSecrets("demo") != secrets { wrongs.append("the secrets were made anew") }
+            if let secrets, try await stage.store.readSecrets("demo") != secrets { wrongs.append("the secrets were regenerated") }
             let update = try await stage.slipway(["update", "cluster", "demo", "--yes"])
             if update.status != 0 || !update.errors.contains("no changes") { wrongs.append("the next update: \(update)") }
         }
@@ -78,7 +78,7 @@ import Testing
     }
 }
 
-/// A folder with a store, a simulated world in a file, and the program to run on both.
+/// A folder with a state store and a file-backed simulator, and the binary to run on them.
 struct ProgramStage: Sendable {
     let folder: String
 
@@ -126,7 +126,7 @@ struct ProgramStage: Sendable {
         try Data(SpecEncoder.yaml(cluster).utf8).write(to: URL(fileURLWithPath: "\(folder)/demo.yaml"))
     }
 
-    /// The file of what a scenario wants.
+    /// Writes the scenario's desired spec to a file.
     func write(_ scenario: Scenario) throws { try write(scenario.wanted) }
 
     func run(_ scenario: Scenario, _ environment: [String: String], _ more: [String] = []) async throws -> Ended {
@@ -153,7 +153,7 @@ struct ProgramStage: Sendable {
         }
     }
 
-    // MARK: What is there
+    // MARK: Inspection
 
     var store: FileStateStore { FileStateStore(root: "\(folder)/state", keyFile: KeyFile(path: "\(folder)/key")) }
 
@@ -163,7 +163,7 @@ struct ProgramStage: Sendable {
         try SimulatedWorld(file: WorldFile(path: worldPath)).transaction { $0 }
     }
 
-    /// Whether workers let anybody in.
+    /// Makes the workers stop or resume accepting logins.
     func hang(_ hangs: Bool) throws {
         try SimulatedWorld(file: WorldFile(path: worldPath)).transaction { contents in
             for name in contents.machines.keys where contents.machines[name]?.record.role == .worker {
@@ -178,7 +178,7 @@ struct ProgramStage: Sendable {
 }
 
 extension Scenario {
-    /// What a person types, with the spec in a file of that folder.
+    /// Returns the scenario's command line, which reads the spec from a file in `folder`.
     func arguments(folder: String) -> [String] {
         switch wish {
         case .create: ["create", "cluster", "demo", "-f", "\(folder)/demo.yaml", "--yes"]

@@ -2,36 +2,36 @@ import ClusterModel
 import Foundation
 import TestSupport
 
-/// Something that a person asks for, and from where.
+/// An operation, and the cluster that it starts from.
 struct Scenario: Sendable, CustomStringConvertible {
     enum Wish: Sendable, Equatable {
         case create, update, roll, upgrade, delete
-        /// Of a cluster that has lost these machines, from a backup.
+        /// Restores a backup after the cluster has lost these machines.
         case restore(lost: [String])
     }
 
     var description: String
-    /// The cluster that is there before; nil for none.
+    /// The cluster that exists at the start, if any.
     var before: Cluster?
-    /// The cluster that is wanted; of a delete, the one that is deleted.
+    /// The desired cluster. For a delete, the cluster to delete.
     var wanted: Cluster
     var wish: Wish
 
-    /// With one control plane node before and after.
+    /// Whether the cluster has one control plane node both before and after.
     var isSmall: Bool { wanted.spec.controlPlane.count == 1 && before?.spec.controlPlane.count ?? 1 == 1 }
 
-    /// Rolls are long, and with several control plane nodes nearly the same as with one but for the roll of the control plane
-    /// nodes themselves.
+    /// The standard scenarios. Rolls are slow, and those of pools hardly depend on the size of the control plane, so the daily run skips
+    /// them for three nodes.
     static let tried = all(controlPlane: 1) + all(controlPlane: 3).filter { Length.isLong || $0.wish != .roll || $0.rollsControlPlane }
 
-    /// On a cloud with an endpoint of its own, where machines get host keys of their own.
+    /// Scenarios on a cloud that has its own API endpoint, and whose machines generate their own host keys.
     static let onCloud: [Scenario] = [
         all(controlPlane: 1).first { $0.wish == .create }, all(controlPlane: 1).first { $0.wish == .delete },
         all(controlPlane: 3).first { $0.wish == .update && $0.wanted.spec.controlPlane.count == 1 },
         all(controlPlane: 3).first { $0.rollsControlPlane && $0.wish == .roll },
     ].compactMap { $0?.onAWS }
 
-    /// There, with machines that nobody reaches but through a bastion, which is rolled with its cluster's pools.
+    /// Scenarios on such a cloud with machines that are only reachable through a bastion, which is rolled along with the pools.
     static let hidden: [Scenario] = all(controlPlane: 1).filter { [.create, .delete].contains($0.wish) || $0.rollsPools }.map { scenario in
         var copy = scenario.onAWS
         copy.description += ", behind a bastion"
@@ -42,7 +42,7 @@ struct Scenario: Sendable, CustomStringConvertible {
         return copy
     }
 
-    /// A cluster without a quorum comes back from its backup.
+    /// Scenarios that restore a cluster from its backup after it has lost its quorum.
     static let restored: [Scenario] = [1, 3].compactMap { controlPlane in
         guard var scenario = all(controlPlane: controlPlane).first(where: { $0.wish == .delete }) else { return nil }
         scenario.description = "restore, \(controlPlane == 1 ? "no control plane node" : "1 of 3 control plane nodes") left"
@@ -51,7 +51,7 @@ struct Scenario: Sendable, CustomStringConvertible {
         return scenario
     }
 
-    /// In a pod range with room for one machine more: new ones get the ranges of those that went before them.
+    /// Scenarios whose pod range has room for only one more machine, so new machines reuse the ranges of deleted ones.
     static let crowded: [Scenario] = all(controlPlane: 1).filter(\.rollsPools).map { scenario in
         var copy = scenario
         copy.description += ", the pod range full"
@@ -62,7 +62,7 @@ struct Scenario: Sendable, CustomStringConvertible {
         return copy
     }
 
-    /// To another release of Kubernetes.
+    /// Scenarios that roll to another Kubernetes release.
     static let upgraded: [Scenario] = all(controlPlane: 3).filter { $0.rollsPools }.prefix(1).map { scenario in
         var copy = scenario
         copy.description = "upgrade, 3 control plane nodes"
@@ -72,7 +72,7 @@ struct Scenario: Sendable, CustomStringConvertible {
         return copy
     }
 
-    /// The same on hosts, of which there are none to spare: by the command for it, and as a roll that no update comes before.
+    /// Upgrades on hosts without a spare one, both with `upgrade` and as a roll with no update before it.
     static let upgradedInPlace: [Scenario] = [(3, Wish.upgrade), (3, .roll), (1, .upgrade), (1, .roll)].map { controlPlane, wish in
         var before = cluster(controlPlane: controlPlane, zones: controlPlane)
         before.spec.cloud.provider = .simulatedHosts
@@ -84,12 +84,12 @@ struct Scenario: Sendable, CustomStringConvertible {
         return Scenario(description: "\(wish) to another release in place, \(controlPlane) + 2", before: before, wanted: wanted, wish: wish)
     }
 
-    /// The lines of a worker and of the control plane are swapped for others, with no host to spare.
+    /// Replaces the host entries of a worker and of the control plane, with no spare host.
     static let relisted = Scenario(
-        description: "swap the lines of two hosts", before: listing(controlPlane: 1, workers: [11, 12]),
+        description: "swap two host entries", before: listing(controlPlane: 1, workers: [11, 12]),
         wanted: listing(controlPlane: 2, workers: [12, 13]), wish: .update)
 
-    /// Each worker gets the next release on the one host that is free, in a plan of its own.
+    /// Moves each worker to the next release through the one free host, in a separate plan each.
     static let throughSpare: Scenario = {
         var before = listing(controlPlane: 1, workers: [11, 12, 13])
         var wanted = before
@@ -98,7 +98,7 @@ struct Scenario: Sendable, CustomStringConvertible {
         return Scenario(description: "roll through a spare host", before: before, wanted: wanted, wish: .roll)
     }()
 
-    /// One control plane node and two workers, on the hosts whose addresses end with these numbers.
+    /// Returns a cluster of one control plane node and two workers, on the hosts whose addresses end with these numbers.
     private static func listing(controlPlane: Int, workers: [Int]) -> Cluster {
         func host(_ number: Int) -> HostSpec { HostSpec(address: Fixtures.address("192.0.2.\(number)"), zone: "local-a") }
         var listed = cluster(controlPlane: 1, zones: 1)
@@ -127,12 +127,12 @@ struct Scenario: Sendable, CustomStringConvertible {
 
     private var rollsControlPlane: Bool { wanted.spec.controlPlane.instanceType != before?.spec.controlPlane.instanceType }
 
-    /// How often something is tried: less often each day than at length, and rolls still less.
+    /// Returns how often to try something. The daily run tries less often than the long one, and rolls least of all.
     func times(_ number: Int, daily: Int? = nil, roll: Int) -> Int {
         Length.isLong ? number : [.roll, .upgrade].contains(wish) ? roll : daily ?? number
     }
 
-    /// A control plane of so many nodes, and two pools.
+    /// Returns a cluster with this many control plane nodes and two pools.
     private static func cluster(
         controlPlane: Int, zones: Int, nodes: Int = 2, memory: Int = 1, batch: Int = 0, type: String = "local.small",
         controlPlaneType: String = "local.small",
@@ -182,7 +182,7 @@ struct Scenario: Sendable, CustomStringConvertible {
                 wanted: cluster(controlPlane: controlPlane, zones: zones, type: "local.medium", strategy: .inPlace), wish: .roll),
             Scenario(description: "delete, \(name)", before: standing, wanted: standing, wish: .delete),
         ]
-            // They are installed and removed alike, however many control plane nodes there are.
+            // Add-ons are installed and removed the same way for any size of control plane.
             + (controlPlane > 1
                 ? []
                 : [

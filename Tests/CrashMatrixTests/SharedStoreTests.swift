@@ -7,17 +7,17 @@ import Testing
 
 @testable import SimulatedCloud
 
-/// The built program on a store on S3, a real server; and many of it at once on either kind of store.
+/// Runs the built binary against a store on an S3 server, and many processes at once against either kind of store.
 @Suite(.serialized, .enabled(if: ProgramStage.binary != nil, "$SLIPWAY_TEST_BINARY names the program"))
 struct SharedStoreTests {
     enum Kind: String, Sendable, CaseIterable {
         case folder, s3
     }
 
-    /// In seconds: long enough for another process to start while a lock lasts, and some have to wait for its end.
+    /// The lease in seconds: long enough for another process to start while the lock is held, but some tests wait for it to expire.
     private static let lease = "20"
 
-    /// What is told to the program about the store.
+    /// Returns the environment variables that select the store.
     private static func environment(_ kind: Kind, _ stage: ProgramStage, prefix: String) throws -> [String: String] {
         switch kind {
         case .folder: return [:]
@@ -43,7 +43,7 @@ struct SharedStoreTests {
 
     private static let create = Scenario.all(controlPlane: 1)[0]
 
-    /// An uninterrupted create: what comes of it, and the failpoints on its way.
+    /// Runs a create without interruption, and returns its end state and the failpoints that it passed.
     private func wanted(_ kind: Kind, _ more: [String] = []) async throws -> (picture: Picture, trace: [String]) {
         try await Stage.withFolder { folder in
             let stage = ProgramStage(folder: folder)
@@ -57,7 +57,7 @@ struct SharedStoreTests {
         }
     }
 
-    @Test func aKilledCreateOnS3IsFollowedByOneThatConverges() async throws {
+    @Test func killedCreateOnS3Converges() async throws {
         let (picture, trace) = try await wanted(.s3)
         let count = trace.count
         let points = (0..<10).map { 1 + $0 * (count - 1) / 9 }
@@ -72,13 +72,13 @@ struct SharedStoreTests {
                 environment["SLIPWAY_SIMULATED_KILL"] = nil
                 var wrongs = killed.signal == SIGKILL ? [] : ["it was not killed: \(killed)"]
                 let secrets = try await store.readSecrets("demo")
-                // At once: the lock of a process that is seen to be dead is not waited for.
+                // Rerun immediately: a lock whose process is known to be dead is taken over without waiting.
                 let again = try await stage.run(Self.create, environment)
-                if again.status != 0 { wrongs.append("the same again: \(again)") }
+                if again.status != 0 { wrongs.append("the rerun: \(again)") }
                 let state = try await store.readState("demo")
                 wrongs += Picture.wrongs(try stage.contents(), state)
                 wrongs += Picture(try stage.contents(), state, namesRanges: false).differences(from: picture)
-                if let secrets, try await store.readSecrets("demo") != secrets { wrongs.append("the secrets were made anew") }
+                if let secrets, try await store.readSecrets("demo") != secrets { wrongs.append("the secrets were regenerated") }
                 let update = try await stage.slipway(["update", "cluster", "demo", "--yes"], environment)
                 if update.status != 0 || !update.errors.contains("no changes") { wrongs.append("the next update: \(update)") }
                 return wrongs.isEmpty ? [] : ["killed at \(last)"] + wrongs
@@ -88,9 +88,9 @@ struct SharedStoreTests {
         for wrongs in failed.prefix(3) { Issue.record("\(wrongs.joined(separator: "\n  "))") }
     }
 
-    /// Stopped just before a call to the cloud, and after a record; another run deletes or completes the cluster meanwhile.
+    /// The process is suspended between a record and the next cloud call. Meanwhile another run deletes or completes the cluster.
     @Test(arguments: [("machineIntended", "delete"), ("machineIntended", "create"), ("start of", "delete")])
-    func whoStoodStillPastTheEndOfItsLockChangesNothingMore(_ place: String, _ other: String) async throws {
+    func processSuspendedPastItsLeaseChangesNothing(_ place: String, _ other: String) async throws {
         let alone = ["--parallelism", "1"]
         let (picture, trace) = try await wanted(.s3, alone)
         let index = try #require(
@@ -107,7 +107,7 @@ struct SharedStoreTests {
             #expect(try await first.wait() == .stopped)
             let before = try stage.contents()
 
-            // Not before its time.
+            // The lock can't be taken over before it expires.
             let refused = try await stage.run(Self.create, environment)
             #expect(refused.status == 75 && refused.errors.contains("process \(first.pid)"), "\(refused)")
             #expect(try stage.contents() == before)
@@ -139,8 +139,8 @@ struct SharedStoreTests {
         }
     }
 
-    /// A person says that the holder is dead.
-    @Test func unlockNeedsTheIdAndSaysWhatItRisks() async throws {
+    /// With `unlock`, the user asserts that the holder is dead.
+    @Test func unlockNeedsTheIDAndWarnsOfTheRisk() async throws {
         let alone = ["--parallelism", "1"]
         let (_, trace) = try await wanted(.s3, alone)
         let index = try #require(trace.firstIndex { $0.hasPrefix("machineIntended") && $0.hasSuffix(": recorded") })
@@ -167,7 +167,7 @@ struct SharedStoreTests {
     }
 
     @Test(arguments: Kind.allCases)
-    func ofFiftyAtOnceOneWorksAndTheOthersAreTold(_ kind: Kind) async throws {
+    func fiftyConcurrentCreatesApplyOnlyOnce(_ kind: Kind) async throws {
         let (picture, _) = try await wanted(kind)
         try await Stage.withFolder { folder in
             let stage = ProgramStage(folder: folder)
@@ -183,7 +183,7 @@ struct SharedStoreTests {
             var told = 0
             for (number, child) in children.enumerated() {
                 let end = try await child.wait(for: .seconds(1800))
-                // Wrapped for a terminal.
+                // Undo the line wrapping.
                 let errors = child.errors.split(whereSeparator: \.isWhitespace).joined(separator: " ")
                 if number % 2 == 1, end == .exited(75) {
                     told += 1
@@ -196,7 +196,7 @@ struct SharedStoreTests {
             }
             #expect(told > 0)
             let store = try Self.store(kind, stage, prefix: prefix)
-            #expect(try await store.runs("demo").count == 1, "one had something to do")
+            #expect(try await store.runs("demo").count == 1, "only one process should have had work to do")
             let state = try await store.readState("demo")
             #expect(Picture.wrongs(try stage.contents(), state) == [])
             #expect(Picture(try stage.contents(), state, namesRanges: false).differences(from: picture) == [])

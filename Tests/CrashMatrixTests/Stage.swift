@@ -7,18 +7,18 @@ import StateStore
 import TestSupport
 import Testing
 
-/// A store in a folder, a world in memory, and the operations on both, as one process after the other would apply them.
+/// A store in a folder and an in-memory simulator, on which operations run as successive processes would.
 struct Stage: Sendable {
     let folder: String
     let world: SimulatedWorld
     let clock: TestClock
 
-    /// Where scenarios begin, to be begun from as often as is wanted.
+    /// The starting point of a scenario, which can be copied any number of times.
     struct Beginning: Sendable {
         var world: SimulatedWorld
         var files: FolderCopy
 
-        /// A stage like this one, with what comes between it and the world.
+        /// Runs `body` on a copy of the starting point, with the given conditions and failpoints.
         func stage<Result: Sendable>(
             conditions: Conditions = .instant, failpoints: Failpoints? = nil, _ body: @Sendable (Stage) async throws -> Result
         ) async throws -> Result {
@@ -63,7 +63,7 @@ struct Stage: Sendable {
         }
     }
 
-    /// The next process: nothing comes between it and the world any more.
+    /// Returns the harness for the next process, without faults or failpoints.
     func next() -> Stage {
         Stage(folder: folder, world: SimulatedWorld(copying: world, run: clock.context, conditions: .instant), clock: clock)
     }
@@ -76,7 +76,7 @@ struct Stage: Sendable {
             infrastructure: { [world] _ in
                 Infrastructure(cloud: world, hosts: world, assets: { _, _ in world.assets }, connect: { world.connect($0) })
             })
-        // Most of them are the same at every point: to work them out is a quarter of all the time.
+        // Most digests are the same at every point, and computing them would take a quarter of the total time.
         context.digests = Self.digests
         return context
     }
@@ -96,7 +96,7 @@ struct Stage: Sendable {
         }
     }
 
-    /// The same again, by a process that nobody disturbs. A delete that was done already finds nothing.
+    /// Runs the scenario again without failpoints. A delete that had already finished may find nothing.
     func repeating(_ scenario: Scenario) async throws {
         do {
             try await perform(scenario)
@@ -109,7 +109,7 @@ struct Stage: Sendable {
         Picture(contents, try await store.readState(scenario.wanted.name), namesRanges: scenario.wish == .roll)
     }
 
-    /// What is not as after an uninterrupted run.
+    /// Returns the differences from the result of an uninterrupted run.
     func wrongs(_ scenario: Scenario, wanted: Picture) async throws -> [String] {
         let name = scenario.wanted.name
         let state = try await store.readState(name)

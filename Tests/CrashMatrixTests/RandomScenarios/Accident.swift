@@ -4,9 +4,9 @@ import TestSupport
 
 @testable import SimulatedCloud
 
-/// What happens to machines.
+/// A failure of one or all machines.
 enum Accident: Sendable {
-    /// To the machine at this place among those that it may happen to.
+    /// The number selects one of the machines that this can happen to.
     case loss(Int), stop(Int), hang(Int)
     case powerFailure
 
@@ -32,7 +32,7 @@ enum Accident: Sendable {
 }
 
 extension SimulatedWorld.Contents {
-    /// Whether the others have a quorum of etcd's data without it.
+    /// Returns whether the other machines still hold a quorum of etcd's data without this one.
     fileprivate func isDispensable(_ name: String) -> Bool {
         guard let machine = machines[name], machine.hasEtcdData, let etcd = networks[machine.cluster.uid]?.etcd else { return true }
         let left = Set(machines.values.filter { $0.hasEtcdData && $0.record.name != name }.compactMap(\.etcdID))
@@ -41,7 +41,7 @@ extension SimulatedWorld.Contents {
 }
 
 extension Life {
-    /// Something happens while nobody works on the cluster.
+    /// Causes a random failure between two commands.
     mutating func accident() async throws {
         switch Int.random(in: 0..<8, using: &dice) {
         case 0..<4:
@@ -50,7 +50,7 @@ extension Life {
             stage.world.with { accident.strike(&$0, hasBackup: backups > 0) }
         case 4..<7:
             guard let olderStore else { return }
-            diary.append("an older copy of the store came back")
+            diary.append("the store was replaced by an older copy")
             try FileManager.default.removeItem(atPath: "\(stage.folder)/state")
             try FileManager.default.createDirectory(atPath: "\(stage.folder)/state", withIntermediateDirectories: false)
             try olderStore.write(to: "\(stage.folder)/state")

@@ -4,24 +4,24 @@ import Operations
 import PKI
 import Planning
 
-/// What a person types about the one cluster.
+/// A command that a user runs on the cluster demo.
 enum Command: Sendable, Equatable {
     case create, reconcile, stop, start, backup, upgrade
-    /// - Parameter ownKey: whether the person's own key comes along, for when the store's lets nobody in.
+    /// - Parameter ownKey: whether the user passes their own SSH key, for when no machine accepts the stored one.
     case update(recovers: Bool = false, ownKey: Bool = false)
     case roll(RollSelection = .differing)
     case restore(backup: String? = nil)
-    /// Begins one, or ends the one that is under way.
+    /// Starts a rotation, or finishes the one in progress.
     case rotate(begins: Bool = false)
-    /// - Parameter uid: that of a cluster whose state is lost.
+    /// - Parameter uid: the uid of a cluster whose state is lost.
     case delete(uid: String? = nil)
 
-    /// Of the person, who may log in to all machines.
+    /// The user's key, which all machines accept.
     static let key = SSHKeyPair()
 
     /// - Parameters:
-    ///   - wanted: the spec that goes with it; nil for the one that is stored.
-    ///   - preview: sees every plan before it is applied.
+    ///   - wanted: the spec to pass, or nil to use the stored one.
+    ///   - preview: called with every plan before it is applied.
     func perform(_ context: OperationContext, spec wanted: Cluster?, preview: @Sendable (Plan) -> Void) async throws {
         let name = "demo"
         switch self {
@@ -51,7 +51,7 @@ enum Command: Sendable, Equatable {
         }
     }
 
-    /// The first one that an error's hints name. Nil where they name none: then the same again is meant.
+    /// Returns the first command that the error's hints suggest. Nil means that the failed command should be repeated.
     static func advised(by error: any Error) -> Command? {
         let errors = (error as? RunFailure)?.report.errors ?? [error as? SlipwayError].compactMap(\.self)
         for hint in errors.compactMap(\.hint) {

@@ -5,14 +5,14 @@ import StateStore
 import TestSupport
 
 extension Life {
-    /// Updates, with what its messages advise in between, until it is done; then looks.
+    /// Runs `update`, and any command that its errors suggest, until it succeeds. Returns the problems that remain.
     mutating func recover() async throws -> [String] {
         diary.append("the end")
-        // Whoever hangs is turned off and on.
+        // Power-cycle the machines that hang.
         stage.world.with { contents in for name in contents.machines.keys { contents.machines[name]?.hangs = false } }
         var command = try await isGone ? Command.create : .update()
         for _ in 1...12 {
-            // A person who tries again does not do so in the same moment.
+            // A user waits a little before retrying.
             try await stage.clock.context.sleep(.seconds(10))
             let spec = command == .create ? Stage.lifelong(controlPlane: 1, on: stage.world.provider) : nil
             let (failure, backups) = await Life.end(command, spec, stage.context())
@@ -21,10 +21,10 @@ extension Life {
             if failure == nil, case .update = command { return try await wrongs() }
             command = try await isGone ? .create : failure.flatMap { Command.advised(by: $0) } ?? .update()
         }
-        return ["no update came to its end"]
+        return ["no update succeeded"]
     }
 
-    /// Somebody has deleted it.
+    /// Whether the cluster has been deleted.
     private var isGone: Bool {
         get async throws { try await stage.store.readState("demo") == nil && stage.world.isEmpty }
     }
@@ -34,21 +34,21 @@ extension Life {
         let contents = stage.contents
         var wrongs = Picture.wrongs(contents, state)
         let lost = notes.subtracting(contents.networks.values.flatMap(\.objects.keys))
-        if !lost.isEmpty { wrongs.append("what was written is gone: \(lost.sorted())") }
+        if !lost.isEmpty { wrongs.append("written objects are lost: \(lost.sorted())") }
         let next = try await UpdateCluster(stage.context())("demo", yes: true) { _ in }.plan
         if !next.isEmpty { wrongs.append("the next update would do: \(next.steps.map(\.id))") }
-        // Not by the word of the planner, but where it says that it waits for a roll.
+        // Count the machines independently of the planner, unless it warns that the surplus waits for a roll.
         let spec = state.desired.spec
         let wanted = spec.pools.map { ($0.name, $0.count) } + [(MachineRole.controlPlanePool, spec.controlPlane.count)]
-        for (pool, count) in wanted where !next.warnings.contains(where: { $0.contains("more than its count") }) {
+        for (pool, count) in wanted where !next.warnings.contains(where: { $0.contains("surplus machines until") }) {
             let there = state.machines.values.count { $0.pool == pool }
             if there != count { wrongs.append("\(pool) has \(there) machines, not \(count)") }
         }
         for entry in state.machines.values where contents.machines[entry.name]?.record.instanceType != entry.instanceType {
-            wrongs.append("\(entry.name) is no \(entry.instanceType)")
+            wrongs.append("\(entry.name) is not a \(entry.instanceType)")
         }
         for node in contents.networks.values.flatMap(\.nodes) where node.unschedulable || !node.isReady {
-            wrongs.append("node \(node.name) takes no pods: \(node.annotations) \(node.conditions.map(\.status))")
+            wrongs.append("node \(node.name) can't run pods: \(node.annotations) \(node.conditions.map(\.status))")
         }
         return wrongs
     }

@@ -9,15 +9,15 @@ import TestSupport
 @testable import Operations
 @testable import SimulatedCloud
 
-/// The life of a cluster: what people ask for, in any order, and what happens to it and to them meanwhile. All of it follows from a seed.
+/// A random sequence of commands on one cluster, mixed with failures of machines, processes and the store. A seed determines all of it.
 struct Life {
-    /// What was done and what came of it, a line each.
+    /// One line for each action and its result.
     var diary: [String] = []
     var stage: Stage
     var dice: SeededGenerator
-    /// Objects that people wrote and that must be there.
+    /// Objects that users wrote, which must survive.
     var notes: Set<String> = []
-    /// The store as it was earlier, but not without a backup that was made since.
+    /// An earlier copy of the store. It is discarded when a backup is taken, so that going back to it never loses one.
     var olderStore: FolderCopy?
     var backups = 0
     private var written = 0
@@ -27,7 +27,7 @@ struct Life {
         dice = SeededGenerator(seed: UInt64(seed))
     }
 
-    /// - Returns: what is wrong in the end.
+    /// - Returns: the problems that remain at the end.
     mutating func live(acts: Int) async throws -> [String] {
         try await write()
         for _ in 0..<acts {
@@ -39,7 +39,7 @@ struct Life {
         return try await recover()
     }
 
-    // MARK: What people do
+    // MARK: Commands
 
     private mutating func act() async throws {
         let command = try await nextCommand()
@@ -65,14 +65,14 @@ struct Life {
         ])
     }
 
-    /// What comes between a command and its end.
+    /// A disruption while a command runs.
     private enum Trouble {
         case nothing
         case kill(at: Int)
         case accident(Accident, at: Int)
-        /// Nothing can be written there any more, and the process lives on.
+        /// Writes to the store start to fail, but the process keeps running.
         case fullStore(from: Int)
-        /// Somebody else's, at the same time.
+        /// Another user runs this command at the same time.
         case other(Command)
     }
 
@@ -103,7 +103,7 @@ struct Life {
         there.withLock { $0 = world }
         let now = Stage(folder: stage.folder, world: world, clock: stage.clock)
         var context = now.context(inStore)
-        // Steps of one kind take turns then. Those of several kinds still go side by side, so a kill at the same number may hit another one.
+        // This serializes steps of one kind. Different kinds still run concurrently, so a kill at the same number may hit a different step.
         context.parallelism = 1
         context.lockTimeout = .seconds(3600)
         let meeting = Meeting()
@@ -124,12 +124,12 @@ struct Life {
             line += inWorld == nil ? ", the store full" : ", killed"
             line += " at \(killed.names.count), \(killed.names.last ?? "")"
         }
-        diary.append("\(line): \(Life.text(own.failure))" + (other.map { "; beside it \($0): \(Life.text(others.failure))" } ?? ""))
+        diary.append("\(line): \(Life.text(own.failure))" + (other.map { "; concurrently \($0): \(Life.text(others.failure))" } ?? ""))
         stage = now.next()
         try await take(own.backups + others.backups, deletes: command.isDelete || other?.isDelete == true)
     }
 
-    /// What came of a command, and the backups that its previews put in place.
+    /// Runs a command, and returns its error and the backups that its plans restore.
     static func end(
         _ command: Command?, _ spec: Cluster?, _ context: OperationContext
     ) async -> (failure: (any Error)?, backups: [String]) {
@@ -142,7 +142,7 @@ struct Life {
         }
     }
 
-    /// What a preview said is what may be gone.
+    /// Updates the expected objects after a restore or a delete. Only data whose loss a preview announced may be missing.
     mutating func take(_ backups: [String], deletes: Bool) async throws {
         let copies = stage.world.with { $0.copies ?? [:] }
         let state = try await stage.store.readState("demo")
@@ -152,11 +152,11 @@ struct Life {
         if let backup = backups.last, let copy = copies[backup] { notes = Set(copy.objects.keys.filter { $0.contains("/note-") }) }
         guard deletes, state?.deleting != false else { return }
         notes = []
-        // The next one of the name counts its machines again.
+        // The next cluster of this name numbers its machines from the start.
         if stage.world.isEmpty { stage.world.with { $0.made = [] } }
     }
 
-    /// Somebody writes to the cluster, if it serves.
+    /// Writes an object to the cluster if its API is ready.
     private mutating func write() async throws {
         guard let url = stage.world.with({ $0.networks.values.first?.record.accessURL }) else { return }
         let api = stage.world.connect(APIEndpoint(url: url, authority: "", certificate: "", key: Secret("")))
@@ -174,7 +174,7 @@ struct Life {
 }
 
 extension Plan {
-    /// The backups that it puts in the place of what the cluster has.
+    /// The backups that this plan restores.
     fileprivate var restoredBackups: [String] {
         steps.compactMap { step in if case .etcd(.restoreEtcd(let backup, _, _)) = step.action { backup } else { nil } }
     }

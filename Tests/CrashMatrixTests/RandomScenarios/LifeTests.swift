@@ -5,19 +5,19 @@ import SimulatedCloud
 import TestSupport
 import Testing
 
-/// Clusters that live through anything in any order. Whatever has happened, an update brings them back, with the remedies that its own
-/// messages name, and what people wrote to them is there.
+/// Runs random sequences of commands and failures. Afterwards an update, with the remedies that its errors suggest, must recover the
+/// cluster and the objects that users wrote to it.
 @Suite(.serialized) struct LifeTests {
     private static let acts = 8
 
-    /// `$SLIPWAY_TEST_LIFE=SEED` lives that one again and tells of it, `FIRST-LAST` all of these.
-    @Test func whateverHappensAnUpdateBringsTheClusterBack() async throws {
+    /// `$SLIPWAY_TEST_LIFE=SEED` replays one scenario and prints its log. `FIRST-LAST` runs a range of seeds.
+    @Test func updateRecoversFromAnyRandomScenario() async throws {
         let wanted = ProcessInfo.processInfo.environment["SLIPWAY_TEST_LIFE"]?.split(separator: "-").compactMap { Int($0) }
         let beginnings = try await [CloudProvider.simulated, .simulatedHosts].concurrentMap { provider in
             [try await Stage.lifelong(1, on: provider), try await Stage.lifelong(3, on: provider)]
         }
         let end = ContinuousClock.now + .seconds(30 * 60)
-        // The same ones each day, so that whoever changes something hears of that; at length others each time.
+        // The daily run uses fixed seeds, so that a failure points to a recent change. The long run uses new ones each time.
         var seeds = 1...40
         if let first = wanted?.first, let last = wanted?.last, first <= last { seeds = first...last }
         if Length.isLong, wanted == nil {
@@ -31,12 +31,12 @@ import Testing
                     var life = Life(seed: seed, on: stage)
                     let wrongs = try await life.live(acts: Self.acts)
                     guard !wrongs.isEmpty || wanted?.count == 1 else { return "" }
-                    return "life \(seed):\n  \((life.diary + wrongs.map { "WRONG: \($0)" }).joined(separator: "\n  "))"
+                    return "seed \(seed):\n  \((life.diary + wrongs.map { "WRONG: \($0)" }).joined(separator: "\n  "))"
                 }
             }.filter { !$0.isEmpty }
             lived += seeds.count
             let back = seeds.count - failed.count { $0.contains("WRONG: ") }
-            print("crash matrix: lives: seeds \(seeds.lowerBound) to \(seeds.upperBound), \(back) came back")
+            print("crash matrix: random scenarios: seeds \(seeds.lowerBound) to \(seeds.upperBound), \(back) recovered")
             for text in failed {
                 if text.contains("WRONG: ") { Issue.record("\(text)") } else { print(text) }
             }
@@ -47,7 +47,7 @@ import Testing
 }
 
 extension Stage {
-    /// What lives begin with.
+    /// Returns the spec that random scenarios start with.
     static func lifelong(controlPlane: Int, on provider: CloudProvider) -> Cluster {
         var cluster = Scenario.all(controlPlane: controlPlane)[0].wanted
         cluster.spec.cloud.provider = provider
@@ -58,6 +58,6 @@ extension Stage {
 
     fileprivate static func lifelong(_ controlPlane: Int, on provider: CloudProvider) async throws -> Beginning {
         let cluster = lifelong(controlPlane: controlPlane, on: provider)
-        return try await beginning(of: Scenario(description: "a life", before: cluster, wanted: cluster, wish: .delete))
+        return try await beginning(of: Scenario(description: "a random scenario", before: cluster, wanted: cluster, wish: .delete))
     }
 }

@@ -2,8 +2,8 @@ import ClusterModel
 import StateStore
 import Synchronization
 
-/// Two runs at the same time, of which always the same one gets the lock: the first takes it, the second comes and waits for it, and
-/// then the first goes on.
+/// Makes a race for the lock deterministic: the first run takes the lock, the second starts waiting for it, and only then does the first
+/// continue.
 final class Meeting: Sendable {
     enum Moment: Sendable { case firstHasLock, secondWaits }
 
@@ -33,7 +33,7 @@ final class Meeting: Sendable {
     }
 }
 
-/// A store as one of the two sees it.
+/// The store as one of the two racing runs uses it.
 struct MeetingStore: StateStore {
     enum Turn: Sendable { case first, second }
 

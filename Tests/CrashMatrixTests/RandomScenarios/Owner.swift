@@ -1,9 +1,9 @@
 import ClusterModel
 import TestSupport
 
-/// Who wants something else of the cluster from time to time.
+/// Makes random changes to a spec, as a cluster's owner would.
 enum Owner {
-    /// The spec with one change.
+    /// Returns the spec with one random change.
     static func change(_ cluster: Cluster, _ dice: inout SeededGenerator) -> Cluster {
         var cluster = cluster
         let zones = ["local-a", "local-b", "local-c"]
