@@ -7,7 +7,7 @@ import Testing
     private static let key = "arn:aws:kms:eu-west-1:123456789012:key/0a1b"
     private static let inEurope = "subnets: [{name: a, zone: eu-west-1a, type: Public}]"
 
-    @Test func tagsAreTakenWhereAllMachinesHadThem() throws {
+    @Test func tagsAreImportedOnlyIfAllMachinesHadThem() throws {
         let new = try Sample(
             cluster: "cloudLabels: {team: a, url: 'b?token=hunter2'}", master: "cloudLabels: {cost: c}",
             nodes: "cloudLabels: {cost: c, team: b, tier: web}"
@@ -24,7 +24,7 @@ import Testing
         "k8s.io/etcd/main: a", "kops.k8s.io/instancegroup: a", "karpenter.sh/discovery: a", "aws-node-termination-handler/managed: a",
         "drained: a", "cluster: old.example.com",
     ])
-    func noTagOfTheOldClusterIsTaken(_ tag: String) throws {
+    func tagsThatIdentifyTheOldClusterAreDropped(_ tag: String) throws {
         let tags = "cloudLabels: {\(tag)}"
         let new = try Sample(cluster: "\(tags), nodeTerminationHandler: {managedASGTag: drained}", master: tags, nodes: tags).imported()
         #expect(new.aws.tags == nil)
@@ -32,7 +32,7 @@ import Testing
         #expect(reasons.count == 3)
     }
 
-    @Test(arguments: [(0, 20), (13, 18)]) func tagsWithoutRoomAreLost(_ morePools: Int, _ room: Int) throws {
+    @Test(arguments: [(0, 20), (13, 18)]) func tagsOverTheLimitAreLost(_ morePools: Int, _ room: Int) throws {
         let tags: [String] = (0..<21).map { "t\($0): a" }
         let more: [String] = (0..<morePools).map { Sample.group("p\($0)", "role: Node") }
         let new = try Sample(cluster: "cloudLabels: {\(tags.joined(separator: ", "))}", more: more).imported()
@@ -40,14 +40,14 @@ import Testing
         #expect(new.report.lost.count == 21 - room)
     }
 
-    @Test func accessToTheRegistryIsTakenIfItIsOn() throws {
+    @Test func registryAccessIsImportedIfEnabled() throws {
         let new = try Sample(cluster: "iam: {allowContainerRegistry: true}").imported()
         #expect(new.aws.pullFromECR == true)
         let off = try Sample(cluster: "iam: {allowContainerRegistry: false}").imported()
         #expect(off.aws.pullFromECR == nil)
     }
 
-    @Test func theBoundaryIsTakenIfItIsAnARN() throws {
+    @Test func permissionsBoundaryMustBeAnARN() throws {
         let new = try Sample(cluster: "iam: {permissionsBoundary: '\(Self.policy)'}").imported()
         #expect(new.aws.permissionsBoundary == Self.policy)
         #expect(new.report.lost.isEmpty)
@@ -65,7 +65,7 @@ import Testing
         #expect(own.aws.nodePolicies == nil)
     }
 
-    @Test func securityGroupsAreTakenInTheirVPCWhereAllOfARoleWereInThem() throws {
+    @Test func securityGroupsNeedTheSameVPCAndTheWholeRole() throws {
         let other = Sample.group("other", "role: Node, additionalSecurityGroups: [sg-0000bbbb]")
         let sample = Sample(
             master: "additionalSecurityGroups: [sg-0000aaaa]", nodes: "additionalSecurityGroups: [sg-0000bbbb, sg-0000cccc]", more: [other])
@@ -77,7 +77,7 @@ import Testing
         #expect(elsewhere.report.lost.count == 4)
     }
 
-    @Test func aKeyIsTakenIfAllGroupsUsedIt() throws {
+    @Test func volumeKeyIsImportedIfAllGroupsUsedIt() throws {
         let named = "rootVolumeEncryptionKey: '\(Self.key)'"
         let used = "rootVolumeEncryption: true, \(named)"
         let new = try Sample(cluster: Self.inEurope, master: used, nodes: used).imported()

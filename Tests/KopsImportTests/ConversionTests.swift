@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 
 @Suite struct ConversionTests {
-    @Test func aPlainClusterLosesNothing() throws {
+    @Test func plainClusterLosesNothing() throws {
         let new = try Sample().imported()
         #expect(new.report.lost.isEmpty)
         #expect(new.cluster.name == "old-example-com")
@@ -15,11 +15,11 @@ import Testing
     }
 
     @Test(arguments: [("prod", "prod-new"), ("123.Example.com", "cluster-123-example-com")])
-    func theNameIsALabelAndNeverTheOldOne(_ old: String, _ wanted: String) throws {
+    func nameBecomesALabelThatDiffersFromTheOldName(_ old: String, _ wanted: String) throws {
         #expect(try Sample(name: old).imported().cluster.name == wanted)
     }
 
-    @Test func aGivenNameIsChecked() throws {
+    @Test func explicitNameIsValidated() throws {
         #expect(try Sample().imported(name: "demo").cluster.name == "demo")
         let wrong = refusal { try Sample().imported(name: "De_mo") }
         #expect(wrong?.code == .usage)
@@ -27,7 +27,7 @@ import Testing
         #expect(same?.code == .refused)
     }
 
-    @Test func namesOfPoolsFitAndDiffer() throws {
+    @Test func poolNamesAreShortenedAndUnique() throws {
         let more = ["nodes.us-east-1a", "nodes.us-east-1b", "bastion"].map { Sample.group($0, "role: Node") }
         let new = try Sample(more: more).imported(name: String(repeating: "a", count: 40))
         #expect(new.spec.pools.map(\.name) == ["nodes", "nodes-us-east", "nodes-us-ea-2", "bastion-2"])
@@ -38,7 +38,7 @@ import Testing
         ("v1.34.2", "1.34.2"), ("1.20.2", "1.33.13"), ("1.32.4", "1.33.13"), ("1.37.1", "1.37.1"), ("1.99.0", "1.37.3"),
         ("1.35.0-rc.1", "1.35.6"),
     ])
-    func theNearestReleaseIsTaken(_ old: String, _ wanted: String) throws {
+    func nearestSupportedReleaseIsChosen(_ old: String, _ wanted: String) throws {
         let new = try Sample(cluster: "kubernetesVersion: \(old)").imported()
         let outcome: ImportReport.Outcome = old.hasSuffix(wanted) ? .carried : .changed
         #expect(new.spec.kubernetesVersion == KubernetesVersion(wanted))
@@ -47,14 +47,14 @@ import Testing
 
     // MARK: Access
 
-    @Test func theNameOfTheAPIStaysWithTheOldCluster() throws {
+    @Test func apiDNSNameStaysWithTheOldCluster() throws {
         let new = try Sample(cluster: "masterPublicName: api.old.example.com, api: {loadBalancer: {type: Internal}}").imported()
         #expect(new.aws.dnsName == nil)
         #expect(new.list("spec.masterPublicName") == .changed)
         #expect(new.aws.apiExposure == .internal)
     }
 
-    @Test func onlyRangesOfIPv4AreLetIn() throws {
+    @Test func onlyIPv4RangesAreImported() throws {
         let new = try Sample(cluster: "kubernetesApiAccess: [0.0.0.0/0, '::/0', pl-1234], sshAccess: [pl-1234]").imported()
         #expect(new.spec.access.api == [IPv4CIDR.everywhere])
         #expect(new.spec.access.ssh == [new.aws.vpcCIDR])
@@ -64,7 +64,7 @@ import Testing
         #expect(new.notes("--open-to-world"))
     }
 
-    @Test func prefixListsLetInNobodyElse() throws {
+    @Test func prefixListsDoNotWidenAccess() throws {
         let new = try Sample(cluster: "kubernetesApiAccess: [pl-0000aaaa, 10.1.0.0/16, pl-0000aaaa], sshAccess: [pl-0000bbbb]").imported()
         #expect(new.aws.apiPrefixLists == ["pl-0000aaaa"])
         #expect(new.aws.sshPrefixLists == ["pl-0000bbbb"])
@@ -73,12 +73,12 @@ import Testing
         #expect(new.report.lost.isEmpty)
     }
 
-    @Test func rangesBeyondASecurityGroupAreLost() throws {
+    @Test func rangesOverTheSecurityGroupLimitAreLost() throws {
         let ranges = (0..<50).map { "10.9.\($0).0/24" }.joined(separator: ", ")
         #expect(try Sample(cluster: "kubernetesApiAccess: [\(ranges)]").imported().report.lost.count == 3)
     }
 
-    @Test func keysAreTakenExceptForRSA() throws {
+    @Test func sshKeysAreImportedExceptForRSA() throws {
         let keys: [(String, String)] = [("good", Sample.key), ("old", "ssh-rsa AAAA")]
         let more: [String] = keys.map { name, key in
             "{apiVersion: kops.k8s.io/v1alpha2, kind: SSHCredential, metadata: {name: \(name)}, spec: {publicKey: \"\(key)\\n\"}}"
@@ -88,7 +88,7 @@ import Testing
         #expect(new.list("spec.publicKey", of: "SSHCredential/old") == .lost)
     }
 
-    @Test func anIssuerKeepsItsNamesOfUsers() throws {
+    @Test func oidcKeepsItsUsernameClaim() throws {
         let flags = "oidcIssuerURL: 'https://id.example.com', oidcClientID: k8s, oidcGroupsPrefix: sso, oidcRequiredClaim: [a=b]"
         let new = try Sample(cluster: "kubeAPIServer: {\(flags)}").imported()
         #expect(new.spec.access.oidc == OIDCSpec(issuer: "https://id.example.com", clientID: "k8s", usernameClaim: "sub"))
@@ -98,14 +98,14 @@ import Testing
 
     // MARK: The VPC
 
-    @Test func withoutAnIDTheVPCIsNewAndCanBePeered() throws {
+    @Test func newVPCDoesNotOverlapTheOldOne() throws {
         let new = try Sample().imported()
         #expect(new.aws.vpcID == nil)
         #expect(new.aws.vpcCIDR == IPv4CIDR("172.21.0.0/16"))
         #expect(new.notes("--vpc"))
     }
 
-    @Test func inTheOldVPCTheLargestFreePartIsTaken() throws {
+    @Test func sharedVPCUsesItsLargestFreeRange() throws {
         let new = try Sample().imported(vpc: "vpc-0000aaaa")
         #expect(new.aws.vpcID == "vpc-0000aaaa")
         #expect(new.aws.vpcCIDR == IPv4CIDR("172.20.128.0/17"))
@@ -116,7 +116,7 @@ import Testing
         #expect(other?.code == .usage)
     }
 
-    @Test func aFullVPCIsLost() throws {
+    @Test func fullVPCIsReportedAsLost() throws {
         let new = try Sample(cluster: "networkID: vpc-0000aaaa, networkCIDR: 172.20.32.0/19").imported()
         #expect(new.aws.vpcID == nil)
         #expect(new.list("spec.networkID") == .lost)
@@ -135,7 +135,7 @@ import Testing
         #expect(new.report.lost.isEmpty)
     }
 
-    @Test func inSharedSubnetsThePodsAvoidTheOldOnes() throws {
+    @Test func podRangeAvoidsTheOldOneInSharedSubnets() throws {
         let shared = "networkID: vpc-0000aaaa, " + Sample.privateSubnets("id: subnet-0000aaaa", "id: subnet-0000bbbb")
         let small = try Sample(cluster: "\(shared), podCIDR: 10.244.0.0/16").imported()
         #expect(small.spec.network.podCIDR == IPv4CIDR("100.96.0.0/11"))
@@ -143,14 +143,14 @@ import Testing
         #expect(large.spec.network.podCIDR == IPv4CIDR("10.224.0.0/11"))
     }
 
-    @Test func anAPIWithoutAPublicAddressGetsNone() throws {
+    @Test func privateAPIStaysInternal() throws {
         let hidden = try Sample(cluster: "api: {dns: {}}, \(Sample.privateSubnets())").imported()
         #expect(hidden.aws.apiExposure == .internal)
         let reachable = try Sample(cluster: "api: {dns: {}}").imported()
         #expect(reachable.aws.apiExposure == .internetFacing)
     }
 
-    @Test func noSubnetIsSharedWhereOneIsOfKops() throws {
+    @Test func subnetsAreNotSharedIfKopsOwnsOne() throws {
         let subnets = Sample.privateSubnets("id: subnet-0000aaaa, egress: nat-1")
         let new = try Sample(cluster: "networkID: vpc-0000aaaa, \(subnets)").imported()
         #expect(new.aws.subnets == nil)
@@ -158,13 +158,13 @@ import Testing
         #expect(new.list("spec.subnets[0].egress") == .lost)
     }
 
-    @Test func aMixtureBecomesPrivate() throws {
+    @Test func mixedTopologyBecomesPrivate() throws {
         let new = try Sample(cluster: Sample.privateSubnets(), nodes: "subnets: [u]").imported()
         #expect(new.aws.isPrivate)
         #expect(new.list(ofNodes: "spec.subnets[0]") == .lost)
     }
 
-    @Test func podsAndServicesAvoidTheVPCAndHaveRoom() throws {
+    @Test func podAndServiceRangesAvoidTheVPCAndAreLargeEnough() throws {
         let new = try Sample(cluster: "additionalNetworkCIDRs: [10.0.0.0/8], nonMasqueradeCIDR: 100.64.0.0/10").imported()
         #expect(new.spec.network.podCIDR == IPv4CIDR("100.96.0.0/11"))
         #expect(new.spec.network.serviceCIDR == IPv4CIDR("100.64.0.0/16"))
@@ -178,7 +178,7 @@ import Testing
         ("amazonvpc", .lost, "none"),
     ]
 
-    @Test func eachNetworkHasItsPlace() throws {
+    @Test func eachNetworkPluginIsMapped() throws {
         for (key, outcome, wanted) in Self.networks {
             let new = try Sample(cluster: "networking: {\(key): {}}").imported()
             var words: [String] = new.spec.network.connectsPods ? [] : ["none"]
@@ -190,7 +190,7 @@ import Testing
 
     // MARK: Machines
 
-    @Test func theControlPlaneHasEtcdsCountAndTheLargestType() throws {
+    @Test func controlPlaneUsesEtcdMemberCountAndLargestType() throws {
         let etcd = "etcdClusters: [{name: main, etcdMembers: [{instanceGroup: master}, {instanceGroup: b}, {instanceGroup: c}]}]"
         let more = [
             Sample.group("b", "role: Master, machineType: m5.12xlarge"), Sample.group("c", "role: Master, machineType: m5.4xlarge"),
@@ -201,7 +201,7 @@ import Testing
         #expect(new.list("spec.machineType", of: "InstanceGroup/c") == .changed)
     }
 
-    @Test func anAutoscaledGroupKeepsItsLimits() throws {
+    @Test func autoscaledGroupKeepsItsLimits() throws {
         let enabled = "clusterAutoscaler: {enabled: true}"
         let new = try Sample(cluster: enabled, nodes: "maxSize: 300, autoscale: true").imported()
         #expect(new.spec.pools[0].minimum == 3 && new.spec.pools[0].maximum == 300)
@@ -220,7 +220,7 @@ import Testing
         #expect(kept == ["other"])
     }
 
-    @Test func whatScalesGetsItsMinimum() throws {
+    @Test func groupWithoutAutoscalerGetsItsMinimumSize() throws {
         let new = try Sample(nodes: "maxSize: 10", more: [Sample.group("api", "role: APIServer")]).imported()
         #expect(new.spec.pools.map(\.count) == [3])
         #expect(new.list(ofNodes: "spec.maxSize") == .lost)
@@ -228,7 +228,7 @@ import Testing
     }
 
     @Test(arguments: [("onDemandAboveBase: 0", true), ("onDemandAboveBase: 0, onDemandBase: 1", false), ("", false)])
-    func aPoolIsSpotIfNothingIsOnDemand(_ shares: String, _ isSpot: Bool) throws {
+    func poolIsSpotIfNothingIsOnDemand(_ shares: String, _ isSpot: Bool) throws {
         let new = try Sample(nodes: "mixedInstancesPolicy: {instances: [c5.large, c4.large], \(shares)}").imported()
         #expect(new.spec.pools[0].spot == isSpot)
         #expect(new.spec.pools[0].instanceType == "c5.large")
@@ -237,13 +237,13 @@ import Testing
         #expect(isLost != isSpot)
     }
 
-    @Test func aPriceMeansSpot() throws {
+    @Test func maxPriceMeansSpot() throws {
         let new = try Sample(nodes: "maxPrice: '0.1'").imported()
         #expect(new.spec.pools[0].spot)
         #expect(new.list(ofNodes: "spec.maxPrice") == .lost)
     }
 
-    @Test func labelsAndTaintsAreTakenOneByOne() throws {
+    @Test func labelsAndTaintsAreImportedIndividually() throws {
         let labels = "nodeLabels: {tier: web, kops.k8s.io/instancegroup: nodes, kubernetes.io/os: linux}"
         let new = try Sample(nodes: "\(labels), taints: ['a=b:NoSchedule', 'c:NoExecute', 'a=b:c', 'a=d:NoSchedule']").imported()
         #expect(new.spec.pools[0].labels == ["tier": "web", "kops.k8s.io/instancegroup": "nodes"])
@@ -252,7 +252,7 @@ import Testing
         #expect(new.report.lost.map(\.field) == lost)
     }
 
-    @Test func allMachinesHaveOneImageAndOneSizeOfVolume() throws {
+    @Test func allMachinesShareOneImageAndVolumeSize() throws {
         let same = try Sample(master: "image: ami-1, rootVolumeSize: 30", nodes: "image: ami-1, rootVolumeSize: 50").imported()
         #expect(same.aws.image == AWSImage("ami-1"))
         #expect(same.aws.volumeSize == 50)
@@ -262,7 +262,7 @@ import Testing
         #expect(mixed.list(ofNodes: "spec.image") == .lost)
     }
 
-    @Test func aNamedImageOfYourOwnIsLost() throws {
+    @Test func customImageNameIsLost() throws {
         let new = try Sample(nodes: "image: 123456789012/hardened").imported()
         #expect(new.list(ofNodes: "spec.image") == .lost)
         #expect(new.report.lost.first?.note.contains("Debian 13") == true)
@@ -271,13 +271,13 @@ import Testing
         #expect(government.notes("set aws.image"))
     }
 
-    @Test func aShareOfUnavailableMachinesIsAtLeastOne() throws {
+    @Test func maxUnavailablePercentageBecomesAtLeastOne() throws {
         let new = try Sample(nodes: "rollingUpdate: {maxSurge: 0, maxUnavailable: '10%'}").imported()
         #expect(new.spec.pools[0].update == UpdateSpec(maxSurge: .count(0), maxUnavailable: .count(1)))
         #expect(new.report.lost.isEmpty)
     }
 
-    @Test func aGroupsRollingUpdateGoesBeforeTheClusters() throws {
+    @Test func groupRollingUpdateOverridesTheClusterSetting() throws {
         let new = try Sample(cluster: "rollingUpdate: {maxSurge: 2, maxUnavailable: 1}", nodes: "rollingUpdate: {maxSurge: '50%'}")
             .imported()
         #expect(new.spec.pools[0].update == UpdateSpec(maxSurge: .percent(50), maxUnavailable: .count(1)))
@@ -287,7 +287,7 @@ import Testing
         #expect(stuck.report.lost.count == 2)
     }
 
-    // MARK: What runs in it
+    // MARK: Workloads
 
     @Test func otherObjectsBecomeManifestsExceptForSecrets() throws {
         let more = [
@@ -306,7 +306,7 @@ import Testing
     }
 
     @Test(arguments: ["me:hunter2@m.example.com", "https://m.example.com/?token=hunter2", "https://me:hunter2/x@m.example.com"])
-    func aMirrorThatIsRefusedIsNotRepeated(_ mirror: String) throws {
+    func rejectedMirrorURLIsNotPrinted(_ mirror: String) throws {
         let new = try Sample(cluster: "containerd: {registryMirrors: {docker.io: ['\(mirror)']}}").imported()
         #expect(new.report.lost.count == 1)
         let printed = "\(new.yaml) \(new.report)"
@@ -318,10 +318,10 @@ import Testing
         #expect(try Sample(cluster: "certManager: {enabled: true, managed: false}").imported().spec.manifests == nil)
     }
 
-    // MARK: Any input
+    // MARK: Random input
 
     /// `imported` checks that each field is listed once and that the spec is valid.
-    @Test(arguments: UInt64(1)...UInt64(40)) func anyMixtureGivesAValidSpecAndListsEachFieldOnce(_ seed: UInt64) throws {
+    @Test(arguments: UInt64(1)...UInt64(40)) func randomInputGivesAValidSpecAndListsEachFieldOnce(_ seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
         let shared = Sample.privateSubnets("id: subnet-0000aaaa", "id: subnet-0000bbbb")
         let ofCluster: [String: [String]] = [
@@ -349,7 +349,7 @@ import Testing
         for entry in new.report.carried + new.report.changed + new.report.ignored { #expect(!entry.field.hasPrefix("spec.future")) }
     }
 
-    /// About half of the fields, some with a value of the wrong form.
+    /// Returns about half of the fields, some with a value of the wrong type.
     private static func fields(of choices: [String: [String]], _ random: inout SeededGenerator) -> String {
         let junk = ["null", "7", "x", "[]", "{}", "[[1]]", "{a: {b: true}}"]
         var pairs: [String] = []

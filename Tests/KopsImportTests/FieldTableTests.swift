@@ -6,7 +6,7 @@ import Testing
 @Suite struct FieldTableTests {
     private typealias Case = (text: String, outcome: ImportReport.Outcome)
 
-    /// Each adds one field.
+    /// Each case adds one field to the cluster.
     private static let ofCluster: [Case] = [
         ("iam: {allowContainerRegistry: true}", .carried), ("iam: {allowContainerRegistry: false}", .ignored), ("iam: {}", .ignored),
         ("additionalPolicies: {node: '${aws:username}'}", .lost), ("externalPolicies: {node: [arn]}", .lost),
@@ -35,7 +35,7 @@ import Testing
         ("rootVolumeType: gp3", .carried), ("rootVolumeType: gp2", .changed), ("rootVolumeSize: large", .lost),
     ]
 
-    @Test func eachFieldIsInItsList() throws {
+    @Test func eachFieldHasTheExpectedOutcome() throws {
         let plain = try Sample().imported().report
         for (text, outcome) in Self.ofCluster {
             let report = try Sample(cluster: text).imported().report
@@ -47,7 +47,7 @@ import Testing
         }
     }
 
-    @Test func noRowHidesAnother() {
+    @Test func noRowShadowsAnother() {
         for kind in [KopsObject.Kind.cluster, .group] {
             for row in FieldTable.rows(of: kind) {
                 for place in row.places {

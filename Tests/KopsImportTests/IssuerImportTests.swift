@@ -4,7 +4,7 @@ import Testing
 @testable import KopsImport
 
 @Suite struct IssuerImportTests {
-    @Test func theDiscoveryStoreBecomesTheIssuersStore() throws {
+    @Test func discoveryStoreBecomesTheIssuerStore() throws {
         let text = "serviceAccountIssuerDiscovery: {discoveryStore: 's3://tokens/old', enableAWSOIDCProvider: true}"
         let new = try Sample(cluster: text).imported()
         #expect(new.aws.issuerStore == "s3://tokens/old")

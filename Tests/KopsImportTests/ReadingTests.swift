@@ -23,7 +23,7 @@ import Testing
 
     private static func read(_ text: String) throws -> ImportedCluster { try read(bytes: Array(text.utf8)) }
 
-    @Test func filesAreReadAsPeopleSaveThem() throws {
+    @Test func windowsLineEndingsAndUTF16AreRead() throws {
         let wanted = try Self.read(Self.all)
         let windows = "\u{FEFF}" + Self.all.replacing("\n", with: "\r\n")
         var little: [UInt8] = []
@@ -48,7 +48,7 @@ import Testing
         }
     }
 
-    @Test func v1alpha3IsReportedInItsOwnWords() throws {
+    @Test func v1alpha3IsReportedWithItsOwnFieldPaths() throws {
         let text = """
             apiVersion: kops.k8s.io/v1alpha3
             kind: Cluster
@@ -77,7 +77,7 @@ import Testing
         "\(all){apiVersion: kops/v1alpha2, kind: \(kind), metadata: {name: a, labels: {\(labels)}}, spec: {role: Node}}"
     }
 
-    @Test func ofLabelsOnlyTheClustersNameIsIgnored() throws {
+    @Test func onlyTheClusterLabelIsIgnored() throws {
         let new = try Self.read(Self.labelled("InstanceGroup", "kops.k8s.io/cluster: old.example.com, spotinst.io/hybrid: a, team: b"))
         #expect(new.report.lost.map(\.field) == ["metadata.labels[spotinst.io/hybrid]", "metadata.labels.team"])
         #expect(new.report.lost.first?.note.contains("Spotinst") == true)
@@ -86,15 +86,15 @@ import Testing
     private typealias Case = (text: String, code: SlipwayError.Code, cause: String)
 
     private static let stops: [Case] = [
-        ("", .invalidSpec, "no object of kops"),
-        ("{apiVersion: v1, kind: Pod}", .invalidSpec, "no object of kops"),
+        ("", .invalidSpec, "no kops objects"),
+        ("{apiVersion: v1, kind: Pod}", .invalidSpec, "no kops objects"),
         ("a: [", .invalidSpec, "old.yaml"),
-        (cluster, .refused, "no instance group of the control plane"),
+        (cluster, .refused, "no control plane instance group"),
         (Sample.group("master", "role: Master"), .refused, "no Cluster"),
         (all + cluster, .refused, "2 clusters"),
         (all + Sample.group("master", "role: Node"), .refused, "twice"),
-        (labelled("InstanceGroup", "kops.k8s.io/cluster: other"), .refused, "InstanceGroup/a is of the cluster 'other'"),
-        (labelled("SSHCredential", "kops.k8s.io/cluster: other"), .refused, "SSHCredential/a is of the cluster 'other'"),
+        (labelled("InstanceGroup", "kops.k8s.io/cluster: other"), .refused, "InstanceGroup/a belongs to cluster 'other'"),
+        (labelled("SSHCredential", "kops.k8s.io/cluster: other"), .refused, "SSHCredential/a belongs to cluster 'other'"),
         ("//\n//   WARNING\n//\n\(all)", .refused, "defaults"),
         (changed("kops/v1alpha2", "kops/v1alpha1"), .refused, "v1alpha3"),
         (changed("old.example.com", "{{ .name }}"), .refused, "old.yaml:4: this is a template"),
@@ -106,7 +106,7 @@ import Testing
 
     private static func changed(_ old: String, _ new: String) -> String { all.replacing(old, with: new) }
 
-    @Test func whatCannotBeImportedSaysWhy() {
+    @Test func invalidInputIsRejectedWithACause() {
         for (text, code, cause) in Self.stops {
             let error = refusal { try Self.read(text) }
             #expect(error?.code == code, "\(text)")
@@ -120,7 +120,7 @@ import Testing
         ("cloudProvider: gce", "'gce'"), ("cloudProvider: {azure: {tenantID: a}}", "'azure'"), ("nonMasqueradeCIDR: '::/0'", "IPv6"),
         ("kubeControllerManager: {clusterName: a}, kubeAPIServer: {serviceClusterIPRange: 100.64.0.0/13}", "defaults"),
     ])
-    func aClusterThatCannotMoveIsRefused(_ fields: String, _ cause: String) {
+    func unsupportedClusterIsRefused(_ fields: String, _ cause: String) {
         let error = refusal { try Sample(cluster: fields).imported() }
         #expect(error?.code == .refused)
         #expect(error?.cause.contains(cause) == true)

@@ -5,18 +5,18 @@ import KopsImport
 import SpecFormat
 import Testing
 
-/// A small kops cluster. Each text is the inside of a YAML mapping, whose keys replace those of an object's `spec`.
+/// A small kops cluster. Each string is the body of a YAML mapping, whose keys override those in the object's `spec`.
 struct Sample {
     var cluster = ""
     var master = ""
     var nodes = ""
-    /// More documents, as YAML.
+    /// Additional YAML documents.
     var more: [String] = []
     var name = "old.example.com"
 
     static let key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIHjSgs3AXXuhGkI7XFYbauyIoKw07u+p5rJiR1+DjMmq me"
 
-    /// The subnet `a` for machines, and `u` in front of it.
+    /// Returns the private subnet `a` for machines, and the utility subnet `u` in front of it.
     static func privateSubnets(_ a: String = "", _ u: String = "") -> String {
         "subnets: [{name: a, zone: us-east-1a, type: Private, cidr: 172.20.32.0/19, \(a)}, "
             + "{name: u, zone: us-east-1a, type: Utility, cidr: 172.20.0.0/22, \(u)}]"
@@ -47,7 +47,7 @@ struct Sample {
         return .object(["apiVersion": "kops.k8s.io/v1alpha2", "kind": .string(kind), "metadata": metadata, "spec": .object(spec)])
     }
 
-    /// Also checks what holds for every import: each field is listed once, and the spec is valid.
+    /// Imports the sample, and checks the invariants of every import: each field is listed once, and the spec is valid.
     func imported(name: String? = nil, vpc: String? = nil, sourceLocation: SourceLocation = #_sourceLocation) throws -> ImportedCluster {
         let objects = try self.objects()
         let file = KopsFile(name: "old.json", bytes: Array(try JSONEncoder().encode(objects)))
@@ -64,8 +64,8 @@ struct Sample {
         switch SpecDecoder.decode(result.yaml, file: "new.yaml") {
         case .success(let read): #expect(read.cluster == result.cluster, "\(self)", sourceLocation: sourceLocation)
         case .failure(let found):
-            // Built-in manifests are downloaded, which no test does.
-            let errors = found.errors.filter { !$0.message.contains("files are only read") }
+            // Built-in manifests have to be downloaded, which tests don't do.
+            let errors = found.errors.filter { !$0.message.contains("only a spec that was read from a file") }
             #expect(errors.isEmpty, "\(self)", sourceLocation: sourceLocation)
         }
         return result
@@ -82,7 +82,7 @@ extension ImportedCluster {
     var spec: ClusterSpec { cluster.spec }
     var aws: AWSCloudSpec { cluster.spec.cloud.aws ?? AWSCloudSpec(region: "") }
 
-    /// The list that has a field of the cluster, or of another object.
+    /// Returns the outcome that the report lists for a field of the cluster or of another object.
     func list(_ field: String, of object: String = "Cluster/old.example.com") -> ImportReport.Outcome? {
         ImportReport.Outcome.allCases.first { outcome in report[outcome].contains { $0.field == field && $0.object == object } }
     }
@@ -92,7 +92,7 @@ extension ImportedCluster {
     func notes(_ text: String) -> Bool { report.notes.contains { $0.contains(text) } }
 }
 
-/// What an import ends with; nil if it gives a spec.
+/// Returns the error that an import throws, or nil if it succeeds.
 func refusal(_ body: () throws -> ImportedCluster) -> SlipwayError? {
     do {
         _ = try body()
