@@ -3,7 +3,7 @@ import Foundation
 import TestSupport
 import Testing
 
-/// The main job on AWS, on real machines behind a network that lets through what the API was told, and nothing else.
+/// The main AWS scenario, on real machines behind a network that only allows the traffic configured through the API.
 @Suite(
     "AWSClusterTests", .serialized, .bench("aws-cluster"),
     .enabled(if: AWSWorld.mayRun, Comment(rawValue: AWSWorld.missing ?? "")))
@@ -11,8 +11,8 @@ struct AWSClusterTests {
     static let name = "demo"
     static let zones = ["us-east-1a", "us-east-1b", "us-east-1c"]
 
-    @Test("from an empty account to three control plane nodes, a roll without a failed request, losses, and back to an empty account")
-    func aWholeLife() async throws {
+    @Test("a cluster is created, rolled without a failed request, repaired and deleted, leaving the account empty")
+    func clusterLifecycleLeavesAccountEmpty() async throws {
         try await onBench { bench in
             try await AWSWorld.with(bench) { world in
                 let cluster = AWSCluster(store: Store(bench: bench, name: "state-aws", world: world), world: world)
@@ -26,16 +26,16 @@ struct AWSClusterTests {
                 try await cluster.expectLossesNamed(every: 15)
                 try await cluster.delete()
                 let after = try await cluster.listing()
-                try check(after == before, "the account is not as it was:\n\(after)")
+                try check(after == before, "the account has changed:\n\(after)")
             }
         }
     }
 
-    @Test("the host is afterwards as it was before")
-    func theHostIsAsItWas() async throws {
+    @Test("the host is left unchanged")
+    func hostIsLeftUnchanged() async throws {
         try await onBench { bench in
             let differences = try await bench.hostDifferences()
-            try check(differences.isEmpty, "the host is not as it was:\n\(differences.joined(separator: "\n"))")
+            try check(differences.isEmpty, "the host has changed:\n\(differences.joined(separator: "\n"))")
         }
     }
 }

@@ -2,7 +2,7 @@ import Foundation
 import TestSupport
 import Testing
 
-/// `spec.keeper` on AWS, with nothing but the control plane's role: `make test-long`.
+/// Tests `spec.keeper` on AWS, using only the control plane's IAM role. Part of `make test-long`.
 @Suite(
     "AWSKeeperTests", .serialized, .bench("aws-keeper"),
     .enabled(if: AWSWorld.mayRun, Comment(rawValue: AWSWorld.missing ?? "")))
@@ -11,14 +11,14 @@ struct AWSKeeperTests {
     private static let location = "s3://clusters/slipway"
 
     @Test("the keeper on the control plane replaces a terminated worker by itself, and a delete leaves only logs and the lock")
-    func aWorkerComesBack() async throws {
+    func keeperReplacesTerminatedWorker() async throws {
         try await onBench { bench in
             let digest = try await bench.offerPackage()
             try await AWSWorld.with(bench) { world in
                 do {
                     try await story(world, digest: digest)
                 } catch {
-                    // The machines go with the world.
+                    // Collect the logs now: the machines are deleted with the mock.
                     await tellWhy(world)
                     throw error
                 }
@@ -57,16 +57,16 @@ struct AWSKeeperTests {
 
         try await cluster.delete()
         let after = try await cluster.listing()
-        try check(after == before, "the account is not as it was:\n\(after)")
+        try check(after == before, "the account has changed:\n\(after)")
         let objects: String = try await cluster.python(
             "for one in boto3.resource('s3').Bucket('clusters').objects.all(): print(one.key)")
         let own = "slipway/\(Self.name)"
         let left: [String] = objects.split(separator: "\n").map { String($0) }.filter { !$0.hasPrefix("\(own)/runs/") }
-        try check(left == ["\(own)/lock.json"], "besides the logs of runs the bucket has \(left)")
+        try check(left == ["\(own)/lock.json"], "besides the run logs, the bucket has \(left)")
     }
 
-    /// Another key encrypts the bucket, so the role needs its rights through S3 as well.
-    /// - Returns: the ARN of the key for the secrets.
+    /// Creates the bucket and two KMS keys. The bucket has its own key, so the role also needs KMS permissions through S3.
+    /// - Returns: The ARN of the key for the secrets.
     private func makeBucketAndKey(_ cluster: AWSCluster) async throws -> String {
         try await cluster.python(
             """
@@ -79,7 +79,7 @@ struct AWSKeeperTests {
             """)
     }
 
-    /// Slipway does not run on the operator's side from the termination until the new node is ready.
+    /// Terminates a worker and waits for its replacement. No operator command runs in between.
     private func expectWorkerReplaced(_ cluster: AWSCluster) async throws {
         let (store, world) = (cluster.store, cluster.world)
         let machines: [Store.Machine] = try await store.machines(Self.name)
@@ -112,7 +112,7 @@ struct AWSKeeperTests {
         var items: [Item]
     }
 
-    /// As the operator sees it.
+    /// Waits until the operator's commands show the keeper as watching.
     private func expectWatching(_ cluster: AWSCluster) async throws {
         var last = "nothing"
         _ = try await until(within: .seconds(180), every: .seconds(3), "the keeper is watching; it says \(last)") {
@@ -127,17 +127,17 @@ struct AWSKeeperTests {
         try check(report.conditions.contains { $0.name == "keeper" }, "validate has no condition for the keeper")
     }
 
-    /// Also one that the keeper does without.
+    /// Fails on any call that the role was denied, even one that the keeper can do without.
     private func expectNoDenial(_ world: AWSWorld) async throws {
         let denied: [String] = try await world.ask("denials", as: [String].self).filter { $0.contains(":assumed-role/") }
-        try check(denied.isEmpty, "the role lacks a right:\n\(denied.joined(separator: "\n"))")
+        try check(denied.isEmpty, "the role lacks a permission:\n\(denied.joined(separator: "\n"))")
     }
 
     private func instance(of machine: Store.Machine) throws -> String {
         String(try unwrap(machine.providerID?.split(separator: "/").last, "\(machine.name) has no id"))
     }
 
-    // MARK: Behind the API's back
+    // MARK: Direct access to machines
 
     private struct Ran: Decodable {
         var output: String
@@ -160,12 +160,12 @@ struct AWSKeeperTests {
             guard let said = try? await journal(of: id, in: world), !said.isEmpty else { continue }
             let path = "\(bench.artifacts)/keeper-\(id).journal"
             try? Data(said.utf8).write(to: URL(filePath: path))
-            bench.say("the keeper's journal on \(id), whole in \(path):")
+            bench.say("the keeper's journal on \(id), saved in full to \(path):")
             for line in said.split(separator: "\n").suffix(60) { bench.say("| \(line)") }
         }
         for verb in ["denials", "problems"] {
-            let lines: [String] = (try? await world.ask(verb, as: [String].self)) ?? ["the world does not answer"]
-            bench.say("the world's \(verb): \(lines.count)")
+            let lines: [String] = (try? await world.ask(verb, as: [String].self)) ?? ["the mock does not respond"]
+            bench.say("the mock's \(verb): \(lines.count)")
             for line in lines { bench.say("| \(line)") }
         }
     }

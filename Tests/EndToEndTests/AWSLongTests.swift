@@ -1,13 +1,13 @@
 import TestSupport
 import Testing
 
-/// What takes too long for every day.
+/// AWS scenarios that are too slow for `make test`.
 @Suite(
     "AWSLongTests", .serialized, .bench("aws-long"),
     .enabled(if: AWSWorld.mayRun, Comment(rawValue: AWSWorld.missing ?? "")))
 struct AWSLongTests {
-    @Test("each rule and each route is missed when it is gone")
-    func eachLossIsNamed() async throws {
+    @Test("validate reports each deleted rule and route")
+    func validateReportsEachDeletedRuleAndRoute() async throws {
         try await onBench { bench in
             try await AWSWorld.with(bench) { world in
                 let cluster = AWSCluster(store: Store(bench: bench, name: "state-aws", world: world), world: world)
@@ -19,7 +19,7 @@ struct AWSLongTests {
     }
 
     @Test("no request to the API fails while the control plane is replaced, or restarts, behind its load balancer")
-    func theAPIAnswersThroughARoll() async throws {
+    func apiStaysAvailableDuringRollAndRestart() async throws {
         try await onBench { bench in
             try await AWSWorld.with(bench) { world in
                 let cluster = AWSCluster(store: Store(bench: bench, name: "state-api", world: world), world: world)
@@ -30,8 +30,8 @@ struct AWSLongTests {
         }
     }
 
-    @Test("a spot pool takes the type and zone that AWS has, a notice moves its pods, and STS takes their tokens")
-    func aSpotPoolLives() async throws {
+    @Test("a spot pool falls back to an available type and zone, an interruption notice moves its pods, and STS accepts their tokens")
+    func spotPoolHandlesFallbackAndInterruption() async throws {
         try await onBench { bench in
             try await AWSWorld.with(bench) { world in
                 let cluster = AWSCluster(store: Store(bench: bench, name: "state-spot", world: world), world: world)
@@ -44,8 +44,8 @@ struct AWSLongTests {
         }
     }
 
-    @Test("machines fetch their programs themselves: a line of 10 Mbit/s is enough")
-    func aSlowLineIsEnough() async throws {
+    @Test("machines download their own binaries, so a 10 Mbit/s link is enough")
+    func createWorksOverSlowLink() async throws {
         try await onBench { bench in
             try await AWSWorld.with(bench) { world in
                 let assets = try await world.publish(bench.mirror)
@@ -57,11 +57,11 @@ struct AWSLongTests {
                     took.append(try await ContinuousClock().measure { try await cluster.create(assets: assets) })
                     let megabytes = (try world.sent - sent) / 1_000_000
                     bench.say("3 + 3 over \(rate): \(took[took.count - 1]), \(megabytes) MB sent")
-                    // Programs alone are more than a gigabyte.
-                    try check(megabytes < 50, "\(megabytes) MB went through the operator's line")
+                    // The binaries alone are more than a gigabyte.
+                    try check(megabytes < 50, "\(megabytes) MB went through the operator's link")
                     try await cluster.delete()
                 }
-                bench.say("over the slow line it took \(took[1] / took[0]) of the time")
+                bench.say("over the slow link it took \(took[1] / took[0]) times as long")
             }
         }
     }

@@ -1,13 +1,13 @@
 import TestSupport
 import Testing
 
-/// Machines that nobody outside reaches, in a VPC that is somebody else's.
+/// Machines without public addresses, in a VPC that Slipway doesn't own.
 @Suite(
     "AWSPrivateTests", .serialized, .bench("aws-private"),
     .enabled(if: AWSWorld.mayRun, Comment(rawValue: AWSWorld.missing ?? "")))
 struct AWSPrivateTests {
-    @Test("behind a bastion and a NAT gateway, from a foreign VPC as it was to the same again")
-    func aHiddenLife() async throws {
+    @Test("a cluster runs behind a bastion and a NAT gateway, and leaves the existing VPC unchanged")
+    func privateClusterRunsInExistingVPC() async throws {
         try await onBench { bench in
             try await AWSWorld.with(bench) { world in
                 let cluster = AWSCluster(store: Store(bench: bench, name: "state-private", world: world), world: world)
@@ -15,7 +15,7 @@ struct AWSPrivateTests {
                 let before = (try await cluster.listing(), try await cluster.records())
                 try await cluster.create(cluster.privateSpecification(in: vpc))
                 try await cluster.expectHidden()
-                // A foreign VPC, NAT gateways and a record are read besides.
+                // This takes more calls, to read the existing VPC, the NAT gateways and the DNS record.
                 try await cluster.expectNothingToDo(most: 40)
                 try await cluster.expectWaysOut()
                 try await cluster.expectPodsReachAPI()
@@ -23,13 +23,13 @@ struct AWSPrivateTests {
                 try await cluster.expectAllRolled()
                 try await cluster.delete()
                 let after = (try await cluster.listing(), try await cluster.records())
-                try check(after == before, "the account is not as it was:\n\(after)")
+                try check(after == before, "the account has changed:\n\(after)")
             }
         }
     }
 
-    @Test("in subnets that are somebody else's, between which pods are led by tables of theirs")
-    func aLifeInForeignSubnets() async throws {
+    @Test("a cluster runs in existing subnets, and pod traffic uses their route tables")
+    func clusterRunsInExistingSubnets() async throws {
         try await onBench { bench in
             try await AWSWorld.with(bench) { world in
                 let cluster = AWSCluster(store: Store(bench: bench, name: "state-subnets", world: world), world: world)
@@ -37,12 +37,12 @@ struct AWSPrivateTests {
                 let before = try await cluster.listing()
                 try await cluster.createBesideTerraform(output)
                 let shown = try await cluster.store.machines(AWSCluster.name).filter { $0.accessAddress != nil }.map(\.name)
-                try check(shown == [AWSCluster.bastion], "\(shown) have an address outside")
-                // Others' subnets, tables and gateways are read besides.
+                try check(shown == [AWSCluster.bastion], "\(shown) have a public address")
+                // This takes more calls, to read the existing subnets, route tables and gateways.
                 try await cluster.expectNothingToDo(most: 35)
                 try await cluster.delete()
                 let after = try await cluster.listing()
-                try check(after == before, "the account is not as it was:\n\(after)")
+                try check(after == before, "the account has changed:\n\(after)")
             }
         }
     }

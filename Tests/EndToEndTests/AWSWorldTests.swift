@@ -3,13 +3,13 @@ import Glibc
 import TestSupport
 import Testing
 
-/// The test world of AWS itself: a fixture that lets through what it should stop would prove nothing.
+/// Tests the AWS mock itself. If it allowed traffic that it should block, the other tests would prove nothing.
 @Suite(
     "AWSWorldTests", .serialized, .bench("aws-world"),
     .enabled(if: AWSWorld.mayRun, Comment(rawValue: AWSWorld.missing ?? "")))
 struct AWSWorldTests {
-    @Test("machines, groups, routes, addresses, balancers and faults are what the API was told")
-    func theWorldIsWhatTheAPIWasTold() async throws {
+    @Test("machines, groups, routes, addresses, load balancers and faults follow the API calls")
+    func mockPassesItsSelfTest() async throws {
         try await onBench { bench in
             let environment = ["PATH": "/usr/sbin:/usr/bin:/sbin:/bin"]
             let result = try await bench.run(
@@ -23,8 +23,8 @@ struct AWSWorldTests {
         }
     }
 
-    @Test("a world that is killed takes its machines with it, and the next one removes the rest")
-    func aKilledWorldLeavesNothing() async throws {
+    @Test("killing the mock stops its machines, and the next one removes the rest")
+    func killedMockLeavesNothingBehind() async throws {
         try await onBench { bench in
             let killed = try await AWSWorld.start(bench)
             do {
@@ -41,26 +41,26 @@ struct AWSWorldTests {
                 throw error
             }
             killed.kill()
-            _ = try await until("its machines end with it") { Self.machines().isEmpty ? true : nil }
+            _ = try await until("the mock's machines have stopped") { Self.machines().isEmpty ? true : nil }
             try await AWSWorld.with(bench) { world in
                 let machines = try await world.ask("machines", as: [String: Machine].self)
-                try check(machines.isEmpty, "the next world begins with \(machines)")
+                try check(machines.isEmpty, "the next mock starts with \(machines)")
             }
             try check(!FileManager.default.fileExists(atPath: AWSWorld.folder), "\(AWSWorld.folder) is still there")
         }
     }
 
-    @Test("the host is afterwards as it was before")
-    func theHostIsAsItWas() async throws {
+    @Test("the host is left unchanged")
+    func hostIsLeftUnchanged() async throws {
         try await onBench { bench in
             let differences = try await bench.hostDifferences()
-            try check(differences.isEmpty, "the host is not as it was:\n\(differences.joined(separator: "\n"))")
+            try check(differences.isEmpty, "the host has changed:\n\(differences.joined(separator: "\n"))")
         }
     }
 
     private struct Machine: Decodable { var real: String }
 
-    /// Processes in the cgroups of the world's machines.
+    /// Returns the processes in the cgroups of the mock's machines.
     private static func machines() -> [String] {
         HostMachines.names(in: "/proc").filter { name in
             Int32(name) != nil && HostMachines.text("/proc/\(name)/cgroup").contains("/slipaws-")

@@ -1,11 +1,11 @@
 import TestSupport
 import Testing
 
-/// A second cluster from the backup of one that goes on: `make test-long`.
+/// Creates a second cluster from the backup of a running one. Part of `make test-long`.
 @Suite("CopiedClusterTests", .serialized, .bench("copied"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct CopiedClusterTests {
-    @Test("a copy has the objects and Secrets of the first cluster, and its own nodes, and each goes without the other")
-    func aCopyStandsByItself() async throws {
+    @Test("a copy has the first cluster's objects and Secrets but its own nodes, and each is deleted independently")
+    func restoredCopyIsIndependent() async throws {
         try await onBench { bench in
             let store = bench.store("state")
             try await store.slipway("create", "cluster", "first", "--assets", bench.mirror, "--yes").expect(0)

@@ -2,7 +2,7 @@ import Foundation
 import TestSupport
 
 extension EndToEndTests {
-    /// Every check that nodes can answer, on every running node.
+    /// Runs every node-level check of the security benchmark on every running node.
     static func expectBenchmark(_ standing: Standing) async throws {
         let release = try await standing.kubectl("get", "nodes", "-o", "jsonpath={.items[0].status.nodeInfo.kubeletVersion}")
         let minor = try unwrap(release.split(separator: ".").dropFirst().first.flatMap { Int($0) }, "the release is \(release)")
@@ -18,7 +18,7 @@ extension EndToEndTests {
         try check(problems.isEmpty, problems.joined(separator: "\n"))
     }
 
-    /// Those that only the API can answer: 5.1.1 to 5.1.4, 5.1.10 and 5.1.11.
+    /// Runs the benchmark checks that need the API: 5.1.1 to 5.1.4, 5.1.10 and 5.1.11.
     static func expectFewRights(_ standing: Standing) async throws {
         let bound = try await standing.kubectl(
             "get", "clusterrolebindings", "-o",
@@ -32,7 +32,7 @@ extension EndToEndTests {
             "certificates are approved for \(approved)")
         let roles = try await standing.kubectl(
             "get", "clusterroles,roles", "--all-namespaces", "-l", "app.kubernetes.io/managed-by=slipway", "-o", "name")
-        try check(roles.isEmpty, "Slipway made \(roles)")
+        try check(roles.isEmpty, "Slipway created \(roles)")
         for (verb, resource) in [("get", "secrets"), ("list", "secrets"), ("create", "pods"), ("get", "nodes/proxy")] {
             let answer = try await standing.bench.run(
                 "kubectl",
@@ -40,11 +40,11 @@ extension EndToEndTests {
                     "--context", Standing.name, "auth", "can-i", verb, resource, "--all-namespaces", "--as=somebody",
                     "--as-group=system:authenticated",
                 ])
-            try check(answer.status == 1 && answer.output.hasPrefix("no"), "anybody may \(verb) \(resource): \(answer.output)")
+            try check(answer.status == 1 && answer.output.hasPrefix("no"), "any user may \(verb) \(resource): \(answer.output)")
         }
     }
 
-    /// The audit log has what was done and by whom, no probes, and no secret.
+    /// Checks that the audit log records who did what, and contains no probes or secrets.
     static func expectAuditLog(_ standing: Standing) async throws {
         let (name, word) = ("audited-\(getpid())", "hidden-\(UUID().uuidString)")
         for kind in [["secret", "generic"], ["configmap"]] {
@@ -55,7 +55,7 @@ extension EndToEndTests {
         }
         _ = try await standing.kubectl("create", "serviceaccount", name)
         _ = try await standing.kubectl("create", "rolebinding", name, "--clusterrole=view", "--serviceaccount=default:\(name)")
-        let log = try await until("the audit log has what was just done") { () -> AuditLog? in
+        let log = try await until("the audit log has the latest requests") { () -> AuditLog? in
             let log = try await AuditLog(standing)
             return log.entries.contains { $0.objectRef?.resource == "rolebindings" && $0.objectRef?.name == name } ? log : nil
         }
@@ -65,15 +65,15 @@ extension EndToEndTests {
         for resource in ["secrets", "configmaps"] {
             for verb in ["create", "get"] {
                 let found = entries(resource, verb)
-                try check(!found.isEmpty, "the audit log does not tell of \(verb) \(resource)")
+                try check(!found.isEmpty, "the audit log does not record \(verb) \(resource)")
                 try check(found.allSatisfy { $0.level == "Metadata" && !$0.hasBody }, "it has bodies: \(found)")
             }
         }
         try check(log.text.range(of: Data(word.utf8)) == nil, "the audit log has a Secret's content")
-        try check(entries("serviceaccounts", "create").contains { $0.requestObject != nil }, "a write is without its body")
-        try check(entries("rolebindings", "create").contains { $0.responseObject != nil }, "a change of rights is without what came of it")
+        try check(entries("serviceaccounts", "create").contains { $0.requestObject != nil }, "a write is logged without its body")
+        try check(entries("rolebindings", "create").contains { $0.responseObject != nil }, "an RBAC change is logged without its response")
         let noise = log.noise
-        try check(noise.isEmpty, "the audit log has \(noise.count) lines of noise, as \(noise.prefix(5))")
+        try check(noise.isEmpty, "the audit log has \(noise.count) lines of noise, such as \(noise.prefix(5))")
         standing.bench.say("read \(log.entries.count) lines of the audit log")
         _ = try await standing.kubectl("delete", "secret,configmap,serviceaccount,rolebinding", name)
     }

@@ -1,30 +1,30 @@
 import Foundation
 
 extension EndToEndTests {
-    /// The contexts of the kubeconfig, all of them, and that nobody else may read it.
+    /// Checks that the kubeconfig has exactly these contexts, and that only its owner can read it.
     static func expectKubeconfig(_ bench: Bench, contexts: [String]) async throws {
         let found = try await bench.run("kubectl", ["config", "get-contexts", "-o", "name"]).expect(0).output
         try check(found.split(separator: "\n").sorted().map(String.init) == contexts.sorted(), "the kubeconfig's contexts are: \(found)")
         let text = try String(contentsOfFile: bench.kubeconfig, encoding: .utf8)
-        try check(text.contains("not-a-secret") && text.contains("https://192.0.2.1:6443"), "what was in the kubeconfig before is gone")
+        try check(text.contains("not-a-secret") && text.contains("https://192.0.2.1:6443"), "the kubeconfig lost its earlier entries")
         let mode = try FileManager.default.attributesOfItem(atPath: bench.kubeconfig)[.posixPermissions] as? Int
         try check(mode == 0o600, "the kubeconfig has mode \(String(mode ?? 0, radix: 8))")
     }
 
-    /// The kubeconfig's contexts of clusters of this name.
+    /// Returns the kubeconfig's contexts for clusters with this name.
     static func contexts(of cluster: String, _ bench: Bench) async throws -> [String] {
         try await bench.run("kubectl", ["config", "get-contexts", "-o", "name"]).expect(0).output.split(separator: "\n").map(String.init)
             .filter { $0 == cluster || $0.hasPrefix("slipway-\(cluster)-") || $0.hasPrefix("\(cluster)-") }
     }
 
-    /// Exports the cluster's kubeconfig, and gives the name of its context: another cluster may have taken that of the cluster.
+    /// Exports the cluster's kubeconfig and returns the context's name, which differs if another cluster already uses the name.
     static func exportedContext(of cluster: String, in store: Store) async throws -> String {
         let exported = try await store.slipway("export", "kubeconfig", cluster).expect(0)
         let name = try unwrap(exported.errors.firstMatch(of: /context (\S+) in/)?.output.1, "no context is named:\(exported.lastWords)")
         return String(name)
     }
 
-    /// The same from every store, all begun before any has ended, and all well.
+    /// Runs `work` for all stores concurrently, and checks that the runs overlap and succeed.
     static func atOneMoment(_ stores: [Store], _ work: @escaping @Sendable (Store) async throws -> ProgramResult) async throws {
         try await withThrowingTaskGroup(of: (began: ContinuousClock.Instant, ended: ContinuousClock.Instant).self) { group in
             for store in stores {
@@ -41,9 +41,9 @@ extension EndToEndTests {
         }
     }
 
-    /// Nothing of a cluster is on the host any more.
+    /// Checks that nothing of the cluster remains on the host.
     static func expectNothing(_ host: HostMachines, _ bench: Bench) async throws {
-        // The kernel removes namespaces and links a little later than it is asked to.
+        // The kernel removes namespaces and links asynchronously.
         _ = try? await until(within: .seconds(60), "nothing is left") { host.traces().isEmpty ? true : nil }
         let left = host.traces()
         try check(left.isEmpty, "the delete left:\n\(left.joined(separator: "\n"))")
@@ -57,7 +57,7 @@ extension EndToEndTests {
         }
     }
 
-    /// Etcd does not run, and did not make data of its own.
+    /// Checks that etcd isn't running and hasn't created new data.
     static func expectEtcdDown(_ standing: Standing, _ control: Store.Machine) async throws {
         let found = try await standing.on(
             control, "systemctl is-active etcd; pidof etcd && echo runs; ls /var/lib/etcd | grep -v away; true")
@@ -65,18 +65,18 @@ extension EndToEndTests {
         try check(lines == ["failed"] || lines == ["inactive"], "etcd on \(control.name): \(found)")
     }
 
-    /// Number and time of birth of etcd's first files: others when it is formed again.
+    /// Returns the inodes and creation times of etcd's data folders, which change if etcd is initialised again.
     static func etcdFiles(_ cluster: String, _ store: Store) async throws -> String {
         try await store.on(
             "\(cluster)-control-plane-a-1", of: cluster, "stat --format '%n %i %w' /var/lib/etcd/member /var/lib/etcd/member/wal")
     }
 
-    /// The standard error of `slipway ssh ... cat KEY` is what was asked for: the search for secrets leaves that out.
+    /// Returns true for the output of `slipway ssh ... cat KEY`. The test requested those secrets, so the search skips them.
     static func isAskedFor(_ data: Data) -> Bool {
         data.starts(with: Data("FILE /etc/".utf8)) || data.starts(with: Data("apiVersion: apiserver".utf8))
     }
 
-    /// Address, namespace and name of every pod.
+    /// Prints the address, namespace and name of every pod.
     static let listPods = """
         from kubernetes import client, config
         config.load_kube_config()

@@ -4,16 +4,16 @@ import Glibc
 import TestSupport
 import Testing
 
-/// The built binary on real machines, as a person uses it. The tests run in the order that they have here, and share
-/// clusters: each asks for the cluster that it needs, and gets it healthy whatever the one before did to it.
+/// Runs the built binary on real machines, as a user would. The tests run in source order and share clusters. Each requests the cluster it
+/// needs and gets it healthy, whatever the previous test did to it.
 @Suite(
     "EndToEndTests", .serialized, .bench("end-to-end"),
     .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct EndToEndTests {
-    // MARK: A cluster's life
+    // MARK: Cluster lifecycle
 
-    @Test("create makes a healthy cluster of one control plane node and one worker")
-    func createMakesAHealthyCluster() async throws {
+    @Test("create builds a healthy cluster with one control plane node and one worker")
+    func createBuildsHealthyCluster() async throws {
         try await onBench { bench in
             let store = bench.standingStore
             let create = Store.createArguments(Standing.name, mirror: bench.mirror) + ["-o", "json"]
@@ -32,7 +32,7 @@ struct EndToEndTests {
     }
 
     @Test("a web site in two pods on the worker answers through its Service, inside and outside")
-    func aWebSiteAnswersThroughItsService() async throws {
+    func webSiteIsReachableThroughItsService() async throws {
         try await onBench { bench in
             let standing = try await bench.standing()
             let site = WebSite(standing: standing)
@@ -45,8 +45,8 @@ struct EndToEndTests {
         }
     }
 
-    @Test("the manual's example of a published application fits what it is for")
-    func thePublishedApplicationIsAsTheManualHasIt() async throws {
+    @Test("the manual's ingress example matches its Service")
+    func manualIngressExampleMatchesService() async throws {
         try await onBench { bench in
             let standing = try await bench.standing()
             let site = WebSite(standing: standing)
@@ -64,7 +64,7 @@ struct EndToEndTests {
     }
 
     @Test("create again and update --yes change nothing and make no mutating call")
-    func aSecondRunChangesNothing() async throws {
+    func secondRunChangesNothing() async throws {
         try await onBench { bench in
             let standing = try await bench.standing()
             let before = try await Stillness(standing)
@@ -79,17 +79,17 @@ struct EndToEndTests {
             let after = try await Stillness(standing)
             let differences = after.differences(from: before)
             try check(differences.isEmpty, "changed:\n\(differences.joined(separator: "\n"))")
-            // The log tells of Slipway's writes, or its silence would prove nothing.
-            try check(try before.allRequests().contains(where: \.isWrite), "the audit log has no write of Slipway's, not even of create")
+            // The log must record Slipway's writes, or finding none would prove nothing.
+            try check(try before.allRequests().contains(where: \.isWrite), "the audit log has no write by Slipway, not even from create")
             let requests = try after.requests(since: before)
-            try check(!requests.isEmpty, "the audit log has nothing of Slipway's, which has asked for nodes")
+            try check(!requests.isEmpty, "the audit log has no request by Slipway, although it listed the nodes")
             let writes = requests.filter(\.isWrite)
             try check(writes.isEmpty, "Slipway wrote: \(writes)")
         }
     }
 
-    @Test("create with another spec for a stored name exits 73 and shows the difference")
-    func createWithAnotherSpecIsRefused() async throws {
+    @Test("create with a different spec for an existing name exits 73 and shows the difference")
+    func createWithDifferentSpecIsRefused() async throws {
         try await onBench { bench in
             let standing = try await bench.standing()
             let result = try await standing.store.slipway(
@@ -101,11 +101,11 @@ struct EndToEndTests {
         }
     }
 
-    @Test("an instance type above the host's means is refused with those that fit, and a sum above them is only said")
-    func whatIsLargerThanTheHostIsRefused() async throws {
+    @Test("an instance type larger than the host is refused with alternatives; an oversized total is only a warning")
+    func instanceTypeLargerThanHostIsRefused() async throws {
         try await onBench { bench in
             let store = bench.store("state-small")
-            // The same host with 3 GiB, as far as the program can see.
+            // Make the program see a host with 3 GiB of memory.
             let meminfo = "\(bench.folder)/meminfo"
             let text = HostMachines.text("/proc/meminfo").replacing(/MemTotal: +[0-9]+/, with: "MemTotal: 3145728")
             try Data(text.utf8).write(to: URL(filePath: meminfo))
@@ -127,13 +127,13 @@ struct EndToEndTests {
             let preview = try await slipway(create + ["--node-count", "3"]).expect(0)
             try check(
                 preview.output.contains("the machines may use 8 GiB of memory in all, this host has 3 GiB"),
-                "the preview does not say it:\(preview.lastWords)")
+                "the preview has no warning:\(preview.lastWords)")
             try await store.slipway("delete", "cluster", "tiny", "--yes").expect(0)
         }
     }
 
-    @Test("a cluster that nobody knows exits 66")
-    func anUnknownClusterIsNotFound() async throws {
+    @Test("an unknown cluster exits 66")
+    func unknownClusterIsNotFound() async throws {
         try await onBench { bench in
             let store = bench.standingStore
             for verb in [["validate"], ["update"], ["update", "--yes"], ["delete", "--yes"], ["get"]] {
@@ -143,12 +143,12 @@ struct EndToEndTests {
             }
             try await store.slipway("export", "kubeconfig", "nobody").expect(66)
             let traces = HostMachines.names(in: store.path).filter { $0.hasPrefix("nobody") }
-            try check(traces.isEmpty, "asking has left \(traces)")
+            try check(traces.isEmpty, "the failed commands left \(traces)")
         }
     }
 
-    @Test("a locked cluster exits 75, telling who holds it, since when and for what; the lock ends with its process")
-    func aLockedClusterNamesItsOwner() async throws {
+    @Test("a locked cluster exits 75 and names the holder, time and operation; the lock is released when its process dies")
+    func lockErrorNamesHolder() async throws {
         try await onBench { bench in
             let store = bench.standingStore
             let first = try await store.create("locked") { holder in
@@ -169,7 +169,7 @@ struct EndToEndTests {
         }
     }
 
-    // MARK: Using it
+    // MARK: Using the cluster
 
     @Test("kubectl and the Python client use the exported kubeconfig")
     func kubectlAndPythonUseTheKubeconfig() async throws {
@@ -178,7 +178,7 @@ struct EndToEndTests {
             let site = WebSite(standing: standing)
             try await site.deploy()
             try await standing.store.slipway("export", "kubeconfig", Standing.name, "--admin-ttl", "1h").expect(0)
-            // Those of the tests before may still be on their way out.
+            // Pods of earlier tests may still be terminating.
             let listed = try await until("only the site's pods are there") {
                 let all = try await standing.kubectl(
                     "get", "pods", "--all-namespaces", "-o",
@@ -189,30 +189,32 @@ struct EndToEndTests {
             let lines = pods.split(separator: "\n").sorted()
             try check(lines.count == 2, "the Python client lists: \(pods)")
             try check(lines == listed.split(separator: "\n").sorted(), "kubectl lists:\n\(listed)\nand the Python client:\n\(pods)")
-            // Both run Slipway for a certificate when they are told to.
+            // With the auth plugin, both clients run Slipway to get a certificate.
             try await standing.store.slipway("export", "kubeconfig", Standing.name, "--auth-plugin").expect(0)
-            try check(try await standing.kubectl("get", "pods", "-o", "name").contains("pod/web"), "kubectl lists no pods by the plugin")
-            try check(try await bench.run("python3", ["-c", Self.listPods]).expect(0).output == pods, "the Python client lists others")
-            // Or each kubectl of the tests that follow would start Slipway, too.
+            try check(
+                try await standing.kubectl("get", "pods", "-o", "name").contains("pod/web"), "kubectl lists no pods with the auth plugin")
+            try check(
+                try await bench.run("python3", ["-c", Self.listPods]).expect(0).output == pods, "the Python client lists different pods")
+            // Otherwise every kubectl call in later tests would start Slipway too.
             try await standing.store.slipway("export", "kubeconfig", Standing.name).expect(0)
             try await Self.expectKubeconfig(bench, contexts: ["elsewhere", Standing.name])
         }
     }
 
-    @Test("an add-on comes from the mirror with its image, answers, and goes again")
-    func theNameServiceComesAndGoes() async throws {
+    @Test("the DNS add-on is installed from the mirror with its image, resolves names, and is removed again")
+    func dnsAddonIsInstalledAndRemoved() async throws {
         try await onBench { bench in
             let standing = try await bench.standing()
             let spec = try await standing.store.slipway("get", "spec", Standing.name).expect(0).output
             try await standing.update(
                 spec.replacing(bench.mirror, with: try await PodImage.mirrorWithAddons(bench)) + "  addons: [{name: dns}]\n")
             let report = try await standing.store.validate(Standing.name, wait: "8m")
-            try check(report.isHealthy && report.conditions.contains { $0.name == "addons" }, "with names the cluster is:\(report.text)")
+            try check(report.isHealthy && report.conditions.contains { $0.name == "addons" }, "with DNS the cluster is:\(report.text)")
             try await WebSite(standing: standing).deploy()
             let resolver = try await standing.inPod(of: WebSite.image, pull: "Never", "cat", "/etc/resolv.conf")
             try check(
                 resolver.contains("nameserver 10.96.0.10\n") && resolver.contains("search default.svc.cluster.local "),
-                "a pod asks for names by: \(resolver)")
+                "a pod's resolv.conf is: \(resolver)")
             let answers = try await standing.inPod(
                 of: WebSite.image, pull: "Never", "sh", "-c",
                 "for name in web mistyped; do /bin/busybox nslookup -type=A $name.default.svc.cluster.local; done; "
@@ -230,15 +232,15 @@ struct EndToEndTests {
         }
     }
 
-    @Test("an image without a registry is on the machines for pods, and nothing removes it")
-    func loadedImagesStay() async throws {
+    @Test("a loaded image is available to pods without a registry, and is pinned")
+    func loadedImagesArePinned() async throws {
         try await onBench { bench in
             let standing = try await bench.standing()
             let spec = try await standing.store.slipway("get", "spec", Standing.name).expect(0).output
             let (archive, image) = ("\(bench.folder)/loaded.tar", "docker.io/library/loaded:1")
             try await PodImage.make("loaded:1", of: bench.busybox, into: archive, bench)
             try await standing.store.slipway("load", "image", Standing.name, archive, "--yes").expect(0)
-            // Kubelet leaves pinned ones when the disk is full.
+            // Kubelet keeps pinned images when the disk is full.
             let there = try await standing.on(
                 standing.worker, "ctr -n k8s.io images ls -q 'labels.\"io.cri-containerd.pinned\"==pinned' | grep -Fx \(image)")
             try check(there == "\(image)\n", "the worker has: \(there)")
@@ -248,8 +250,8 @@ struct EndToEndTests {
         }
     }
 
-    @Test("a claim gets the default class, and its volume is one folder for all machines")
-    func volumesAreTheSameOnAllMachines() async throws {
+    @Test("a claim gets the default class, and all machines share its volume's folder")
+    func volumeIsSharedByAllMachines() async throws {
         try await onBench { bench in
             let standing = try await bench.standing()
             try await WebSite(standing: standing).deploy()
@@ -269,7 +271,8 @@ struct EndToEndTests {
             let mode = try await bench.run("stat", ["--format=%a", "\(bench.localRoot)/volumes"]).expect(0).output
             try check(mode == "700\n", "every user of the host may enter the volumes: \(mode)")
             let preview = try await standing.store.slipway("delete", "cluster", Standing.name).expect(0).output
-            try check(preview.contains("volumes stay with their data") && preview.contains("default/data"), "the preview says: \(preview)")
+            try check(
+                preview.contains("volumes are kept with their data") && preview.contains("default/data"), "the preview says: \(preview)")
             _ = try await standing.kubectl("delete", "pod/writer", "pvc/data")
             _ = try await until("the volume is gone with its claim") {
                 try await standing.on(standing.worker, "ls \(folder) 2>&1 || true").contains("No such file") ? true : nil
@@ -278,7 +281,7 @@ struct EndToEndTests {
         }
     }
 
-    /// A claim that names no class, and a pod that writes to it.
+    /// A claim without a storage class, and a pod that writes to it.
     private static let writer = """
         apiVersion: v1
         kind: PersistentVolumeClaim
@@ -301,8 +304,8 @@ struct EndToEndTests {
 
         """
 
-    @Test("objects of the user's own are part of the cluster, new kinds among them")
-    func ownObjectsComeAndGo() async throws {
+    @Test("the user's manifests are applied, repaired and removed with the cluster's spec, including custom resources")
+    func userManifestsAreAppliedAndRemoved() async throws {
         try await onBench { bench in
             let standing = try await bench.standing()
             try await WebSite(standing: standing).deploy()
@@ -320,11 +323,11 @@ struct EndToEndTests {
             try check(ready == "1", "\(ready) pods are ready")
             let cart = try await standing.kubectl("get", "--namespace", "shop", "carts", "-o", "name")
             try check(cart == "cart.shop.example/first", "the carts are: \(cart)")
-            // The state has them now: nobody needs the file any more.
+            // The objects are now stored in the state, so the file is no longer needed.
             try FileManager.default.removeItem(atPath: "\(folder)/shop.yaml")
             let plan = try await standing.store.slipway("update", "cluster", Standing.name).expect(0).output
             try check(plan.contains("no changes"), "there is still something to do: \(plan)")
-            // What others delete comes back. What they change is named before it is overwritten. A Job that is another one runs again.
+            // Deleted objects are re-created, outside changes are reported before they are overwritten, and a changed Job runs again.
             _ = try await standing.kubectl("delete", "--namespace", "shop", "cart/first")
             _ = try await standing.kubectl("patch", "--namespace", "shop", "deployment/shop", "--patch", #"{"spec":{"replicas":2}}"#)
             let health = try await standing.store.slipway("validate", "cluster", Standing.name).expect(2).output
@@ -334,7 +337,7 @@ struct EndToEndTests {
             try Data(wanted.utf8).write(to: URL(filePath: file))
             let preview = try await standing.store.slipway("update", "cluster", Standing.name, "-f", file).expect(0).output
             for line in [
-                "what others have changed in Deployment shop/shop is overwritten: .spec.replicas (kubectl-patch)",
+                "outside changes to Deployment shop/shop will be overwritten: .spec.replicas (kubectl-patch)",
                 "Job shop/migrate cannot be changed: it is deleted and re-created",
             ] { try check(preview.contains(line), "the preview says: \(preview)") }
             try await standing.update(wanted)
@@ -345,7 +348,7 @@ struct EndToEndTests {
             let uids = ["get", "--namespace", "shop", "cart/first", "deployment/shop", "-o", "jsonpath={.items[*].metadata.uid}"]
             let before = try await standing.kubectl(uids)
             try await standing.update(wanted.replacing("name: shop", with: "name: store"))
-            try check(try await standing.kubectl(uids) == before, "they are others after their list has another name")
+            try check(try await standing.kubectl(uids) == before, "renaming the manifest re-created its objects")
             try await standing.update(spec)
             let left = try await standing.kubectl("get", "--namespace", "shop", "deployments,jobs,pods", "-o", "name")
             try check(left.isEmpty, "the manifest has left behind: \(left)")
@@ -354,7 +357,7 @@ struct EndToEndTests {
     }
 
     @Test("Helm's starter chart is installed by Helm itself, and by Slipway as a manifest")
-    func aHelmChartIsInstalled() async throws {
+    func helmChartIsInstalled() async throws {
         try await onBench { bench in
             let standing = try await bench.standing()
             try await WebSite(standing: standing).deploy()
@@ -415,8 +418,8 @@ struct EndToEndTests {
         """
     }
 
-    @Test("an image comes from the mirror that the spec names for its registry, with the login that was given for it")
-    func anImageComesThroughAMirror() async throws {
+    @Test("an image is pulled through the registry's mirror, with the stored login")
+    func imageIsPulledThroughMirror() async throws {
         try await onBench { bench in
             let standing = try await bench.standing()
             try await WebSite(standing: standing).deploy()
@@ -429,7 +432,7 @@ struct EndToEndTests {
                 try await standing.update(
                     spec + "  registries: [{name: registry.example, mirrors: [\"http://\(registry.address)\"]}, {name: 'localhost:5000'}]\n"
                 )
-                // As this host calls it.
+                // Pull it under the name that this host uses for the registry.
                 try await standing.on(
                     standing.worker,
                     "ctr -n k8s.io images pull --hosts-dir /etc/containerd/certs.d --user '\(ImageRegistry.user):\(ImageRegistry.password)' "
@@ -446,25 +449,25 @@ struct EndToEndTests {
                 _ = try await standing.kubectl(
                     "create", "deployment", "lost", "--namespace", "kube-system", "--image", "localhost:5000/none:1")
                 var health = ""
-                let isTold: Bool? = try? await until("validate says what the registry answers") {
-                    // Healthy as long as the pod is not there yet.
+                let isTold: Bool? = try? await until("validate shows the registry's response") {
+                    // The cluster is healthy until the pod exists.
                     health = try await standing.store.slipway("validate", "cluster", Standing.name, "-o", "json").output
                     return health.contains("localhost:5000/none:1") && health.contains("uthoriz") ? true : nil
                 }
-                // Other tests have the same cluster.
+                // Other tests share this cluster.
                 _ = try await standing.kubectl("delete", "deployment", "lost", "--namespace", "kube-system")
-                try check(isTold == true, "validate does not say what the registry answers: \(health)")
+                try check(isTold == true, "validate does not show the registry's response: \(health)")
             }
             try await standing.store.slipway("login", "registry", Standing.name, "registry.example", "--remove", "--yes").expect(0)
             try await standing.update(spec)
             let left = try await standing.on(
                 standing.worker, "find /etc/containerd/certs.d /var/lib/kubelet/config.json -type f 2>&1 || true")
-            try check(!left.contains("hosts.toml") && left.contains("No such file"), "the node is still told: \(left)")
+            try check(!left.contains("hosts.toml") && left.contains("No such file"), "the node still has the settings: \(left)")
         }
     }
 
-    @Test("a person of the spec may do what their role says, for as long as the spec names them")
-    func peopleHaveAccessOfTheirOwn() async throws {
+    @Test("a user in the spec has their role's permissions until they are removed")
+    func userAccessFollowsSpec() async throws {
         try await onBench { bench in
             let standing = try await bench.standing()
             let spec = try await standing.store.slipway("get", "spec", Standing.name).expect(0).output
@@ -478,8 +481,8 @@ struct EndToEndTests {
             func mayAna(_ verb: String, _ what: String) async throws -> Bool {
                 try await bench.run("kubectl", ["--kubeconfig", kubeconfig, "auth", "can-i", verb, what]).output.hasPrefix("yes")
             }
-            // The API server learns of a binding a moment after it was stored.
-            _ = try await until("she may look") { try await mayAna("list", "pods") ? true : nil }
+            // The API server sees a binding shortly after it is stored.
+            _ = try await until("she may list pods") { try await mayAna("list", "pods") ? true : nil }
             for (verb, what) in [("delete", "pods"), ("get", "secrets")] {
                 try check(try await !mayAna(verb, what), "she may \(verb) \(what)")
             }
@@ -487,7 +490,7 @@ struct EndToEndTests {
             try await standing.store.slipway("update", "cluster", Standing.name, "--yes").expect(0)
             _ = try await until("her new role gives her more") { try await mayAna("delete", "pods") ? true : nil }
             try await standing.update(spec)
-            _ = try await until("her rights are gone") { try await mayAna("list", "pods") ? nil : true }
+            _ = try await until("her permissions are revoked") { try await mayAna("list", "pods") ? nil : true }
         }
     }
 
@@ -496,11 +499,11 @@ struct EndToEndTests {
         try await onBench { bench in
             let standing = try await bench.standing()
             try await WebSite(standing: standing).deploy()
-            // Without this the API server would take any certificate of a kubelet.
+            // Without this flag, the API server would accept any kubelet certificate.
             let arguments = try await standing.on(standing.control, "tr '\\0' '\\n' </proc/$(pidof kube-apiserver)/cmdline")
             try check(arguments.contains("--kubelet-certificate-authority="), "the API server does not verify kubelets")
             let kubeconfig = try String(contentsOfFile: bench.kubeconfig, encoding: .utf8)
-            try check(!kubeconfig.contains("insecure"), "the kubeconfig does without verification")
+            try check(!kubeconfig.contains("insecure"), "the kubeconfig disables verification")
             let logs = try await standing.kubectl("logs", "deployment/web")
             try check(logs.contains(WebSite.firstWords), "the log is: \(logs)")
             let page = try await standing.kubectl("exec", "deployment/web", "--", "/bin/busybox", "cat", "/www/index.html")
@@ -510,8 +513,8 @@ struct EndToEndTests {
 
     // MARK: Health
 
-    @Test("validate names a stopped kubelet, and is content once it runs again")
-    func validateNamesAStoppedKubelet() async throws {
+    @Test("validate reports a stopped kubelet, and passes once it runs again")
+    func validateReportsStoppedKubelet() async throws {
         try await onBench { bench in
             let standing = try await bench.standing()
             let worker = try standing.worker
@@ -522,8 +525,8 @@ struct EndToEndTests {
         }
     }
 
-    @Test("validate names a stopped etcd, and update --yes mends it")
-    func validateNamesAStoppedEtcd() async throws {
+    @Test("validate reports a stopped etcd, and update --yes restarts it")
+    func validateReportsStoppedEtcd() async throws {
         try await onBench { bench in
             let standing = try await bench.standing()
             let control = try standing.control
@@ -535,11 +538,11 @@ struct EndToEndTests {
     }
 
     @Test("no secret is in a plan, log, event, argument or file of the store, nor readable by others")
-    func noSecretIsReadable() async throws {
+    func secretsAreNotLeaked() async throws {
         try await onBench { bench in
             let standing = try await bench.standing()
             let search = try await SecretSearch(standing)
-            // A plan with everything in it, as text and as JSON.
+            // Produce a full plan, as text and as JSON.
             let arguments = Store.createArguments("preview", mirror: bench.mirror).dropLast()
             for output in ["table", "json"] {
                 try await bench.run(bench.binary, arguments + ["-o", output], environment: standing.store.environment).expect(0)
@@ -571,8 +574,8 @@ struct EndToEndTests {
         }
     }
 
-    @Test("running nodes hold the security benchmark; the audit log is quiet and keeps secrets")
-    func theSecurityBenchmarkHolds() async throws {
+    @Test("running nodes pass the security benchmark; the audit log has no noise and no secrets")
+    func nodesPassSecurityBenchmark() async throws {
         try await onBench { bench in
             let standing = try await bench.standing()
             try await Self.expectBenchmark(standing)
@@ -581,13 +584,13 @@ struct EndToEndTests {
         }
     }
 
-    @Test("authorities and the key for Secrets are exchanged, and what was issued before no longer serves")
-    func authoritiesAreExchanged() async throws {
+    @Test("rotating the CAs and the encryption key invalidates old credentials")
+    func rotationInvalidatesOldCredentials() async throws {
         try await onBench { bench in
             let standing = try await bench.standing()
             let store = standing.store
             let name = "kept-\(getpid())"
-            // Its image is on this worker alone, and a roll waits until pods run elsewhere.
+            // The site's image is only on this worker, and a roll would wait for its pods to run elsewhere.
             _ = try await standing.kubectl("delete", "deployment/web", "--ignore-not-found")
             _ = try await standing.kubectl("create", "secret", "generic", name, "--from-literal=word=kept")
             let old = "\(bench.folder)/kubeconfig-from-before"
@@ -600,9 +603,9 @@ struct EndToEndTests {
             let word = try await standing.kubectl("get", "secret", name, "-o", "jsonpath={.data.word}")
             try check(word == Data("kept".utf8).base64EncodedString(), "the Secret has: \(word)")
             let refused = try await bench.run("kubectl", ["--kubeconfig", old, "--context", Standing.name, "get", "nodes"])
-            try check(refused.status != 0, "the kubeconfig from before still serves")
+            try check(refused.status != 0, "the old kubeconfig still works")
             try refused.expectErrors(contain: "certificate signed by unknown authority")
-            // Each value begins with the name of the key that it was written with.
+            // Each value starts with the name of the key that encrypted it.
             let written = try await standing.on(
                 standing.control,
                 HighAvailabilityTests.etcdctl(
@@ -614,7 +617,7 @@ struct EndToEndTests {
     // MARK: Damage
 
     @Test("after a reboot of the host, update --yes brings the cluster back with its data")
-    func aRebootIsSurvived() async throws {
+    func clusterSurvivesHostReboot() async throws {
         try await onBench { bench in
             let standing = try await bench.standing()
             let site = WebSite(standing: standing)
@@ -638,18 +641,18 @@ struct EndToEndTests {
             try await standing.store.expectHealthy(Standing.name, wait: "8m")
 
             let machines = try await standing.store.machines(Standing.name)
-            try check(machines.map(\.identity) == standing.machines.map(\.identity), "the machines are others: \(machines)")
-            try check(try await nodes() == nodesBefore, "the nodes are others")
+            try check(machines.map(\.identity) == standing.machines.map(\.identity), "the machines have changed: \(machines)")
+            try check(try await nodes() == nodesBefore, "the nodes have changed")
             let word = try await standing.kubectl("get", "configmap", name, "-o", "jsonpath={.data.word}")
             try check(word == "kept", "the ConfigMap has: \(word)")
-            try check(try await pods() == podsBefore, "the pods are others")
-            // Their containers are new, and answer.
+            try check(try await pods() == podsBefore, "the pods have changed")
+            // The pods' containers are new, and must respond.
             for machine in machines { try await site.fetch(through: machine) }
         }
     }
 
-    @Test("with etcd's data moved away and the control plane node restarted, etcd stays down and update exits 77; moved back, it heals")
-    func anEmptyEtcdIsNeverStarted() async throws {
+    @Test("etcd stays down and update exits 77 while its data is missing, and the cluster recovers once the data is back")
+    func etcdIsNeverStartedWithoutItsData() async throws {
         try await onBench { bench in
             let standing = try await bench.standing()
             let store = standing.store
@@ -658,7 +661,7 @@ struct EndToEndTests {
             let name = "treasure-\(getpid())"
             _ = try await standing.kubectl("create", "configmap", name)
             try await standing.on(control, "systemctl stop etcd && mv /var/lib/etcd/member /var/lib/member-away")
-            // Restarted: the machine is killed, and the update that starts it finds out.
+            // Kill the machine. The update that starts it again finds the data missing.
             let leader = try unwrap(host.leaders()[control.name], "\(control.name) has no process 1")
             kill(leader, SIGKILL)
             try await Self.expectStopped(control, of: store)
@@ -676,9 +679,9 @@ struct EndToEndTests {
         }
     }
 
-    /// The issuer stays in the spec, and no longer answers: to take it out would restart the API server once more.
-    @Test("people log in at the issuer that the spec names, and may do what the roles of their groups say")
-    func peopleLogInWithTheirAccounts() async throws {
+    /// The issuer stays in the spec after it stops, because removing it would restart the API server again.
+    @Test("users log in at the spec's OIDC issuer, and get the roles of their groups")
+    func oidcUsersGetTheirGroupRoles() async throws {
         try await onBench { bench in
             let standing = try await bench.standing()
             try await LoginServer.serving(standing) { issuer in
@@ -699,25 +702,25 @@ struct EndToEndTests {
                     return try await bench.run("kubectl", question, environment: ["PATH": path]).output.hasPrefix("yes")
                 }
                 _ = try await until("the API knows the issuer") { try await mayBen("list", "pods") ? true : nil }
-                // His token has the group system:masters, too.
+                // His token also claims the group system:masters.
                 for (verb, what) in [("delete", "pods"), ("get", "secrets")] {
                     try check(try await !mayBen(verb, what), "he may \(verb) \(what)")
                 }
                 let asked = try String(contentsOfFile: "\(issuer.programs)/asked", encoding: .utf8)
-                try check(asked.contains("get-token --oidc-issuer-url=\(issuer.url)"), "the plugin was asked: \(asked)")
+                try check(asked.contains("get-token --oidc-issuer-url=\(issuer.url)"), "the plugin was called with: \(asked)")
             }
         }
     }
 
-    /// The next test deletes the cluster with all of it.
+    /// The next test deletes the cluster, including this application.
     @Test("the tutorial's application keeps its data when the database's pod is replaced")
-    func theTutorialsApplicationServes() async throws {
+    func tutorialApplicationKeepsItsData() async throws {
         try await onBench { bench in
             let tutorial = Tutorial(standing: try await bench.standing())
             try await tutorial.deploy()
             let first = try await tutorial.request("--data text=First")
             try check(first == #"{"notes": ["First"]}"#, "it answers: \(first)")
-            // The watcher may start before or after the pods that it tells of.
+            // The watcher may start before or after the pods that it reports.
             try await tutorial.expectWatched { $0.contains(/(ADDED|MODIFIED) web-\S+ Running 10\./) && $0.contains("ADDED db-0") }
             _ = try await tutorial.kubectl("delete", "pod/db-0")
             _ = try await tutorial.kubectl("rollout", "status", "statefulset/db", "--timeout=500s")
@@ -730,7 +733,7 @@ struct EndToEndTests {
     }
 
     @Test("delete works with a dead API")
-    func aClusterWithADeadAPIIsDeleted() async throws {
+    func deleteWorksWithDeadAPI() async throws {
         try await onBench { bench in
             let standing = try await bench.standing()
             let host = try await HostMachines(Standing.name, of: standing.store)
@@ -742,7 +745,7 @@ struct EndToEndTests {
     }
 
     @Test("a second delete finds nothing and exits 66")
-    func aSecondDeleteFindsNothing() async throws {
+    func secondDeleteFindsNothing() async throws {
         try await onBench { bench in
             let store = bench.standingStore
             if FileManager.default.fileExists(atPath: store.folder(of: Standing.name)) {
@@ -755,12 +758,12 @@ struct EndToEndTests {
 
     // MARK: Interruptions
 
-    /// In the order of a create.
+    /// Returns the points at which to kill a create, in the order they occur.
     private static func moments(_ cluster: String) -> [Moment] {
         let control = "\(cluster)-control-plane-a-1"
         return [
             Moment("before the network", .stepStarted, "network/\(cluster)", "ensure-network"),
-            Moment("while the machines are made", .stepStarted, "machine/\(control)", "create-machine"),
+            Moment("while the machines are created", .stepStarted, "machine/\(control)", "create-machine"),
             Moment("while a machine boots", .stepStarted, "host/\(control)", "connect"),
             Moment("while content is delivered", .stepStarted, "host/\(control)", "install-content"),
             Moment("after the first mark, before etcd", .stepDone, "state/etcd-initialising", "mark-etcd"),
@@ -771,8 +774,8 @@ struct EndToEndTests {
         ]
     }
 
-    @Test("killed at nine moments of create, the same command again converges to the same cluster, nothing twice")
-    func aCreateThatIsKilledConverges() async throws {
+    @Test("create converges to the same cluster without duplicates after being killed at nine points")
+    func killedCreateConverges() async throws {
         try await onBench { bench in
             let store = bench.standingStore
             let cluster = "twin"
@@ -780,12 +783,12 @@ struct EndToEndTests {
             var etcdFiles: String?
             let moments = Self.moments(cluster)
             for (number, moment) in moments.enumerated() {
-                // Files come to machines in any order; from the first mark on one thing follows the other.
+                // Machines receive files in any order. From the first etcd mark on, the steps are sequential.
                 let later = Array(moments.dropFirst(max(number + 1, 4)))
                 try await store.kill(at: moment, or: later, Store.createArguments(cluster, mirror: bench.mirror))
                 for machine in try await store.machines(cluster) where machine.providerID != nil && machine.status == "running" {
                     let before = seen.updateValue(machine.identity, forKey: machine.name)
-                    try check(before == nil || before == machine.identity, "\(machine.name) is another one than before")
+                    try check(before == nil || before == machine.identity, "\(machine.name) was replaced")
                 }
                 if moment.title.hasPrefix("while the API server") { etcdFiles = try await Self.etcdFiles(cluster, store) }
             }
@@ -795,7 +798,7 @@ struct EndToEndTests {
 
             let machines = try await store.machines(cluster)
             try check(
-                Dictionary(uniqueKeysWithValues: machines.map { ($0.name, $0.identity) }) == seen, "the machines are others: \(machines)")
+                Dictionary(uniqueKeysWithValues: machines.map { ($0.name, $0.identity) }) == seen, "the machines have changed: \(machines)")
             let host = try await HostMachines(cluster, of: store)
             try check(host.leaders().keys.sorted() == machines.map(\.name), "these run on the host: \(host.leaders())")
             let folders = HostMachines.names(in: "\(host.folder(in: bench))/machines").sorted()
@@ -807,14 +810,14 @@ struct EndToEndTests {
             try check(records == [host.uid], "the cloud has more than one cluster of this name: \(records)")
             let nodes = try await store.kubectl(cluster, "get", "nodes", "-o", "jsonpath={.items[*].metadata.name}")
             try check(nodes.split(separator: " ").sorted().map(String.init) == machines.map(\.name), "the nodes are: \(nodes)")
-            try check(try await Self.etcdFiles(cluster, store) == etcdFiles, "etcd was formed anew after it was initialised")
+            try check(try await Self.etcdFiles(cluster, store) == etcdFiles, "etcd was formed again after it was initialised")
             try await Self.expectKubeconfig(bench, contexts: ["elsewhere", cluster])
             let again = try await store.slipway("update", "cluster", cluster, "--yes").expect(0)
             try check((again.output + again.errors).contains("no changes"), "update has something to do:\(again.lastWords)")
         }
     }
 
-    /// The next test gives this cluster a network for its pods, and finds it healthy without another run.
+    /// The next test installs a pod network on this cluster, and expects it to be healthy without another update.
     @Test("Ctrl-C at a terminal exits 75, leaves machines running and the lock free; the same command again converges")
     func ctrlCLeavesMachinesRunning() async throws {
         try await onBench { bench in
@@ -822,9 +825,9 @@ struct EndToEndTests {
             let cluster = "twin"
             let create = try Self.createWithoutNetwork(cluster, bench)
             let terminal = try await Terminal.run(store, typingControlCAt: "starting kubelet", create)
-            try check(terminal.typed, "create never came to kubelet:\n\(terminal.transcript.suffix(2000))")
+            try check(terminal.typed, "create never reached the kubelet step:\n\(terminal.transcript.suffix(2000))")
             try check(terminal.status == 75, "create ended with \(terminal.status):\n\(terminal.transcript.suffix(2000))")
-            try check(terminal.seconds < 120, "it took \(text(terminal.seconds)) to end")
+            try check(terminal.seconds < 120, "it took \(text(terminal.seconds)) to exit")
             try check(terminal.closed, "something keeps the terminal open")
             bench.say("ended \(text(terminal.seconds)) after Ctrl-C")
 
@@ -832,7 +835,7 @@ struct EndToEndTests {
             let machines = try await store.machines(cluster)
             try check(machines.count == 2 && machines.allSatisfy { $0.status == "running" }, "after Ctrl-C the machines are \(machines)")
             try check(host.leaders().count == 2, "these machines run on the host: \(host.leaders())")
-            // Pipes, sockets and files by their number; what everybody has is no link.
+            // Pipes, sockets and files are identified by inode. Descriptors that every process has don't show a leak.
             let slipways = Set(terminal.descriptors.filter { $0 != "/dev/null" && !$0.hasPrefix("anon_inode:") })
             try check(slipways.count > 3, "Slipway's descriptors were not seen: \(terminal.descriptors)")
             for member in host.members() {
@@ -847,13 +850,13 @@ struct EndToEndTests {
             let leaders = host.leaders()
             try await store.run(bench.binary, create).expect(0)
             let after = try await store.machines(cluster)
-            try check(after.map(\.identity) == machines.map(\.identity), "the machines are others: \(after)")
+            try check(after.map(\.identity) == machines.map(\.identity), "the machines have changed: \(after)")
             try check(host.leaders() == leaders, "the machines were restarted")
         }
     }
 
-    @Test("without a network of Slipway's, nodes are ready once another one is installed")
-    func anotherNetworkConnectsPods() async throws {
+    @Test("without Slipway's pod network, nodes become ready once another one is installed")
+    func customNetworkConnectsPods() async throws {
         try await onBench { bench in
             let (store, cluster) = (bench.store("state-b"), "twin")
             if !FileManager.default.fileExists(atPath: "\(store.folder(of: cluster))/state.json") {
@@ -882,7 +885,7 @@ struct EndToEndTests {
         }
     }
 
-    /// The arguments of `create` for one control plane node and one worker, whose pods nothing connects.
+    /// Returns the `create` arguments for one control plane node and one worker, without a pod network.
     private static func createWithoutNetwork(_ cluster: String, _ bench: Bench) throws -> [String] {
         let file = "\(bench.folder)/mesh.yaml"
         let spec = """
@@ -900,7 +903,7 @@ struct EndToEndTests {
         return ["create", "cluster", cluster, "-f", file, "--yes"]
     }
 
-    /// Installs what connects pods as flannel and its like do, from a pod on each node: the usual programs do the work.
+    /// Returns a DaemonSet that installs a pod network as flannel does. The standard CNI plugins do the work.
     private static func network(of machines: [Store.Machine]) -> String {
         let ranges = machines.map { "\($0.name)) range=\($0.podCIDR);;" }.joined(separator: " ")
         return """
@@ -934,10 +937,10 @@ struct EndToEndTests {
             """
     }
 
-    // MARK: Two stores, and deleting what is damaged
+    // MARK: Two stores, and deleting damaged clusters
 
-    @Test("two clusters of one name from two stores do not touch each other; one with a dead machine is deleted")
-    func clustersOfOneNameAreApart() async throws {
+    @Test("clusters with the same name in two stores are isolated; one with a dead machine can be deleted")
+    func sameNameClustersAreIsolated() async throws {
         try await onBench { bench in
             let (first, second) = (bench.store("state"), bench.store("state-b"))
             let cluster = "twin"
@@ -960,7 +963,7 @@ struct EndToEndTests {
 
             try check(other.leaders() == leaders, "machines of the other cluster were touched")
             try await second.expectHealthy(cluster)
-            // Its context has another name: the first one's was taken when it came.
+            // This cluster's context has a different name, because the first cluster had taken the usual one.
             let context = try await Self.exportedContext(of: cluster, in: second)
             let nodes = try await second.kubectl(context, "get", "nodes", "-o", "jsonpath={.items[*].spec.providerID}")
             try check(nodes.contains(other.uid) && !nodes.contains(one.uid), "its kubeconfig leads to: \(nodes)")
@@ -968,7 +971,7 @@ struct EndToEndTests {
     }
 
     @Test("a cluster whose state is lost is deleted by its tags, from its own store only, and only once")
-    func aClusterWhoseStateIsLostIsDeleted() async throws {
+    func clusterWithLostStateIsDeletedByTags() async throws {
         try await onBench { bench in
             let (first, second) = (bench.store("state"), bench.store("state-b"))
             let cluster = "twin"
@@ -978,7 +981,7 @@ struct EndToEndTests {
             let host = try await HostMachines(cluster, of: second)
             try FileManager.default.removeItem(atPath: second.path)
             try await first.slipway("delete", "cluster", cluster, "--yes").expect(66).expectErrors(contain: second.path)
-            try check(host.leaders().count == 2, "a delete from another store took machines")
+            try check(host.leaders().count == 2, "a delete from another store deleted machines")
             try await second.slipway("delete", "cluster", cluster, "--yes").expect(77).expectErrors(contain: host.uid)
             try await second.slipway("delete", "cluster", cluster, "--uid", host.uid, "--yes").expect(0)
             try await Self.expectNothing(host, bench)
@@ -987,8 +990,8 @@ struct EndToEndTests {
         }
     }
 
-    @Test("two clusters of one name, made and deleted at the same moment from two stores, do not touch each other")
-    func clustersMadeAtOneMomentAreApart() async throws {
+    @Test("clusters with the same name, created and deleted concurrently from two stores, are isolated")
+    func concurrentlyCreatedClustersAreIsolated() async throws {
         try await onBench { bench in
             let stores = [bench.store("state-left"), bench.store("state-right")]
             let cluster = "pair"
@@ -998,7 +1001,7 @@ struct EndToEndTests {
             ]
             try await Self.atOneMoment(stores) { (store: Store) async throws -> ProgramResult in
                 if Length.isLong { return try await store.run(bench.binary, create) }
-                // They compete for the host until their machines run, and for the kubeconfig in `KubeconfigFileTests`.
+                // They only compete for the host until their machines run. `KubeconfigFileTests` covers concurrent kubeconfig writes.
                 let booted = Moment("when its machine has booted") { $0.kind == .stepDone && $0.action == .connect }
                 try await store.kill(at: booted, create)
                 return try await store.slipway("get", "machines", cluster)
@@ -1014,7 +1017,7 @@ struct EndToEndTests {
             try check(addresses.count == 2 && networks.count == 2, "the machines' addresses are \(addresses)")
             try check(hosts.allSatisfy { $0.leaders().count == 1 }, "these run: \(hosts.map { $0.leaders() })")
             if Length.isLong {
-                // Both were written into one kubeconfig, and each context leads to a cluster of its own.
+                // Both were written to one kubeconfig, and each context must reach its own cluster.
                 var reached: Set<String> = []
                 for context in try await Self.contexts(of: cluster, bench) {
                     let nodes = try await stores[0].kubectl(context, "get", "nodes", "-o", "jsonpath={.items[*].spec.providerID}")
@@ -1030,8 +1033,8 @@ struct EndToEndTests {
         }
     }
 
-    @Test("the host is afterwards as it was before")
-    func theHostIsAsItWas() async throws {
+    @Test("the host is left unchanged")
+    func hostIsLeftUnchanged() async throws {
         try await onBench { bench in
             for (store, cluster) in [
                 (bench.store("state"), Standing.name), (bench.store("state"), "twin"), (bench.store("state-b"), "twin"),
@@ -1041,8 +1044,8 @@ struct EndToEndTests {
             }
             try check(HostMachines.names(in: bench.localRoot).isEmpty, "the local cloud still has clusters")
             let differences = try await bench.hostDifferences()
-            try check(differences.isEmpty, "the host is not as it was:\n\(differences.joined(separator: "\n"))")
-            bench.say("compared the host\(Setup.isSharedHost ? ", in what carries our names" : "")")
+            try check(differences.isEmpty, "the host has changed:\n\(differences.joined(separator: "\n"))")
+            bench.say("compared the host\(Setup.isSharedHost ? ", only this run's resources" : "")")
         }
     }
 }

@@ -3,18 +3,19 @@ import Foundation
 import Glibc
 import Testing
 
-/// The keeper's ten minutes in true time: `make test-long`. It mostly waits, so it has a suite of its own that can run beside others.
+/// Tests the keeper's ten-minute wait in real time. It mostly waits, so it is a separate suite that can run beside others. Part of `make
+/// test-long`.
 @Suite("FrozenWorkerTests", .serialized, .bench("frozen-worker"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct FrozenWorkerTests {
-    /// In seconds, as the manual promises.
+    /// The wait that the manual promises, in seconds.
     private static let leastWait = 600.0
 
-    @Test("a frozen worker is left alone for ten minutes and then replaced, and nothing of it stays")
-    func aFrozenWorkerIsReplaced() async throws {
+    @Test("a frozen worker is left alone for ten minutes, then replaced and fully removed")
+    func frozenWorkerIsReplacedAfterTenMinutes() async throws {
         try await onBench { bench in
             let store = bench.store("state")
             let rough = Rough(store: store)
-            // A single fault never holds the keeper, not even that of the only worker.
+            // A single failure never puts the keeper on hold, even if it is the only worker.
             try await rough.create(workers: 1)
             try await rough.deploySteady(replicas: 1)
             let frozen = try unwrap(try await rough.workers().first, "there is no worker")
@@ -46,10 +47,10 @@ struct FrozenWorkerTests {
         bench.say("from the freeze to a node that is not ready: \(text(notReady.timeIntervalSince(start)))")
         bench.say("from the freeze to a keeper that sees a hung machine: \(text(seen.timeIntervalSince(start)))")
 
-        // On a busy host a look may fail, and the ten minutes then begin again.
+        // On a busy host a check may fail, which restarts the ten minutes.
         _ = try await until(within: .seconds(1800), every: .seconds(5), "the keeper says '\(repairing)'") { () throws -> Bool? in
-            try check(keeper.isRunning, "the keeper has ended")
-            // Before the log is read: the keeper says what it does before it does it.
+            try check(keeper.isRunning, "the keeper has exited")
+            // List the machines before reading the log, because the keeper logs a repair before it starts it.
             let now = host.leaders()
             if keeper.errors.contains(repairing) { return true }
             try check(now == leaders, "the machines were \(leaders), and before any repair they are \(now)")
@@ -76,7 +77,7 @@ struct FrozenWorkerTests {
         try check(!FileManager.default.fileExists(atPath: disk), "\(disk) is left")
     }
 
-    /// By the node's own condition.
+    /// Returns when the node stopped being ready, according to its Ready condition.
     private func notReadySince(_ node: String, _ rough: Rough) async throws -> Date {
         let path = #"jsonpath={range .status.conditions[?(@.type=="Ready")]}{.status} {.lastTransitionTime}{end}"#
         let words = try await rough.kubectl("get", "node", node, "-o", path).split(separator: " ")

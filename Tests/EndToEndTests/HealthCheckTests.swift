@@ -127,7 +127,7 @@ struct HealthCheckTests {
 
     private static let name = "health"
 
-    /// One control plane node and two workers, with DNS and storage.
+    /// Returns the store of a cluster with one control plane node, two workers, DNS and storage. Creates it if needed.
     private func cluster(_ bench: Bench) async throws -> Store {
         let store = bench.store("state")
         guard !FileManager.default.fileExists(atPath: "\(store.folder(of: Self.name))/state.json") else { return store }
@@ -144,7 +144,7 @@ struct HealthCheckTests {
     }
 
     @Test(arguments: daily + (Length.isLong ? long : []))
-    func validateNamesTheFault(_ fault: Fault) async throws {
+    func validateReportsFault(_ fault: Fault) async throws {
         try await onBench { bench in
             let store = try await cluster(bench)
             let machines = try await store.machines(Self.name)
@@ -163,7 +163,7 @@ struct HealthCheckTests {
             try await run(fault.cause)
             let line = fault.line.replacing("$NODE", with: worker.name)
             var report: Store.Report?
-            // The repair runs also if the fault isn't named, so that it doesn't fail the other cases.
+            // Repair even if the fault isn't reported, so that it doesn't fail the other cases.
             let isNamed = try? await until(within: .seconds(90), line) { () -> Bool? in
                 report = try await store.validate(Self.name)
                 return report?.text.contains(line) == true ? true : nil
@@ -176,7 +176,7 @@ struct HealthCheckTests {
         }
     }
 
-    @Test func aDeepCheckLeavesNothingBehind() async throws {
+    @Test func deepCheckLeavesNothingBehind() async throws {
         try await onBench { bench in
             let store = try await cluster(bench)
             func objects() async throws -> String {
@@ -204,7 +204,7 @@ struct HealthCheckTests {
         }
     }
 
-    @Test func anEditedCorefileIsAWarningUntilItIsReset() async throws {
+    @Test func editedCorefileIsReportedUntilReset() async throws {
         try await onBench { bench in
             let store = try await cluster(bench)
             func isReported() async throws -> Bool {
@@ -231,7 +231,7 @@ struct HealthCheckTests {
         }
     }
 
-    @Test func theClusterIsDeleted() async throws {
+    @Test func clusterIsDeleted() async throws {
         try await onBench { bench in
             _ = try await cluster(bench).slipway("delete", "cluster", Self.name, "--delete-volumes", "--yes").expect(0)
         }

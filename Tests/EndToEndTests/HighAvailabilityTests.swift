@@ -4,18 +4,18 @@ import Glibc
 import TestSupport
 import Testing
 
-/// Three control plane nodes in three zones and two pools, on real machines. The tests share one cluster, in the order that they
-/// have here; each begins by asking for it, and gets it healthy.
+/// Three control plane nodes in three zones and two pools, on real machines. The tests run in source order and share one cluster, which
+/// each gets in a healthy state.
 @Suite(
     "HighAvailabilityTests", .serialized, .bench("high-availability"),
     .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct HighAvailabilityTests {
     static let name = "ha"
     static let zones = ["local-a", "local-b", "local-c"]
-    /// The goal is two seconds; this is what a busy machine of two cores is given.
+    /// The longest allowed API outage, in seconds. The goal is two, but this allows for a busy two-core machine.
     static let longestGap = 15.0
 
-    /// In the order of a create.
+    /// The points at which to kill the create, in the order they occur.
     private static let moments = [
         Moment("after the first mark, before etcd", .stepDone, "state/etcd-initialising", "mark-etcd"),
         Moment("while etcd forms", .stepProgress, "etcd/\(name)", "form-etcd", message: "starting"),
@@ -23,14 +23,14 @@ struct HighAvailabilityTests {
         Moment("when one API server is up", .stepDone, "service/\(name)-control-plane-a-1/api", "start-services"),
     ]
 
-    /// Comes after all of these in any create.
+    /// A point that follows all of `moments` in any create.
     private static let admission = Moment("while a node is admitted") { $0.kind == .stepStarted && $0.action == .admitNode }
 
-    /// What the others work with was killed four times on its way.
+    /// The other tests use this cluster, whose create was killed four times.
     @Test(
-        "killed at four moments, create makes three control plane nodes in three zones, clustered over etcd, and two pools with their labels and taints"
+        "after four kills, create builds three etcd-clustered control plane nodes in three zones, and two labelled pools"
     )
-    func createMakesThreeControlPlaneNodes() async throws {
+    func killedCreateBuildsThreeControlPlaneNodes() async throws {
         try await onBench { bench in
             let create = try HA.createArguments(on: bench)
             let store = bench.store("state")
@@ -62,38 +62,39 @@ struct HighAvailabilityTests {
         }
     }
 
-    @Test("every node offers to pods what its instance type has, less what it keeps for itself")
-    func nodesOfferWhatTheirTypesSay() async throws {
+    @Test("every node's allocatable resources are its instance type's, minus the reserved share")
+    func allocatableMatchesInstanceType() async throws {
         try await onHA { cluster in
             let nodes = try await cluster.store.expectAllocatable(Self.name)
             try check(Set(nodes.map(\.type)) == ["local.small", "local.medium"], "the types are \(nodes.map(\.type))")
         }
     }
 
-    @Test("beside a pod that uses all of a node nobody is killed, and a pod over its own limit is killed alone")
-    func fullPodsHarmNobody() async throws {
+    @Test("a pod that fills a node gets nothing killed, and a pod over its own limit is the only one killed")
+    func onlyPodOverItsLimitIsKilled() async throws {
         try await onHA { cluster in
-            let node = try unwrap(try await cluster.store.nodes(Self.name).first { $0.name == "ha-nodes-a-1" }, "ha-nodes-a-1 is no node")
+            let node = try unwrap(
+                try await cluster.store.nodes(Self.name).first { $0.name == "ha-nodes-a-1" }, "ha-nodes-a-1 is not a node")
             let pods = MemoryPods(store: cluster.store, cluster: Self.name)
             try await pods.bring(to: node.name)
             let services = "systemctl show --property=Id,MainPID,NRestarts containerd kubelet kube-proxy ssh systemd-journald dbus"
             let before = try await cluster.on(node.name, services)
-            // The first that the kernel would take, as it asks for nothing.
+            // The kernel would kill this pod first, because it requests nothing.
             try await pods.start("bystander", on: node.name, requests: "", limits: "", holds: 1)
             try await pods.expectHeld("bystander")
             let all = "cpu: \(node.milliCPUs)m, memory: \(node.memory)"
-            // The rest of its own limit is for its pause container and the tables of its pages.
+            // The rest of its limit is for its pause container and page tables.
             try await pods.start("full", on: node.name, requests: all, limits: all, holds: node.memory >> 20 - 16)
             try await pods.expectHeld("full")
             let full = ContinuousClock.now
             try await pods.start("greedy", on: node.name, requests: "memory: 0", limits: "memory: 64Mi", holds: 256)
             let greedy = try await until("the pod over its limit ends") {
                 let state = try await pods.state("greedy")
-                // The pod's phase follows its container.
+                // The pod's phase lags behind its container's state.
                 return state.contains("terminated") && !state.hasPrefix("Running ") ? state : nil
             }
-            try check(greedy.hasPrefix("Failed ") && greedy.contains("OOMKilled"), "the pod over its limit ended so: \(greedy)")
-            // Longer than kubelet takes from one look for pods to evict to the next.
+            try check(greedy.hasPrefix("Failed ") && greedy.contains("OOMKilled"), "the pod over its limit ended as: \(greedy)")
+            // Wait longer than kubelet's eviction check interval.
             try await Task.sleep(until: full + .seconds(15), clock: .continuous)
             for name in ["bystander", "full"] {
                 let state = try await pods.state(name)
@@ -106,56 +107,57 @@ struct HighAvailabilityTests {
         }
     }
 
-    @Test("with the API server of the address' holder gone or without its etcd, the API goes on at the same address")
-    func theAddressMovesOn() async throws {
+    @Test("the API stays available at its address when the holder's API server or etcd stops")
+    func apiAddressFailsOver() async throws {
         try await onHA { cluster in
             let damages: [(String, String)] = [
                 ("stopped API server", "systemctl stop kube-apiserver"),
                 ("killed API server", "systemctl kill --signal=KILL kube-apiserver"),
                 ("stopped etcd", "systemctl stop etcd"),
             ]
-            // The roll of the control plane stops API servers each day.
+            // Regular runs already stop API servers in the control plane roll.
             for (what, damage) in damages.dropFirst(Length.isLong ? 0 : 1) {
                 let holder = try await cluster.holder()
                 let probe = try await APIProbe.during(Self.name, on: cluster.bench) {
                     try await cluster.on(holder, damage)
-                    _ = try await until("another control plane node than \(holder) holds the address") {
+                    _ = try await until("a control plane node other than \(holder) holds the address") {
                         () -> Bool? in
                         let now = try await cluster.holders()
                         return now.count == 1 && now != [holder] ? true : nil
                     }
                 }
                 cluster.bench.say("\(what) on \(holder)")
-                try check(probe.longestGap < Self.longestGap, "\(what): the API was away for \(probe.longestGap) s")
+                try check(probe.longestGap < Self.longestGap, "\(what): the API was unavailable for \(probe.longestGap) s")
                 try await cluster.fix()
             }
         }
     }
 
-    @Test("with a control plane node's machine killed the API goes on; update --yes starts the machine again, without a gap")
-    func aDeadControlPlaneNodeIsSurvived() async throws {
+    @Test("the API survives a killed control plane machine, and update --yes restarts it without an outage")
+    func apiSurvivesDeadControlPlaneNode() async throws {
         try await onHA { cluster in
             let holder = try await cluster.holder()
             let leader = try unwrap(try await cluster.host().leaders()[holder], "\(holder) has no process 1")
-            let machine = try unwrap(cluster.machines.first { $0.name == holder }, "\(holder) is no machine")
+            let machine = try unwrap(cluster.machines.first { $0.name == holder }, "\(holder) is not a machine")
             let probe = try await APIProbe.during(Self.name, on: cluster.bench) {
                 kill(leader, SIGKILL)
-                _ = try await until("another control plane node than \(holder) holds the address") { () -> Bool? in
+                _ = try await until("a control plane node other than \(holder) holds the address") { () -> Bool? in
                     try await cluster.holders(except: holder).count == 1 ? true : nil
                 }
-                // Its processes end one by one, and that of the address may be the first.
+                // The machine's processes exit one by one, and the one that holds the address may be first.
                 try await EndToEndTests.expectStopped(machine, of: cluster.store)
                 try await cluster.store.expectProblem(Self.name, at: "machine/\(holder)")
             }
-            try check(probe.longestGap < Self.longestGap, "the API was away for \(probe.longestGap) s")
+            try check(probe.longestGap < Self.longestGap, "the API was unavailable for \(probe.longestGap) s")
             let coming = try await APIProbe.during(Self.name, on: cluster.bench) { try await cluster.fix() }
             try check(
-                coming.longestGap < Self.longestGap, "while the control plane node came back the API was away for \(coming.longestGap) s")
+                coming.longestGap < Self.longestGap,
+                "while the control plane node came back the API was unavailable for \(coming.longestGap) s")
         }
     }
 
-    /// With a zone cut off the others write, and say what they miss. A request that is on its way while the address moves may be
-    /// reset: it is the address's, and not the cluster's, to lose it.
+    /// Checks that with one zone disconnected, the others accept writes and validate reports the loss. Writes are retried, because a
+    /// request in flight while the address moves may be reset.
     private func expectWrites(_ cluster: HA, without zone: String, holder: String) async throws {
         _ = try await until("a control plane node of another zone holds the address") { () -> Bool? in
             try await cluster.holders(except: holder).count == 1 ? true : nil
@@ -166,11 +168,11 @@ struct HighAvailabilityTests {
             return (try? await cluster.kubectl("get", "configmap", name)).map { _ in true }
         }
         let report = try await cluster.store.validate(Self.name)
-        try check(report.problems.contains { $0.address == "host/\(holder)" }, "validate says nothing of \(holder):\(report.text)")
+        try check(report.problems.contains { $0.address == "host/\(holder)" }, "validate does not mention \(holder):\(report.text)")
     }
 
-    @Test("with all links of a zone cut, two control plane nodes of three go on; with the links back, the cluster is healthy again")
-    func theLossOfAZoneIsSurvived() async throws {
+    @Test("two of three control plane nodes keep serving while a zone is disconnected, and the cluster recovers afterwards")
+    func clusterSurvivesLossOfZone() async throws {
         try await onHA { cluster in
             let holder = try await cluster.holder()
             let zone = try unwrap(cluster.machines.first { $0.name == holder }?.zone, "\(holder) has no zone")
@@ -180,13 +182,13 @@ struct HighAvailabilityTests {
                 do {
                     try await expectWrites(cluster, without: zone, holder: holder)
                 } catch {
-                    // The tests that follow have the same cluster.
+                    // Later tests share this cluster.
                     try await cluster.links(of: lost, "up")
                     throw error
                 }
                 try await cluster.links(of: lost, "up")
             }
-            try check(probe.longestGap < Self.longestGap, "the API was away for \(probe.longestGap) s")
+            try check(probe.longestGap < Self.longestGap, "the API was unavailable for \(probe.longestGap) s")
             try await cluster.store.expectHealthy(Self.name, wait: "8m")
             let holders = try await cluster.holders()
             try check(holders.count == 1, "after the zone came back the address is on \(holders)")
@@ -194,24 +196,24 @@ struct HighAvailabilityTests {
         }
     }
 
-    @Test("pods find a pool by its label; pods for which there is no room start at once on a worker that update adds")
-    func podsFindTheirNodes() async throws {
+    @Test("pods select a pool by its label, and pending pods start on a worker that update adds")
+    func podsAreScheduledByLabelAndOnNewWorker() async throws {
         try await onHA { cluster in
             let workload = SpreadPods(cluster: cluster)
             try await workload.deploy(replicas: 3, running: 2, heavy: true)
             let places = try await workload.nodes()
             try check(places.heavy == ["ha-heavy-a-1"], "the memory-heavy pod is on \(places.heavy)")
-            try check(places.spread.count == 2, "one pod a node of the pool, and the third waits: \(places.spread)")
+            try check(places.spread.count == 2, "expected one pod per node, with the third pending: \(places.spread)")
             let others = try await cluster.uptimes()
             let update = ["update", "cluster", Self.name, "-f", try cluster.specFile(workers: 3), "--yes"]
-            // The update is killed on its way, and asked for again.
+            // Kill the update twice, then run it again.
             for moment in [
-                Moment("when the machine is there") { $0.kind == .stepDone && $0.action == .createMachine },
+                Moment("when the machine is created") { $0.kind == .stepDone && $0.action == .createMachine },
                 Moment("while its node is admitted") { $0.kind == .stepStarted && $0.action == .admitNode },
             ] { try await cluster.store.kill(at: moment, update) }
             try await cluster.bench.run(cluster.bench.binary, update, environment: cluster.store.environment).expect(
                 0)
-            try check(try await cluster.store.machines(Self.name).count == 7, "a worker was made twice")
+            try check(try await cluster.store.machines(Self.name).count == 7, "a worker was created twice")
             _ = try await until("the pod that waited runs on the new worker") { () -> Bool? in
                 try await workload.nodes().spread.contains("ha-nodes-c-3") ? true : nil
             }
@@ -221,7 +223,7 @@ struct HighAvailabilityTests {
     }
 
     @Test("a dead worker's pods run elsewhere")
-    func aDeadWorkersPodsRunElsewhere() async throws {
+    func deadWorkersPodsAreRescheduled() async throws {
         try await onHA { cluster in
             let workload = SpreadPods(cluster: cluster)
             try await workload.deploy(replicas: 1, running: 1, heavy: false)
@@ -236,8 +238,8 @@ struct HighAvailabilityTests {
         }
     }
 
-    @Test("stop ends every machine, and start brings the cluster back with its data")
-    func stopAndStart() async throws {
+    @Test("stop shuts down every machine, and start brings the cluster back with its data")
+    func stopAndStartKeepData() async throws {
         try await onHA { cluster in
             _ = try await cluster.kubectl("create", "configmap", "slept")
             try await cluster.store.slipway("stop", "cluster", Self.name, "--yes").expect(0)
@@ -254,21 +256,21 @@ struct HighAvailabilityTests {
     }
 
     @Test("a pool moves to another instance type, the control plane is rolled, and no request fails")
-    func noRequestFailsInARoll() async throws {
+    func noRequestFailsDuringRoll() async throws {
         try await onHA { cluster in
             _ = try await cluster.kubectl("delete", "deployment", "spread", "heavy", "--ignore-not-found")
             try await cluster.expectRollWithoutFailure()
         }
     }
 
-    @Test("killed while machines go and before the network does, delete takes all of it away")
-    func deleteTakesItAway() async throws {
+    @Test("delete removes everything, even if it is killed while deleting machines and the network")
+    func killedDeleteRemovesEverything() async throws {
         try await onHA { cluster in
             let host = try await cluster.host()
             let moments = [
-                Moment("while machines go") { $0.kind == .stepStarted && $0.action == .deleteMachine },
-                Moment("when a machine is gone") { $0.kind == .stepDone && $0.action == .deleteMachine },
-                Moment("while the network goes") { $0.kind == .stepStarted && $0.action == .deleteNetwork },
+                Moment("while machines are deleted") { $0.kind == .stepStarted && $0.action == .deleteMachine },
+                Moment("when a machine is deleted") { $0.kind == .stepDone && $0.action == .deleteMachine },
+                Moment("while the network is deleted") { $0.kind == .stepStarted && $0.action == .deleteNetwork },
             ]
             var isDone = false
             for (number, moment) in moments.enumerated() where !isDone {

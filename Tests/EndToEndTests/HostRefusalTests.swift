@@ -3,13 +3,13 @@ import Glibc
 import TestSupport
 import Testing
 
-/// The built binary on hosts that cannot have a cluster, each played by namespaces of one run's own: the exit code, the words,
-/// and that nothing is left.
+/// Runs the built binary on hosts that can't run a cluster, each simulated with private namespaces. Checks the exit code, the message, and
+/// that nothing is left behind.
 @Suite(
     "HostRefusalTests", .serialized, .bench("refusals"),
     .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct HostRefusalTests {
-    /// `create --yes`, in a shell that first makes the host what it is to be.
+    /// Runs `create --yes` in a shell that first runs the script `host` to set up the scenario.
     private func create(
         _ bench: Bench, on host: String, unsharing: [String], _ added: [String] = [], environment: [String: String] = [:],
         state: String = "state-refused", assets: String? = nil
@@ -20,35 +20,35 @@ struct HostRefusalTests {
             environment: ["SLIPWAY_STATE": "\(bench.folder)/\(state)"].merging(environment) { $1 })
     }
 
-    /// Neither a cluster in the store, nor a key, nor anything of the local cloud's.
+    /// Checks that no cluster, key or local cloud record was created.
     private func expectNothing(_ bench: Bench, state: String = "state-refused") throws {
         let stored = HostMachines.names(in: "\(bench.folder)/\(state)").filter { !$0.hasPrefix(".") }
         try check(stored.isEmpty, "the store has \(stored)")
-        try check(!FileManager.default.fileExists(atPath: bench.keyFile), "a key was made")
+        try check(!FileManager.default.fileExists(atPath: bench.keyFile), "a key was created")
         try check(HostMachines.names(in: bench.localRoot).isEmpty, "the local cloud has \(HostMachines.names(in: bench.localRoot))")
     }
 
-    @Test("who is not root is told so, 77")
-    func notRoot() async throws {
+    @Test("a user who is not root is refused with 77")
+    func nonRootUserIsRefused() async throws {
         try await onBench { bench in
             let state = "\(bench.folder)/state-refused"
             try FileManager.default.createDirectory(atPath: state, withIntermediateDirectories: true)
             chown(state, 65534, 65534)
-            // May read, as the binary and the mirror can be in folders that are closed to others.
+            // Allow reading, because the binary and the mirror may be in folders that other users can't enter.
             let nobody = [
                 "--reuid", "65534", "--regid", "65534", "--clear-groups", "--inh-caps=+dac_read_search", "--ambient-caps=+dac_read_search",
             ]
             let result = try await bench.run(
                 "setpriv", nobody + ["--", bench.binary] + Store.createArguments("refused", mirror: bench.mirror),
                 environment: ["SLIPWAY_STATE": state])
-            try result.expect(77).expectErrors(contain: "root's rights (this is user 65534)", "sudo")
+            try result.expect(77).expectErrors(contain: "root privileges (this is user 65534)", "sudo")
             try expectNothing(bench)
             try FileManager.default.removeItem(atPath: state)
         }
     }
 
-    @Test("missing programs are named with their packages, 77")
-    func missingTools() async throws {
+    @Test("missing programs are listed with their packages, and exit 77")
+    func missingToolsAreListed() async throws {
         try await onBench { bench in
             let layer = "\(bench.folder)/layer"
             for folder in ["upper", "work"] {
@@ -67,8 +67,8 @@ struct HostRefusalTests {
         }
     }
 
-    @Test("a full disk for machines or caches is told with what is needed, 77", arguments: ["SLIPWAY_LOCAL_ROOT", "SLIPWAY_CACHE"])
-    func fullDisk(_ variable: String) async throws {
+    @Test("a full disk for machines or caches exits 77 with the space needed", arguments: ["SLIPWAY_LOCAL_ROOT", "SLIPWAY_CACHE"])
+    func fullDiskIsRefused(_ variable: String) async throws {
         try await onBench { bench in
             let disk = "\(bench.folder)/disk"
             try FileManager.default.createDirectory(atPath: disk, withIntermediateDirectories: true)
@@ -80,12 +80,12 @@ struct HostRefusalTests {
         }
     }
 
-    @Test("a full disk for the state fails before anything is made, 1; with room the same command goes on")
-    func fullState() async throws {
+    @Test("a full state disk exits 1 before anything is created, and the command resumes once there is space")
+    func fullStateDiskFailsEarly() async throws {
         try await onBench { bench in
             let state = "\(bench.folder)/state-full"
             try FileManager.default.createDirectory(atPath: state, withIntermediateDirectories: true)
-            // What is in memory goes with its namespace, so what comes next is part of the same one.
+            // The tmpfs disappears with its namespace, so the next command must run in the same one.
             let host = """
                 mount -t tmpfs -o size=16k tmpfs \(state)
                 code=0
@@ -99,14 +99,14 @@ struct HostRefusalTests {
                 """
             let result = try await create(bench, on: host, unsharing: ["--mount"], state: "state-full")
             try result.expect(0).expectErrors(contain: "No space left on device", "free up space on its disk")
-            try check(result.output.contains("went on"), "with room it does not go on:\(result.lastWords)")
+            try check(result.output.contains("went on"), "with free space it does not resume:\(result.lastWords)")
             try check(HostMachines.names(in: bench.localRoot).isEmpty, "the local cloud has \(HostMachines.names(in: bench.localRoot))")
             try? FileManager.default.removeItem(atPath: bench.keyFile)
         }
     }
 
-    @Test("a range that the host uses is refused with who uses it, 77")
-    func rangeInUse() async throws {
+    @Test("a range that the host uses exits 77 and names the conflict")
+    func rangeInUseIsRefused() async throws {
         try await onBench { bench in
             let result = try await create(
                 bench, on: "ip link set lo up\nip addr add 100.96.20.1/26 dev lo", unsharing: ["--net"], ["--local-cidr", "100.96.20.0/24"])
@@ -115,8 +115,8 @@ struct HostRefusalTests {
         }
     }
 
-    @Test("assets that are not there are 69, those that are others are 1")
-    func badAssets() async throws {
+    @Test("missing assets exit 69, and corrupt ones exit 1")
+    func missingOrCorruptAssetsFail() async throws {
         try await onBench { bench in
             let missing = try await create(bench, on: "", unsharing: ["--mount"], assets: "\(bench.folder)/none")
             try missing.expect(69).expectErrors(contain: "\(bench.folder)/none/stable.txt: No such file", "make assets")
@@ -140,11 +140,11 @@ struct HostRefusalTests {
         }
     }
 
-    @Test("the host is afterwards as it was before")
-    func theHostIsAsItWas() async throws {
+    @Test("the host is left unchanged")
+    func hostIsLeftUnchanged() async throws {
         try await onBench { bench in
             let differences = try await bench.hostDifferences()
-            try check(differences.isEmpty, "the host is not as it was:\n\(differences.joined(separator: "\n"))")
+            try check(differences.isEmpty, "the host has changed:\n\(differences.joined(separator: "\n"))")
         }
     }
 }

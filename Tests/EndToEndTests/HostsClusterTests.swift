@@ -3,11 +3,11 @@ import Foundation
 import Glibc
 import Testing
 
-/// The main job on hosts that somebody already has: behind a jump host, on two networks, with sudo and a firewall.
+/// The main scenario on existing hosts: behind a jump host, on two networks, with sudo and a firewall.
 @Suite("HostsClusterTests", .serialized, .bench("hosts"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct HostsClusterTests {
-    @Test("hosts are checked and claimed, one is given back without a failed request, and in the end all are as they were")
-    func aWholeLife() async throws {
+    @Test("hosts are checked and claimed, one is released without a failed request, and all end up unchanged")
+    func clusterLifecycleLeavesHostsUnchanged() async throws {
         try await onBench { bench in
             try await HostsWorld.with(bench) { world in
                 let cluster = HostsCluster(world: world)
@@ -42,15 +42,15 @@ struct HostsClusterTests {
         }
     }
 
-    @Test("the host is afterwards as it was before")
-    func theHostIsAsItWas() async throws {
+    @Test("the host is left unchanged")
+    func hostIsLeftUnchanged() async throws {
         try await onBench { bench in
             let differences = try await bench.hostDifferences()
-            try check(differences.isEmpty, "the host is not as it was:\n\(differences.joined(separator: "\n"))")
+            try check(differences.isEmpty, "the host has changed:\n\(differences.joined(separator: "\n"))")
         }
     }
 
-    /// Leaves a spec without faults.
+    /// Checks that `validate hosts` reports each injected fault. Leaves a valid spec behind.
     private func expectFaultsNamed(_ cluster: HostsCluster) async throws {
         let world = cluster.world
         try cluster.writeSpec(workers: [.w1, .w2, .w3], unpinned: .w3)
@@ -64,13 +64,13 @@ struct HostsClusterTests {
         try FileManager.default.setAttributes([.posixPermissions: 0o600], ofItemAtPath: wrong)
         try await cluster.expectFinding("sudo", at: .w2, passwordFile: wrong)
 
-        // On the way to the host, where no rule of Slipway could open it.
+        // Block the port on the router, where no rule of Slipway's can open it.
         let rule = ["FORWARD", "-d", HostsWorld.Host.w2.address, "-p", "udp", "--dport", "8472", "-j", "DROP"]
         try await world.run(at: .router, "iptables", ["-I"] + rule).expect(0)
         try await cluster.expectFinding("reach")
         try await world.run(at: .router, "iptables", ["-D"] + rule).expect(0)
 
-        // As a stopped k3s leaves it.
+        // A stopped k3s leaves this bridge behind.
         _ = try await world.on(.w3, "ip link add cni0 type bridge")
         try await cluster.expectFinding("owner", at: .w3)
         _ = try await world.on(.w3, "ip link delete cni0")
@@ -123,22 +123,22 @@ struct HostsClusterTests {
         }
     }
 
-    /// Somebody with another store lists the same hosts.
+    /// Checks that a cluster from another store can't claim the same hosts.
     private func expectOthersRefused(_ cluster: HostsCluster) async throws {
         let receipt = try await cluster.world.on(.cp1, "cat /etc/slipway/host.json")
-        try check(receipt.contains(cluster.name), "the receipt does not name the cluster:\n\(receipt)")
+        try check(receipt.contains(cluster.name), "the claim file does not name the cluster:\n\(receipt)")
         let other = HostsCluster(world: cluster.world, name: "rival")
         try other.writeSpec(workers: [.w1, .w2])
         let refused = try await other.slipway("create", "cluster", other.name, "-f", other.specFile, "--yes").expect(77)
         try refused.expectErrors(contain: cluster.name)
         let after = try await cluster.world.on(.cp1, "cat /etc/slipway/host.json")
-        try check(after == receipt, "the receipt has changed:\n\(after)")
+        try check(after == receipt, "the claim file has changed:\n\(after)")
     }
 
-    /// The router is no host of the cluster, but the host's own firewall would let its packet in.
+    /// Checks that the tunnel drops packets from the router, which isn't in the cluster. The host's own firewall would allow them.
     private func expectTunnelClosedToStrangers(_ world: HostsWorld) async throws {
         let count = "iptables -w -t mangle -nvxL SLIPWAY-TUNNEL | awk '$3 == \"DROP\" { all += $1 } END { print all + 0 }'"
-        // Counters begin again whenever the chain is written.
+        // The counters are reset whenever the chain is rewritten.
         _ = try await until(within: .seconds(30), "SLIPWAY-TUNNEL drops a packet of the router") { () async throws -> Bool? in
             let before = Int(try await world.on(.w1, count)) ?? 0
             try await world.run(at: .router, "bash", ["-c", "echo hello >/dev/udp/\(HostsWorld.Host.w1.address)/8472"]).expect(0)

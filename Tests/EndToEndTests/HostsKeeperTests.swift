@@ -3,7 +3,7 @@ import Glibc
 import TestSupport
 import Testing
 
-/// `spec.keeper` on hosts, with a bucket and a file server on their router: `make test-long`.
+/// Tests `spec.keeper` on hosts, with a bucket and a file server on their router. Part of `make test-long`.
 @Suite("HostsKeeperTests", .serialized, .bench("hosts-keeper"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct HostsKeeperTests {
     private typealias Host = HostsWorld.Host
@@ -12,8 +12,8 @@ struct HostsKeeperTests {
     private static let store = "s3://\(bucket)/slipway"
     private static let filePort = 8000
 
-    @Test("of three keepers on the control plane one works, another takes over, and they go with the field and with the cluster")
-    func keepersTakeTurns() async throws {
+    @Test("one of three keepers is active, another takes over, and they are removed with the spec field or the cluster")
+    func standbyKeeperTakesOver() async throws {
         try await onBench { bench in
             let digest = try await bench.offerPackage()
             try await HostsWorld.with(bench, hosts: Host.controlPlane + [.w3]) { world in
@@ -50,12 +50,12 @@ struct HostsKeeperTests {
         let stopped = ContinuousClock.now
         let second = try await worker(among: Host.controlPlane.filter { $0 != first }, in: world)
         world.bench.say("\(text(seconds(since: stopped)))  \(second.rawValue) takes over from \(first.rawValue)")
-        // As after a reboot, or a start of the cluster.
+        // Start kubelet, as a reboot or `start cluster` would.
         try await world.on(first, "systemctl start kubelet")
         let third = try await worker(among: Host.controlPlane, in: world)
-        try check(third == second, "\(third.rawValue) has taken over from \(second.rawValue), which was well")
+        try check(third == second, "\(third.rawValue) has taken over from \(second.rawValue), which was healthy")
 
-        // The command has the lock while it ends the keepers.
+        // The command holds the lock while it stops the keepers.
         try await apply("update", withKeeper: false)
         for host in Host.controlPlane {
             let left = try await world.on(host, Self.leftovers)
@@ -74,7 +74,7 @@ struct HostsKeeperTests {
         ps -e -o args= | grep 'serve ru[n]' || :
         """
 
-    /// Waits until one of these hosts watches a healthy cluster, and all others stand by.
+    /// Waits until one of these hosts watches a healthy cluster and all others stand by, and returns that host.
     private func worker(among hosts: [Host], in world: HostsWorld) async throws -> Host {
         let script = #"curl --silent 127.0.0.1:9478/metrics | sed -n 's/^slipway_keeper_phase.*phase="\(.*\)"} 1$/\1/p'"#
         var phases: [String] = []
@@ -89,9 +89,9 @@ struct HostsKeeperTests {
         }
     }
 
-    // MARK: What the operator prepares
+    // MARK: Operator setup
 
-    /// The store's key, the bucket's credentials and the login's key, on each control plane host.
+    /// Copies the store's key, the bucket's credentials and the SSH key to each control plane host.
     private func placeCredentials(_ world: HostsWorld, variables: [String: String]) async throws {
         let keyFile = world.bench.keyFile
         try await world.bench.run("sh", ["-euc", #"umask 077; [ -e "$0" ] || openssl rand -base64 32 >"$0""#, keyFile]).expect(0)
@@ -108,19 +108,19 @@ struct HostsKeeperTests {
         for host in Host.controlPlane { try await world.on(host, script) }
     }
 
-    /// - Parameter body: gets the variables that name the store.
+    /// - Parameter body: Receives the environment variables that select the store.
     private func withServers(_ world: HostsWorld, _ body: ([String: String]) async throws -> Void) async throws {
         let python = try unwrap(S3Server.python, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test-long")
         let address = HostsWorld.jumpAddress
         let folder = world.bench.folder
         let files: [String] = ["-m", "http.server", "\(Self.filePort)", "--bind", address, "--directory", "\(folder)/files"]
-        // The server ends with its standard input, so that is a pipe that it holds open itself.
+        // The server exits when its standard input closes, so give it a pipe that it holds open itself.
         let server = Manual.root.appendingPathComponent("Tests/Mocks/s3-server").path
         let s3: [String] = ["-euc", #"mkfifo "$0"; exec "$@" <>"$0""#, "\(folder)/s3-input", python, server, Self.bucket]
         _ = try await world.run(at: .router, python, files) { fileServer in
             _ = try await world.run(at: .router, "sh", s3, environment: ["S3_SERVER_ADDRESS": address]) { bucket in
-                let port = try await until("the bucket's server says its port") { () throws -> Int? in
-                    try check(bucket.isRunning && fileServer.isRunning, "a server has ended:\n\(bucket.errors)\(fileServer.errors)")
+                let port = try await until("the bucket's server prints its port") { () throws -> Int? in
+                    try check(bucket.isRunning && fileServer.isRunning, "a server has exited:\n\(bucket.errors)\(fileServer.errors)")
                     return Int(bucket.output.trimmingCharacters(in: .whitespacesAndNewlines))
                 }
                 try await body([

@@ -1,14 +1,14 @@
 import Foundation
 import Testing
 
-/// What happens to hosts over the years. It takes too long for every day.
+/// Failures that hosts suffer over the years. Too slow for `make test`.
 @Suite("HostsLongTests", .serialized, .bench("hosts-long"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct HostsLongTests {
-    /// Without a spare, so that it is known which host each machine is on.
+    /// There is no spare, so each machine's host is known.
     private static let workers: [HostsWorld.Host] = [.w1, .w2]
 
-    @Test("a cluster outlives hosts that are cut off, rebooted, rolled, killed and reinstalled, and the loss of its store")
-    func hostsComeAndGo() async throws {
+    @Test("a cluster survives hosts that are disconnected, rebooted, rolled, killed and reinstalled, and the loss of its store")
+    func clusterSurvivesHostFailures() async throws {
         try await onBench { bench in
             try await HostsWorld.with(bench, hosts: HostsWorld.Host.controlPlane + Self.workers) { world in
                 let cluster = HostsCluster(world: world)
@@ -43,7 +43,7 @@ struct HostsLongTests {
         }
     }
 
-    /// Machine by machine and not with `--all`, as the client needs a host that stays.
+    /// Rolls one machine at a time instead of using `--all`, because the client needs a host that stays up.
     private func expectRollWithoutFailure(_ traffic: HostsTraffic) async throws {
         let cluster = traffic.cluster
         let rolls: [([HostsWorld.Host], HostsWorld.Host)] = [(Self.workers, .cp1), (HostsWorld.Host.controlPlane, .w2)]
@@ -60,7 +60,7 @@ struct HostsLongTests {
 
     private func expectCutSurvived(_ cluster: HostsCluster) async throws {
         try await cluster.world.cause(.cut, .cp1)
-        // A worker that had lost the API with it would be given up at about the same time.
+        // A worker that had also lost the API would become not ready at about the same time.
         var sightings = 0
         _ = try await until(every: .seconds(2), "the node of the host that is cut off stays not ready") { () async throws -> Bool? in
             guard let ready = try? await cluster.readyNodes(asking: .cp2) else { return nil }
@@ -91,7 +91,7 @@ struct HostsLongTests {
         let warned = try await cluster.update().expect(0)
         try check(
             warned.errors.contains(old) || warned.errors.contains(HostsWorld.Host.w1.address),
-            "nothing is said of the silent host:\(warned.lastWords)")
+            "the unreachable host is not mentioned:\(warned.lastWords)")
 
         try cluster.writeSpec(workers: [.w2], count: 1)
         try await cluster.update().expect(0)
@@ -101,7 +101,7 @@ struct HostsLongTests {
         try await expectJoinsAsNew(cluster, after: old)
     }
 
-    /// Lists the first worker with the host key that it has now.
+    /// Adds the first worker back with its current host key, and checks that it joins as a new machine.
     private func expectJoinsAsNew(_ cluster: HostsCluster, after old: String) async throws {
         try cluster.writeSpec(workers: Self.workers)
         try await cluster.update().expect(0)

@@ -2,11 +2,11 @@ import ClusterModel
 import Foundation
 import Testing
 
-/// A pool of hosts that scales, with the keeper at the operator's desk: `make test-long`.
+/// An autoscaled pool of hosts, with the keeper on the operator's network. Part of `make test-long`.
 @Suite("HostsSparesTests", .serialized, .bench("hosts-spares"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct HostsSparesTests {
-    @Test("a pool grows onto its spare, gives back the host that is named as it was found, and grows onto that one again")
-    func aPoolOfHostsScales() async throws {
+    @Test("a pool grows onto its spare, releases the named host unchanged, and grows onto that host again")
+    func hostPoolScalesOntoSpares() async throws {
         try await onBench { bench in
             try await HostsWorld.with(bench, hosts: [.cp1, .w1, .w3]) { world in
                 let cluster = HostsCluster(world: world)
@@ -16,7 +16,7 @@ struct HostsSparesTests {
                 try await cluster.kubectl("apply", "-f", "-", input: Rough.steady(replicas: 1))
                 try await cluster.kubectl("rollout", "status", "deployment/steady", "--timeout=500s")
 
-                // No other command runs beside the keeper: its logins at the jump host would be counted as that command's.
+                // No other command may run beside the keeper, because the keeper's jump host logins would count against it.
                 try await bench.withKeeper(store: cluster.store, in: world) { keeper in
                     try await HostsScaling(cluster: cluster, keeper: keeper).run(found)
                 }
@@ -45,7 +45,7 @@ private struct HostsScaling {
         try await found.expectUnchanged([.w3])
 
         try await grow(onto: .w3, times: 1)
-        // By itself Slipway would take the other one, which is younger and has no pod.
+        // On its own, Slipway would remove the other host, which is newer and has no pod.
         try await remove(.w1)
         try await expectPool(on: [.w3])
         try await expectPod(on: .w3)
@@ -58,18 +58,18 @@ private struct HostsScaling {
         try await ask("NodeGroupIncreaseSize", #"{"id": "nodes", "delta": 1}"#)
         let wished = ContinuousClock.now
         try await said("done: grow pool nodes to 2", times: times, by: keeper)
-        bench.say("from a wish to a ready node on \(spare.rawValue): \(text(seconds(since: wished)))")
+        bench.say("from a scale request to a ready node on \(spare.rawValue): \(text(seconds(since: wished)))")
         try await expectPool(on: [.w1, .w3])
     }
 
-    /// The autoscaler would have moved the pod. Here it is left to the keeper, to show that it drains.
+    /// Requests the host's removal. The autoscaler would move the pod first, but here it stays to show that the keeper drains.
     private func remove(_ host: Host) async throws {
         let node = try await self.node(on: host)
         try await cluster.kubectl("taint", "node", node.name, "ToBeDeletedByClusterAutoscaler=1:NoSchedule")
         try await ask("NodeGroupDeleteNodes", #"{"id": "nodes", "nodes": [{"providerID": "\#(node.id)", "name": "\#(node.name)"}]}"#)
         let named = ContinuousClock.now
         try await said("done: remove \(node.name)", by: keeper)
-        bench.say("from a node that is named to a host that is given back: \(text(seconds(since: named)))")
+        bench.say("from a removal request to a released host: \(text(seconds(since: named)))")
         let drains: [RunEvent] = keeper.events.filter { $0.kind == .stepDone && $0.action == .drainNode }
         let drained: [String] = drains.compactMap { $0.address?.name }
         try check(drained == [node.name], "the keeper has drained \(drained)")
@@ -90,7 +90,7 @@ private struct HostsScaling {
         return (String(words[1]), String(words[2]))
     }
 
-    /// Kubernetes and the autoscaler hear the same of the pool.
+    /// Checks that Kubernetes and the autoscaler see the same pool.
     private func expectPool(on hosts: [Host]) async throws {
         let wanted = Set((hosts + [Host.cp1]).map(\.address))
         let ready = try await cluster.readyNodes()

@@ -2,13 +2,13 @@ import ClusterModel
 import Foundation
 import Testing
 
-/// Hosts with services that the others lack: `w3` has firewalld, and `w2` those parts of Ubuntu Server that Debian has, too.
+/// Hosts with extra services: `w3` runs firewalld, and `w2` runs the parts of Ubuntu Server that Debian also packages.
 @Suite("HostsSystemsTests", .serialized, .bench("hosts-systems"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct HostsSystemsTests {
     private static let workers: [HostsWorld.Host] = [.w2, .w3]
 
     @Test("pods reach each other behind firewalld and beside networkd, also after both were reloaded")
-    func firewalldAndNetworkd() async throws {
+    func podsConnectWithFirewalldAndNetworkd() async throws {
         try await onBench { bench in
             try await HostsWorld.with(bench, hosts: [.cp1] + Self.workers) { world in
                 let cluster = HostsCluster(world: world)
@@ -30,7 +30,7 @@ struct HostsSystemsTests {
 
                 try await world.on(.w3, "firewall-cmd --reload")
                 try await world.on(.w2, "systemctl restart systemd-networkd.service")
-                _ = try await until(within: .seconds(120), "the tunnel is closed to strangers again") { () async throws -> Bool? in
+                _ = try await until(within: .seconds(120), "the tunnel drops foreign packets again") { () async throws -> Bool? in
                     let rules = try await world.on(.w3, "iptables-save -t mangle")
                     return rules.contains("-A SLIPWAY-TUNNEL -j DROP") ? true : nil
                 }
@@ -43,7 +43,7 @@ struct HostsSystemsTests {
         }
     }
 
-    /// One look names all that firewalld is in the way of, and its owner pastes the lines.
+    /// Checks that one validation reports everything that firewalld blocks, then runs the suggested commands.
     private func followAdvice(_ cluster: HostsCluster) async throws {
         let report = try await cluster.refusal()
         let links = try report.expectErrors(of: "firewall", at: .w3)
@@ -56,7 +56,8 @@ struct HostsSystemsTests {
         try await cluster.slipway("validate", "hosts", "-f", cluster.specFile).expect(0)
     }
 
-    /// networkd has the card, with the address that the fixture gave it; `/etc/resolv.conf` names the stub of resolved; and awk is gawk.
+    /// Makes the host resemble Ubuntu: networkd manages the interface and keeps its address, `/etc/resolv.conf` points to resolved's stub,
+    /// and awk is gawk.
     private func addPartsOfUbuntu(to host: HostsWorld.Host, in world: HostsWorld) async throws {
         try await world.unpack(["systemd-resolved", "gawk", "libmpfr6", "libsigsegv2", "libreadline8"], on: host)
         try await world.on(

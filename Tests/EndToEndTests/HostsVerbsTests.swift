@@ -2,11 +2,11 @@ import ClusterModel
 import Foundation
 import Testing
 
-/// The verbs of a cluster's later life, on hosts with firewalls of their own. It takes too long for every day.
+/// Maintenance commands on hosts that have their own firewalls. Too slow for `make test`.
 @Suite("HostsVerbsTests", .serialized, .bench("hosts-verbs"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct HostsVerbsTests {
     @Test("a cluster behind ufw and nftables is upgraded, rolled through a spare, restored, rotated and reconciled")
-    func verbsWorkOnHosts() async throws {
+    func maintenanceCommandsWorkOnHosts() async throws {
         try await onBench { bench in
             try await HostsWorld.with(bench) { world in
                 try await HostsVerbs(cluster: HostsCluster(world: world)).run()
@@ -15,13 +15,13 @@ struct HostsVerbsTests {
     }
 }
 
-/// `cp1` has ufw, `w2` has nftables, `w1` lacks a package, and `w3` is the spare. Most verbs take their time for each host of the control
-/// plane, so it has a single one until the parts that need three.
+/// `cp1` has ufw, `w2` has nftables, `w1` lacks a package, and `w3` is the spare. Most commands take longer with each control plane host,
+/// so there is only one until a part needs three.
 private struct HostsVerbs {
     typealias Host = HostsWorld.Host
 
     private static let package = "conntrack"
-    /// Kubernetes gives up a node after 40 seconds of silence.
+    /// The longest allowed API outage, in seconds. Kubernetes marks a node not ready after 40.
     private static let longestWithoutAPI = 30.0
 
     let cluster: HostsCluster
@@ -29,7 +29,7 @@ private struct HostsVerbs {
     private var world: HostsWorld { cluster.world }
     private var bench: Bench { cluster.bench }
     private var name: String { cluster.name }
-    /// One pod for each worker: each eviction takes seconds.
+    /// One pod per worker, because each eviction takes seconds.
     private var traffic: HostsTraffic { HostsTraffic(cluster: cluster, replicas: 2) }
 
     func run() async throws {
@@ -55,7 +55,7 @@ private struct HostsVerbs {
         try await body()
     }
 
-    /// After a failure the story goes on, if an update brings the cluster back.
+    /// Runs one part of the test. After a failure the test continues, if an update repairs the cluster.
     private func part(_ title: String, _ body: () async throws -> Void) async throws {
         do {
             try await timed(title, body)
@@ -67,14 +67,14 @@ private struct HostsVerbs {
         }
     }
 
-    /// On whichever hosts an earlier part has left it.
+    /// Checks that the cluster is healthy, on whichever hosts earlier parts left it.
     private func expectValid() async throws { try await cluster.slipway("validate", "cluster", name, "--wait", "2m").expect(0) }
 
     private func change(_ assignment: String) async throws { try await cluster.slipway("set", "cluster", name, assignment).expect(0) }
 
     // MARK: Firewalls and packages
 
-    /// Slipway refuses both firewalls, and their owner does as told.
+    /// Sets up two firewalls that Slipway rejects, then follows its advice.
     private func prepareHosts() async throws {
         let firewalls = HostsFirewalls(world: world)
         try await firewalls.enableUFW(on: .cp1)
@@ -111,7 +111,7 @@ private struct HostsVerbs {
 
     // MARK: Under load
 
-    /// The client asks at the control plane's host: its rules stay while its services stop, and no pod moves in that time.
+    /// The client uses the control plane host. Its rules stay in place while its services stop, and no pod moves in that time.
     private func upgrade() async throws {
         try await refuseIncompatibleRelease()
         let next = try await RelabelledMirror.make(bench)
@@ -140,7 +140,7 @@ private struct HostsVerbs {
         try await change("kubernetesVersion=\(try unwrap(Setup.release, "the mirror has no stable.txt"))")
     }
 
-    /// The client asks through the pasted rules of nftables, and the host that leaves is the one that got a package.
+    /// The client's requests pass through the suggested nftables rules. The released host is the one where a package was installed.
     private func rollThroughTheSpare(_ found: HostsAsFound) async throws {
         try await change("spec.pools[nodes].update.strategy=replace")
         let machine = try await cluster.machine(on: .w1)
@@ -177,11 +177,11 @@ private struct HostsVerbs {
         #expect(!maps.contains("configmap/after"))
     }
 
-    /// Without pods and in place, which halves the time of its roll. That the pods end shows that kubelets hear the restored API.
+    /// Rotates in place and without pods, which halves the roll's time. The pods' termination shows that kubelets follow the restored API.
     private func rotate() async throws {
         try await change("spec.pools[nodes].update.strategy=inPlace")
         try await traffic.remove()
-        _ = try await until(within: .seconds(90), "the pods have ended") { () async throws -> Bool? in
+        _ = try await until(within: .seconds(90), "the pods have terminated") { () async throws -> Bool? in
             let pods = try await cluster.kubectl("get", "pods", "-o", "name")
             return pods.isEmpty ? true : nil
         }
@@ -199,9 +199,9 @@ private struct HostsVerbs {
         try refused.expect(1).expectErrors(contain: "certificate signed by unknown authority")
     }
 
-    // MARK: Three hosts of the control plane
+    // MARK: Three control plane hosts
 
-    /// There is something to repair, and something to update.
+    /// Reconciles a cluster that needs both a repair and an update.
     private func reconcile() async throws {
         try await change("spec.controlPlane.count=3")
         try await world.on(.w2, "systemctl stop kube-proxy.service")
@@ -224,7 +224,7 @@ private struct HostsVerbs {
         let start = ContinuousClock.now
         try await world.cause(.cut, server)
         var next: [Host?] = []
-        // The host is mended also if one of them finds none.
+        // Don't throw here: the host must be reconnected even if a worker finds no API server.
         for worker in users { next.append(try? await apiServer(of: worker)) }
         let gap = seconds(since: start)
         try await world.cause(.mend, server)
@@ -236,7 +236,7 @@ private struct HostsVerbs {
         try await expectValid()
     }
 
-    /// Waits until a ready API server answers where the worker's kubelet asks, and says whose it is.
+    /// Waits until a ready API server responds at the address that the worker's kubelet uses, and returns its host.
     private func apiServer(of worker: Host) async throws -> Host {
         let script = """
             cd /etc/kubernetes/pki

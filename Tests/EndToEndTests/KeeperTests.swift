@@ -3,11 +3,11 @@ import Glibc
 import TestSupport
 import Testing
 
-/// `slipway serve` beside a real cluster: `make test-long`.
+/// Runs `slipway serve` against a real cluster. Part of `make test-long`.
 @Suite("KeeperTests", .serialized, .bench("keeper"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct KeeperTests {
-    @Test("the keeper starts a killed worker, replaces a removed one, gives way to a command, and ends by SIGTERM")
-    func workersComeBack() async throws {
+    @Test("the keeper starts a killed worker, replaces a deleted one, yields to a command, and exits on SIGTERM")
+    func keeperRepairsWorkers() async throws {
         try await onBench { bench in
             let store = bench.store("state")
             let rough = Rough(store: store)
@@ -26,7 +26,7 @@ struct KeeperTests {
                 try await rough.lose(workers[1])
                 let lost = ContinuousClock.now
                 try await said("done: replace \(workers[1])", by: keeper)
-                bench.say("from a worker that is gone to a ready node: \(text(seconds(since: lost)))")
+                bench.say("from a lost worker to a ready node: \(text(seconds(since: lost)))")
                 try await store.expectHealthy(Rough.name, wait: "2m")
                 let metrics = try await get("/metrics", at: port, bench)
                 try check(metrics.contains("fault=\"gone\",result=\"done\"} 1"), "/metrics says \(metrics)")
@@ -46,14 +46,14 @@ struct KeeperTests {
             try served.expect(0)
             for line in served.errors.split(separator: "\n") { _ = try JSONSerialization.jsonObject(with: Data(line.utf8)) }
             let listed = try await store.slipway("get", "clusters").expect(0).output
-            try check(!listed.contains("KEEPER"), "the keeper has not signed off: \(listed)")
+            try check(!listed.contains("KEEPER"), "the keeper is still listed: \(listed)")
             try await rough.expectSettled()
             try await store.slipway("delete", "cluster", Rough.name, "--yes").expect(0)
         }
     }
 
-    @Test("a pool grows for a pod that waits, and shrinks when the pod is gone")
-    func aPoolGrowsAndShrinks() async throws {
+    @Test("a pool grows for a pending pod, and shrinks when the pod is deleted")
+    func poolGrowsAndShrinks() async throws {
         try await onBench { bench in
             let store = bench.store("state")
             let rough = Rough(store: store)
@@ -69,10 +69,10 @@ struct KeeperTests {
                 try check(idle.isEmpty, "the autoscaler had nothing to do, and did: \(idle)")
 
                 try await rough.kubectl("apply", "-f", "-", input: Self.twoPodsApart)
-                _ = try await until("the autoscaler asks for a machine") { try await autoscaler("loop").contains("grow") ? true : nil }
+                _ = try await until("the autoscaler requests a machine") { try await autoscaler("loop").contains("grow") ? true : nil }
                 let wished = ContinuousClock.now
                 try await said("done: grow pool nodes to 2", by: keeper)
-                bench.say("from a wish to a ready node: \(text(seconds(since: wished)))")
+                bench.say("from a scale request to a ready node: \(text(seconds(since: wished)))")
                 try await rough.kubectl("wait", "--for=condition=Ready", "pod/a", "pod/b", "--timeout=200s")
                 try await store.expectHealthy(Rough.name, wait: "2m")
 
@@ -83,7 +83,7 @@ struct KeeperTests {
                 try check(removal.contains("remove"), "the autoscaler did: \(removal)")
                 let named = ContinuousClock.now
                 try await said("done: remove", by: keeper)
-                bench.say("from a node that is named to a machine that is gone: \(text(seconds(since: named)))")
+                bench.say("from a removal request to a deleted machine: \(text(seconds(since: named)))")
                 keeper.send(SIGTERM)
             }
             try served.expect(0)
@@ -94,7 +94,7 @@ struct KeeperTests {
         }
     }
 
-    /// Their port keeps them off each other's node.
+    /// Two pods that use the same host port, so they can't share a node.
     private static let twoPodsApart: String = ["a", "b"].map { (name: String) -> String in
         """
         apiVersion: v1

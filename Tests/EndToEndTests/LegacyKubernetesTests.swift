@@ -29,7 +29,7 @@ struct LegacyKubernetesTests {
         """
 
     @Test("a cluster of 1.20 is created, rolled past a pod that its kubelet never releases, and deleted")
-    func theWorkersAreResized() async throws {
+    func legacyClusterRollsPastStuckPod() async throws {
         try await onBench { bench in
             let (store, name) = (bench.store("state"), Self.name)
             try await store.run(bench.binary, Store.createArguments(name, mirror: Setup.legacyMirror)).expect(0)

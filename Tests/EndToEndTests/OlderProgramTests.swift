@@ -2,15 +2,15 @@ import Foundation
 import TestSupport
 import Testing
 
-/// A cluster that an older program has made lives on under this one. The older one is built by `make test-long`.
+/// Manages a cluster that an older version of Slipway created. `make test-long` builds that version.
 @Suite(
     "OlderProgramTests", .serialized, .bench("older"),
     .enabled(if: Setup.mayRun && Setup.environment["SLIPWAY_TEST_OLDER_BINARY"] != nil, "$SLIPWAY_TEST_OLDER_BINARY names no program"))
 struct OlderProgramTests {
     private static let name = "older"
 
-    @Test("a cluster of the first program is validated, updated, rolled, backed up and deleted")
-    func itsClusterLivesOn() async throws {
+    @Test("a cluster created by the first version is validated, updated, rolled, backed up and deleted")
+    func clusterFromOlderVersionIsManaged() async throws {
         try await onBench { bench in
             let older = try unwrap(Setup.environment["SLIPWAY_TEST_OLDER_BINARY"], "there is no older program")
             let store = bench.store("state")
@@ -23,7 +23,7 @@ struct OlderProgramTests {
             _ = try await store.kubectl(Self.name, "create", "configmap", "kept")
             try await store.slipway("get", "machines", Self.name).expect(0)
             let updated = try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
-            try check(!updated.errors.contains("create-machine"), "the update made machines:\(updated.lastWords)")
+            try check(!updated.errors.contains("create-machine"), "the update created machines:\(updated.lastWords)")
             try await store.expectHealthy(Self.name, wait: "8m")
             try await store.slipway("set", "cluster", Self.name, "spec.pools[nodes].instanceType=local.medium").expect(0)
             try await store.slipway("rolling-update", "cluster", Self.name, "--yes").expect(0)

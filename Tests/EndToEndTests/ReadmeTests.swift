@@ -2,16 +2,16 @@ import Foundation
 import TestSupport
 import Testing
 
-/// What a new user types first.
+/// Runs the first commands that a new user types.
 @Suite("ReadmeTests", .serialized, .bench("readme"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct ReadmeTests {
     @Test("the quick start and the commands of the README run when they are pasted as a whole")
-    func commandsRun() async throws {
+    func quickStartCommandsRun() async throws {
         try await onBench { bench in
             let commands =
                 try Manual.examples("sh", in: "docs/start/local.md", under: "A cluster with a web page")[0]
                 + Manual.examples("sh", in: "README.md", under: "Create a cluster")[0]
-            // In the place of a registry, which has the image from the beginning.
+            // Load the image in the background, in place of a registry that would already have it.
             let archive = "\(bench.folder)/nginx.tar"
             try await PodImage.make(
                 "nginx:1.29", of: bench.busybox, page: "Welcome to nginx!",

@@ -4,11 +4,11 @@ import Glibc
 import TestSupport
 import Testing
 
-/// The store of a cluster is lost, or a part of it, while the cluster lives on real machines.
+/// Recovery after all or part of the store is lost, while the cluster keeps running on real machines.
 @Suite("RecoveryTests", .serialized, .bench("recovery"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct RecoveryTests {
-    @Test("another key of the spec reaches machines that are there, and restarts nothing")
-    func aKeyReachesMachinesThatAreThere() async throws {
+    @Test("a new SSH key in the spec reaches existing machines, and restarts nothing")
+    func newSSHKeyReachesExistingMachines() async throws {
         try await onBench { bench in
             let lost = try await Lost(bench, name: "found")
             try await lost.create()
@@ -23,8 +23,8 @@ struct RecoveryTests {
         }
     }
 
-    @Test("a lost state is rebuilt from tags and control plane nodes, and the cluster is as it was")
-    func aLostStateIsRebuilt() async throws {
+    @Test("a lost state is rebuilt unchanged from tags and control plane nodes")
+    func lostStateIsRebuilt() async throws {
         try await onBench { bench in
             let lost = try await Lost(bench, name: "found")
             try await lost.create()
@@ -36,15 +36,15 @@ struct RecoveryTests {
             let recovered = try await lost.store.slipway("update", "cluster", lost.name, "--recover", "--yes").expect(0)
             try recovered.expectErrors(contain: "rebuilt the state of cluster found: 2 machines by their tags", "no changes")
             let after = try await lost.looks()
-            try check(after == before, "it is not what it was:\n\(after)\nwas\n\(before)")
+            try check(after == before, "the recovered cluster differs:\n\(after)\nwas\n\(before)")
             try await lost.store.expectHealthy(lost.name, wait: "8m")
-            // A cluster that has lost all of its store grows each day.
+            // Regular runs already grow a cluster that lost its whole store.
             if Length.isLong { try await lost.grow() }
         }
     }
 
-    @Test("a cluster that has lost its only control plane node comes back from a backup, and its pods never noticed")
-    func aLostControlPlaneIsRestored() async throws {
+    @Test("a cluster that lost its only control plane node is restored from a backup, without restarting its pods")
+    func lostControlPlaneIsRestored() async throws {
         try await onBench { bench in
             let lost = try await Lost(bench, name: "found")
             try await lost.create()
@@ -59,7 +59,7 @@ struct RecoveryTests {
             let host = try await HostMachines(lost.name, of: store)
             let controlPlaneNode = try unwrap(host.leaders().first { $0.key.contains("control-plane") }, "no control plane node runs")
             kill(controlPlaneNode.value, SIGKILL)
-            _ = try await until("\(controlPlaneNode.key) has ended") {
+            _ = try await until("\(controlPlaneNode.key) has stopped") {
                 host.members().contains { $0.machine == controlPlaneNode.key } ? nil : true
             }
             try FileManager.default.removeItem(atPath: "\(host.folder(in: bench))/machines/\(controlPlaneNode.key)")
@@ -77,11 +77,11 @@ struct RecoveryTests {
             try check(still == running, "the worker runs \(still), and ran \(running)")
 
             if Length.isLong {
-                // Once more, while all of it runs.
+                // Restore again, this time while everything is running.
                 try await store.slipway("restore", "cluster", lost.name, "--yes").expect(0)
                 try await store.expectHealthy(lost.name, wait: "8m")
             }
-            // What the API says afterwards still reaches the nodes.
+            // Changes made through the API after the restore must still reach the nodes.
             try await store.kubectl(
                 lost.name, "run", "later", "--image=slipway.dev/pause:1", "--image-pull-policy=Never", "--restart=Never")
             try await store.kubectl(lost.name, "wait", "pod/later", "--for=condition=Ready", "--timeout=5m")
@@ -90,9 +90,9 @@ struct RecoveryTests {
     }
 
     @Test(
-        "a lost store is rebuilt with the operator's key, also when the control plane node has to be started; then scaled, validated, deleted"
+        "a lost store is rebuilt with the operator's key, even if the control plane is off; the cluster then scales and is deleted"
     )
-    func aLostStoreIsRebuilt() async throws {
+    func lostStoreIsRebuilt() async throws {
         try await onBench { bench in
             let lost = try await Lost(bench, name: "found")
             try await lost.create()
@@ -100,14 +100,14 @@ struct RecoveryTests {
             let before = try await lost.looks()
             let host = try await HostMachines(lost.name, of: lost.store)
             try lost.loseStore()
-            // Its only member is off: nothing is begun again, neither beside it nor in its place.
+            // With etcd's only member off, Slipway must not start a new cluster, either beside it or in its place.
             let controlPlaneNode = try unwrap(host.leaders().first { $0.key.contains("control-plane") }, "no control plane node runs")
             kill(controlPlaneNode.value, SIGKILL)
-            _ = try await until("\(controlPlaneNode.key) has ended") {
+            _ = try await until("\(controlPlaneNode.key) has stopped") {
                 host.members().contains { $0.machine == controlPlaneNode.key } ? nil : true
             }
             try await lost.recover().expect(77).expectErrors(
-                contain: "it was initialised once, and is never initialised again", "with --yes the network is brought up")
+                contain: "it was initialised once, and is never initialised again", "add --yes to bring up the network")
             let create = try await bench.run(
                 bench.binary, Store.createArguments(lost.name, mirror: bench.mirror), environment: lost.store.environment)
             try create.expect(77).expectErrors(contain: "was created from this store, which has lost its state")
@@ -115,34 +115,34 @@ struct RecoveryTests {
             let recovered = try await lost.recover("--yes").expect(0)
             try recovered.expectErrors(contain: "the spec and the secrets from its control plane", "created the key")
             let after = try await lost.looks()
-            try check(after == before, "it is not what it was:\n\(after)\nwas\n\(before)")
+            try check(after == before, "the recovered cluster differs:\n\(after)\nwas\n\(before)")
             try await lost.grow()
             try await lost.store.slipway("delete", "cluster", lost.name, "--yes").expect(0)
             try await EndToEndTests.expectNothing(host, bench)
         }
     }
 
-    @Test("with neither secrets nor a key only a delete by tags is left")
-    func onlyDeleteIsLeft() async throws {
+    @Test("without secrets or an SSH key, the cluster can only be deleted by its tags")
+    func clusterWithoutSecretsOrKeyCanOnlyBeDeleted() async throws {
         try await onBench { bench in
             let lost = try await Lost(bench, name: "gone")
-            // Without a key nobody gets into the machine, so Kubernetes need not run there.
+            // Without a key there is no way to log in, so Kubernetes doesn't need to be running.
             let booted = Moment("when its machine has booted") { $0.kind == .stepDone && $0.action == .connect }
             try await lost.store.kill(at: booted, lost.createArguments(workers: 0) + ["--yes"])
             let host = try await HostMachines(lost.name, of: lost.store)
             try lost.loseStore()
             try await lost.store.slipway("update", "cluster", lost.name, "--recover", "--yes").expect(77).expectErrors(
-                contain: "no key is here that its machines let in", "slipway delete cluster gone --yes")
+                contain: "there is no SSH key that its machines accept", "slipway delete cluster gone --yes")
             let refused = try await lost.store.slipway("delete", "cluster", lost.name, "--yes").expect(77)
-            try check(host.leaders().count == 1, "a machine went")
-            let uid = try unwrap(refused.errors.firstMatch(of: /--uid ([0-9a-f]+)/), "it does not say whose machines these are").1
+            try check(host.leaders().count == 1, "a machine was deleted")
+            let uid = try unwrap(refused.errors.firstMatch(of: /--uid ([0-9a-f]+)/), "the error does not give the cluster's uid").1
             try await lost.store.slipway("delete", "cluster", lost.name, "--uid", String(uid), "--yes").expect(0)
             try await EndToEndTests.expectNothing(host, bench)
         }
     }
 }
 
-/// One control plane node and some workers, and a key of the operator's own.
+/// A cluster with one control plane node and some workers, and the operator's own SSH key.
 private struct Lost: Sendable {
     let store: Store
     let name: String
@@ -158,7 +158,7 @@ private struct Lost: Sendable {
         try await bench.run("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "operator", "-f", key]).expect(0)
     }
 
-    /// Without `--yes`.
+    /// Returns the `create` arguments, without `--yes`.
     func createArguments(workers: Int) -> [String] {
         [
             "create", "cluster", name, "--cloud", "local", "--zones", "local-a", "--control-plane-count", "1", "--node-count",
@@ -166,7 +166,7 @@ private struct Lost: Sendable {
         ]
     }
 
-    /// Does nothing when the cluster is there.
+    /// Creates the cluster, unless it exists.
     func create() async throws {
         guard !FileManager.default.fileExists(atPath: "\(store.folder(of: name))/state.json") else { return }
         try await bench.run(bench.binary, createArguments(workers: 1), environment: store.environment).expect(0)
@@ -180,7 +180,7 @@ private struct Lost: Sendable {
         try await store.slipway("set", "cluster", name, "access.sshPublicKeys=['\(line)']").expect(0)
     }
 
-    /// Brings the operator's key to machines that are there.
+    /// Installs the operator's key on the existing machines.
     func letIn() async throws {
         try await set()
         try await store.slipway("update", "cluster", name, "--yes").expect(0)
@@ -195,7 +195,7 @@ private struct Lost: Sendable {
             ])
     }
 
-    /// When each of Slipway's units started, on each machine.
+    /// Returns the start times of Slipway's units on each machine.
     func starts() async throws -> [String] {
         var all: [String] = []
         for machine in try await store.machines(name) {
@@ -205,7 +205,7 @@ private struct Lost: Sendable {
         return all
     }
 
-    /// Everything that it is known by.
+    /// Returns everything that `slipway get` prints about the cluster.
     func looks() async throws -> String {
         var all = ""
         for words in [["cluster", name], ["machines", name], ["pools", name], ["spec", name]] {
@@ -214,7 +214,7 @@ private struct Lost: Sendable {
         return all
     }
 
-    /// State, secrets, logs and the key that the secrets were encrypted with.
+    /// Deletes the state, secrets, logs and encryption key.
     func loseStore() throws {
         try FileManager.default.removeItem(atPath: store.folder(of: name))
         try FileManager.default.removeItem(atPath: bench.keyFile)
@@ -227,7 +227,7 @@ private struct Lost: Sendable {
         return result
     }
 
-    /// One more worker, of a name that none had before, and healthy.
+    /// Adds a worker, and checks that it gets an unused name and that the cluster is healthy.
     func grow() async throws {
         let known = try await store.machines(name).filter { $0.role == "worker" }
         let count = known.count + 1

@@ -3,18 +3,18 @@ import Glibc
 import TestSupport
 import Testing
 
-/// The number of control plane nodes changes, one is lost for good, the last one becomes another size: the API answers all along
-/// and nothing is forgotten.
+/// Grows and shrinks the control plane, replaces a lost node, and resizes the last one. The data must survive, and the API must stay
+/// available except during the resize.
 @Suite(
     "RollingControlPlaneTests", .serialized, .bench("rolling-control-plane"),
     .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct RollingControlPlaneTests {
     static let name = "grow"
-    /// The goal is two seconds; this is what a busy machine of two cores is given.
+    /// The longest allowed API outage, in seconds. The goal is two, but this allows for a busy two-core machine.
     static let longestGap = 15.0
 
     @Test("one control plane node becomes three, and the first is not restarted")
-    func oneBecomesThree() async throws {
+    func controlPlaneGrowsFromOneToThree() async throws {
         try await onBench { bench in
             let cluster = Growing(store: bench.store("state"))
             let created = try await bench.run(
@@ -32,22 +32,22 @@ struct RollingControlPlaneTests {
         }
     }
 
-    @Test("a control plane node whose machine is lost for good is taken out of etcd and replaced by one of a new name")
-    func aLostControlPlaneNodeIsReplaced() async throws {
+    @Test("a lost control plane node is removed from etcd and replaced by one with a new name")
+    func lostControlPlaneNodeIsReplaced() async throws {
         try await onBench { bench in
             let cluster = Growing(store: bench.store("state"))
             let host = try await HostMachines(Self.name, of: cluster.store)
             let lost = "\(Self.name)-control-plane-a-1"
             kill(try unwrap(host.leaders()[lost], "\(lost) has no process 1"), SIGKILL)
-            _ = try await until("\(lost) has ended") { host.members().contains { $0.machine == lost } ? nil : true }
+            _ = try await until("\(lost) has stopped") { host.members().contains { $0.machine == lost } ? nil : true }
             try FileManager.default.removeItem(atPath: "\(host.folder(in: bench))/machines/\(lost)")
             try await cluster.update(controlPlane: 3)
             try await cluster.expect(controlPlane: ["a-4", "b-2", "c-3"])
         }
     }
 
-    @Test("three control plane nodes become one again, the API and its data still there")
-    func threeBecomeOne() async throws {
+    @Test("three control plane nodes shrink to one, keeping the API and its data")
+    func controlPlaneShrinksFromThreeToOne() async throws {
         try await onBench { bench in
             let cluster = Growing(store: bench.store("state"))
             try await cluster.update(controlPlane: 1)
@@ -55,8 +55,8 @@ struct RollingControlPlaneTests {
         }
     }
 
-    @Test("the only control plane node is changed in place: it is the same afterwards, with its data and another size")
-    func theOnlyOneIsChangedInPlace() async throws {
+    @Test("the only control plane node is resized in place, keeping its name and data")
+    func singleControlPlaneNodeIsResizedInPlace() async throws {
         try await onBench { bench in
             let cluster = Growing(store: bench.store("state"))
             let file = try cluster.specFile(controlPlane: 1, type: "local.medium")
@@ -98,13 +98,13 @@ private struct Growing: Sendable {
         return path
     }
 
-    /// Changes the number under the eyes of a client that asks ten times a second.
+    /// Changes the number of control plane nodes while probing the API ten times a second.
     func update(controlPlane: Int) async throws {
         let file = try specFile(controlPlane: controlPlane)
         let probe = try await APIProbe.during(Self.name, on: store.bench) {
             try await store.slipway("update", "cluster", Self.name, "-f", file, "--yes").expect(0)
         }
-        try check(probe.longestGap < RollingControlPlaneTests.longestGap, "the API was away for \(probe.longestGap) s")
+        try check(probe.longestGap < RollingControlPlaneTests.longestGap, "the API was unavailable for \(probe.longestGap) s")
         try await store.expectHealthy(Self.name, wait: "8m")
         try await expectNothingToDo()
     }
@@ -114,7 +114,7 @@ private struct Growing: Sendable {
         try check((again.output + again.errors).contains("no changes"), "a second update has something to do:\(again.lastWords)")
     }
 
-    /// What nodes say of the control plane's size, and offer of it.
+    /// Checks the control plane nodes' instance type label and allocatable resources.
     func expect(type: String) async throws {
         let path = "jsonpath={.items[*].metadata.labels.node\\.kubernetes\\.io/instance-type}"
         let types = try await store.kubectl(Self.name, "get", "nodes", "-l", "node-role.kubernetes.io/control-plane", "-o", path)

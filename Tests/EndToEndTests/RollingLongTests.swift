@@ -2,17 +2,17 @@ import ClusterModel
 import TestSupport
 import Testing
 
-/// Pools that are scaled, and rolls that are killed again and again: `make test-long`.
+/// Scales pools, and kills rolls repeatedly. Part of `make test-long`.
 @Suite("RollingLongTests", .serialized, .bench("rolling-long"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct RollingLongTests {
-    /// Moments of the replacement of one machine, in their order.
+    /// The stages of replacing one machine, in order.
     private static let stages: [(kind: RunEvent.Kind, action: Action.Name)] = [
         (.stepStarted, .createMachine), (.stepDone, .installContent), (.stepStarted, .admitNode), (.stepDone, .cordonNode),
         (.stepStarted, .deleteNode), (.stepStarted, .deleteMachine),
     ]
 
     @Test("a pool grows from one to four and shrinks to two while its pods run")
-    func aPoolIsScaled() async throws {
+    func poolScalesWhilePodsRun() async throws {
         try await onBench { bench in
             let rough = Rough(store: bench.store("state"))
             try await rough.create(workers: 1)
@@ -21,7 +21,7 @@ struct RollingLongTests {
             for count in [4, 2] {
                 try await rough.store.slipway("set", "cluster", Rough.name, "spec.pools[nodes].count=\(count)").expect(0)
                 try await rough.store.slipway("update", "cluster", Rough.name, "--yes").expect(0)
-                try check(try await rough.workers().count == count, "the pool has not \(count) machines")
+                try check(try await rough.workers().count == count, "the pool does not have \(count) machines")
                 if count == 4 { try await rough.kubectl("rollout", "restart", "deployment/steady") }
                 try await rough.kubectl("rollout", "status", "deployment/steady", "--timeout=500s")
                 try await rough.expectSettled()
@@ -29,8 +29,8 @@ struct RollingLongTests {
         }
     }
 
-    @Test("a replacement that is killed at six stages goes on each time, and ends as one that was not")
-    func sixKillsConverge() async throws {
+    @Test("a roll that is killed at six stages resumes each time, with the same result as an uninterrupted one")
+    func rollKilledSixTimesConverges() async throws {
         try await onBench { bench in
             let rough = Rough(store: bench.store("state"))
             try await rough.create(workers: 2)

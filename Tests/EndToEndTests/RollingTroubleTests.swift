@@ -4,12 +4,12 @@ import Glibc
 import TestSupport
 import Testing
 
-/// Rolls that are held up, and machines that are lost. The tests share one cluster, in the order that they have here.
+/// Blocked rolls and lost machines. The tests run in source order and share one cluster.
 @Suite(
     "RollingTroubleTests", .serialized, .bench("rolling-trouble"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct RollingTroubleTests {
-    @Test("a roll that a budget blocks ends with 77, names pod and budget, and leaves nothing marked")
-    func aBudgetBlocksARoll() async throws {
+    @Test("a roll that a budget blocks exits 77, names the pod and the budget, and leaves no node cordoned")
+    func disruptionBudgetBlocksRoll() async throws {
         try await onBench { bench in
             let rough = Rough(store: bench.store("state"))
             try await rough.create(workers: 1)
@@ -22,16 +22,16 @@ struct RollingTroubleTests {
             try rolled.expectErrors(contain: "PodDisruptionBudget default/steady", "steady-")
             try await rough.expectNothingMarked()
             try check(try await rough.running() == 2, "a pod was lost")
-            // The new machine has joined and is one too many now: nothing serves less, and an update takes it away.
+            // The new machine has joined and is now surplus. No capacity was lost, and an update removes the extra machine.
             try await rough.kubectl("delete", "poddisruptionbudget", "steady")
             try await rough.store.slipway("update", "cluster", Rough.name, "--yes").expect(0)
-            try check(try await rough.workers().count == 1, "a machine is left beyond the count")
+            try check(try await rough.workers().count == 1, "a surplus machine is left")
             try await rough.expectSettled()
         }
     }
 
-    @Test("a roll whose new machine does not boot stops while the old one serves, and converges once it is mended")
-    func aNewMachineDoesNotBoot() async throws {
+    @Test("a roll stops with the old machine still serving if the new one fails to boot, and converges once that is fixed")
+    func rollStopsWhenNewMachineFailsToBoot() async throws {
         try await onBench { bench in
             let rough = Rough(store: bench.store("state"))
             let old = try await rough.workers()
@@ -43,17 +43,17 @@ struct RollingTroubleTests {
                 bench.say("\(text(rolled.seconds))  \(rolled.status)  slipway \(arguments.joined(separator: " "))")
                 return rolled
             }
-            /// It says which step failed, why, and what the machine said last; what serves goes on serving.
+            /// Checks that the error has the failed step, the cause and the console's last lines, and that the pods keep running.
             func expectStopped(_ rolled: ProgramResult) async throws {
                 try rolled.expect(1).expectErrors(
-                    contain: "connect host/rough-nodes-", "the machine ended before anybody could log in", BrokenImage.lastWords)
-                // A machine that runs is given three minutes.
-                try check(rolled.seconds < 150, "that a machine had ended was noticed after \(rolled.seconds) s only")
+                    contain: "connect host/rough-nodes-", "the machine stopped before Slipway could log in", BrokenImage.lastWords)
+                // Slipway waits three minutes for a running machine, but must notice a stopped one sooner.
+                try check(rolled.seconds < 150, "it took \(rolled.seconds) s to notice the stopped machine")
                 try await rough.expectNothingMarked()
                 try check(try await rough.running() == 2, "a pod was lost")
             }
             try await rough.store.slipway("set", "cluster", Rough.name, "spec.pools[nodes].instanceType=local.medium").expect(0)
-            // `OperationsTests.RollTests` removes one each day.
+            // `OperationsTests.RollTests` covers the removal in regular runs.
             if Length.isLong {
                 try await expectStopped(try await roll("remove"))
                 try check(try await rough.workers() == old, "the new machine was not removed")
@@ -70,8 +70,8 @@ struct RollingTroubleTests {
         }
     }
 
-    @Test("a worker whose machine is lost for good is replaced by reconcile, and its pods run again")
-    func aLostWorkerIsReplaced() async throws {
+    @Test("reconcile replaces a lost worker, and its pods run again")
+    func reconcileReplacesLostWorker() async throws {
         try await onBench { bench in
             let rough = Rough(store: bench.store("state"))
             let lost = try await rough.workers()[0]

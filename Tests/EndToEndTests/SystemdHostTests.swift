@@ -2,15 +2,15 @@ import Foundation
 import TestSupport
 import Testing
 
-/// A cluster's life on a host whose first process is systemd: there each machine is one of its units.
+/// A cluster's lifecycle on a host that runs systemd, where each machine is a systemd unit.
 @Suite(
     "SystemdHostTests", .serialized, .bench("systemd"),
     .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct SystemdHostTests {
     private static let name = "ordinary"
 
-    @Test("a cluster is made, survives a reboot of the host, and goes without a trace")
-    func aClusterLivesUnderSystemd() async throws {
+    @Test("a cluster is created, survives a host reboot, and is deleted without leftovers")
+    func clusterLifecycleWorksUnderSystemd() async throws {
         try await onBench { bench in
             let slipway = bench.binary
             try await SystemdHost.booted(bench) { host in

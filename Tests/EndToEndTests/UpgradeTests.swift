@@ -3,23 +3,23 @@ import Foundation
 import TestSupport
 import Testing
 
-/// A cluster goes to another release of Kubernetes while somebody asks all the time.
+/// Upgrades a cluster to another Kubernetes release under continuous load.
 @Suite("UpgradeTests", .serialized, .bench("upgrade"), .enabled(if: Setup.mayRun, Comment(rawValue: Setup.missing ?? "")))
 struct UpgradeTests {
     private static let name = "up"
 
-    /// That workers are replaced without a failed request is what `HighAvailabilityTests` shows.
-    @Test("the control plane goes to the next release without a failed request, and then the rest")
-    func theControlPlaneGoesFirst() async throws {
+    /// `HighAvailabilityTests` covers replacing workers without a failed request.
+    @Test("the control plane is upgraded first, without a failed request, and then the rest")
+    func controlPlaneIsUpgradedFirst() async throws {
         try await onBench { bench in try await upgrade(bench, measuresPool: false) }
     }
 
-    @Test("the control plane, a pool and then the rest go to the next release, and no request fails")
-    func noRequestFailsInAnUpgrade() async throws {
+    @Test("the control plane, a pool and then the rest are upgraded, and no request fails")
+    func noRequestFailsDuringUpgrade() async throws {
         try await onBench { bench in try await upgrade(bench, measuresPool: true) }
     }
 
-    /// - Parameter measuresPool: whether a pool is rolled under load, too, before the rest. The clients then need a pool of their own.
+    /// - Parameter measuresPool: Whether to also roll a pool under load, before the rest. The clients then need their own pool.
     private func upgrade(_ bench: Bench, measuresPool: Bool) async throws {
         let releases = try await UpgradePath(bench)
         let store = bench.store("state")
@@ -55,17 +55,17 @@ struct UpgradeTests {
         }
         _ = try RollReport.expectNoFailure(all, in: RollReport.window(of: rolls), bench)
         bench.say(
-            "\(releases.old) to \(releases.new): \(rolls.map { text($0.seconds) }.joined(separator: " and ")); the API was away for \(text(gap)) at most"
+            "\(releases.old) to \(releases.new): \(rolls.map { text($0.seconds) }.joined(separator: " and ")); the API was unavailable for \(text(gap)) at most"
         )
-        try check(gap < RollingControlPlaneTests.longestGap, "the API was away for \(gap) s")
+        try check(gap < RollingControlPlaneTests.longestGap, "the API was unavailable for \(gap) s")
         try check(fewest >= Traffic.replicas - 1, "only \(fewest) pods were available")
-        // Its pods would move one at a time.
+        // With the budget, the pods would move one at a time.
         if !measuresPool { try await store.kubectl(Self.name, "delete", "poddisruptionbudget", "web") }
         try await store.expectHealthy(Self.name)
 
         let rest = try await store.slipway("upgrade", "cluster", Self.name, "--yes", "--delete-unmanaged-pods")
         try rest.expect(0).expectErrors(contain: "has the cluster as it is now, between two releases")
-        try check(!rest.errors.contains("not checked"), "an API server was not asked for removed APIs: \(rest.errors)")
+        try check(!rest.errors.contains("not checked"), "an API server was not checked for removed APIs: \(rest.errors)")
         let after = try await store.machines(Self.name).map(\.name)
         try check(Set(after).isDisjoint(with: before) && after.count == before.count, "the machines are \(after), and were \(before)")
         let kubelets = try await store.kubectl(Self.name, "get", "nodes", "-o", "jsonpath={.items[*].status.nodeInfo.kubeletVersion}")
@@ -77,7 +77,7 @@ struct UpgradeTests {
         try await EndToEndTests.expectNothing(host, bench)
     }
 
-    /// The new control plane machine is removed again, and the advice in the error leads back to a settled cluster.
+    /// Checks that the new control plane machine is removed again, and that the error's advice leads back to a settled cluster.
     private func expectIncompatibleReleaseIsRefused(_ store: Store, staying version: String) async throws {
         let next = try await RelabelledMirror.make(store.bench, rejecting: .scheduler)
         let before = try await store.machines(Self.name)

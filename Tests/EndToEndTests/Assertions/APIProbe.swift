@@ -1,17 +1,17 @@
 import Foundation
 
-/// Asks the cluster's API at its address for one object, ten times a second, each time over a new connection and read
-/// through etcd's quorum, and notes the longest time without an answer.
+/// Measures API outages. Requests one object at the cluster's API address ten times a second, each time over a new connection and with an
+/// etcd quorum read.
 struct APIProbe: Decodable, Sendable {
     var answered: Int
     var failed: Int
-    /// Seconds between one answer and the next, the last one and the end included.
+    /// The longest time without a response, in seconds, including the time after the last one.
     var longestGap: Double
 
     /// Probes while `body` runs.
     /// - Parameters:
-    ///   - world: where the API has a name that only this world knows.
-    ///   - patience: seconds after which a request has failed.
+    ///   - mock: The AWS mock, if the API's name only resolves there.
+    ///   - timeout: The timeout of a request, in seconds.
     static func during(
         _ cluster: String, on bench: Bench, in world: AWSWorld? = nil, patience: Int = 1, _ body: () async throws -> Void
     ) async throws -> APIProbe {

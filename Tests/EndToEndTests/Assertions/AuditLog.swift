@@ -1,10 +1,10 @@
 import Foundation
 
-/// The API server's account of what was asked of it, as it is on the only control plane node's disk.
+/// The API server's audit log, read from the disk of the only control plane node.
 struct AuditLog: Sendable {
     struct Entry: Decodable, CustomStringConvertible {
         struct User: Decodable {
-            /// Absent for a request whose login the server refused.
+            /// Nil for a request that failed authentication.
             var username: String?
             var groups: [String]?
         }
@@ -38,14 +38,14 @@ struct AuditLog: Sendable {
         entries = try text.split(separator: UInt8(ascii: "\n")).map { try JSONDecoder().decode(Entry.self, from: Data($0)) }
     }
 
-    /// All that it has in whole lines: the server may be writing the last one.
+    /// Returns the file's complete lines. The server may still be writing the last one.
     static func lines(of path: String) throws -> Data {
         let text = try Data(contentsOf: URL(filePath: path))
         guard let end = text.lastIndex(of: UInt8(ascii: "\n")) else { return Data() }
         return text.prefix(through: end)
     }
 
-    /// What the cluster's parts do all the time, and nobody would read.
+    /// Routine requests of cluster components, which the audit policy should omit.
     var noise: [Entry] {
         entries.filter { entry in
             let resource = entry.objectRef?.resource

@@ -2,11 +2,11 @@ import Foundation
 import TestSupport
 
 extension Bench {
-    /// What is not on the host as it was before the first test. With other machines on the host, only what carries our names.
+    /// Returns how the host differs from before the first test. On a shared host, only this run's resources count.
     func hostDifferences() async throws -> [String] {
         var found: [String] = []
-        // The kernel removes things a little later than it is asked to, and programs of other tests come and go.
-        _ = try? await until(within: .seconds(120), every: .seconds(1), "the host is as it was") {
+        // The kernel removes resources asynchronously, and other tests start and stop processes.
+        _ = try? await until(within: .seconds(120), every: .seconds(1), "the host is unchanged") {
             found = try await differencesNow()
             return found.isEmpty ? true : nil
         }
@@ -22,7 +22,7 @@ extension Bench {
         return own + ours
     }
 
-    /// Processes that are still there of programs that this run started.
+    /// Returns the processes that this run started and that are still running.
     private func leftovers() -> [String] {
         HostMachines.names(in: "/proc").compactMap { name -> String? in
             guard Int32(name) != nil, Int32(name) != getpid() else { return nil }

@@ -1,13 +1,13 @@
 import Foundation
 import Glibc
 
-/// What the host's kernel has of the machines of a cluster, looked at behind Slipway's back.
+/// A cluster's machines as the host's kernel sees them, inspected without going through Slipway.
 struct HostMachines: Sendable {
     let uid: String
 
     init(uid: String) { self.uid = uid }
 
-    /// The cluster of that name that was made from this store.
+    /// Finds the named cluster in the store.
     init(_ cluster: String, of store: Store) async throws {
         struct Cluster: Decodable { var uid: String }
         uid = try await store.slipway("get", "cluster", cluster, "-o", "json").expect(0).json(Cluster.self).uid
@@ -23,10 +23,10 @@ struct HostMachines: Sendable {
         var command: String
         var session: Int32
         var terminal: Int32
-        /// Its number in the namespace that it is in itself.
+        /// The process ID in its own PID namespace.
         var ownPID: Int32
 
-        /// Where its descriptors lead.
+        /// The targets of the process's file descriptors.
         var descriptors: [String] {
             let folder = "/proc/\(pid)/fd"
             return ((try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []).compactMap {
@@ -35,7 +35,7 @@ struct HostMachines: Sendable {
         }
     }
 
-    /// Every process in a machine's cgroup.
+    /// Returns every process in the machines' cgroups.
     func members() -> [Member] {
         Self.names(in: "/proc").compactMap { name in
             guard let pid = pid_t(name), let machine = Self.machine(Self.text("/proc/\(pid)/cgroup"), uid: uid) else { return nil }
@@ -50,22 +50,22 @@ struct HostMachines: Sendable {
         }
     }
 
-    /// The machine whose cgroup a process is in.
+    /// Returns the machine whose cgroup contains the process.
     private static func machine(_ cgroups: String, uid: String) -> String? {
         let prefix = "/slw-\(uid)-"
         guard let start = cgroups.range(of: prefix) else { return nil }
         return String(cgroups[start.upperBound...].prefix { $0 != "/" && $0 != "\n" && $0 != "." })
     }
 
-    /// Process 1 of each machine that runs.
+    /// Returns the init process of each running machine.
     func leaders() -> [String: pid_t] {
         Dictionary(members().filter { $0.ownPID == 1 && $0.command == "systemd" }.map { ($0.machine, $0.pid) }) { first, _ in first }
     }
 
-    // MARK: A machine that hangs
+    // MARK: Simulating a hung machine
 
-    /// Freezes the machine's cgroup for the body, or where there is no freezer stops its processes. The kernel goes on accepting its
-    /// connections. What is left of it afterwards runs again.
+    /// Freezes the machine's cgroup while `body` runs, or stops its processes if there is no freezer. The kernel keeps accepting its
+    /// connections. Any remaining processes resume afterwards.
     func withFrozen(_ machine: String, _ body: () async throws -> Void) async throws {
         let own: [String] = cgroups().filter { $0.hasSuffix("-\(machine)") || $0.hasSuffix("-\(machine).service") }
         func file(_ name: String) -> String? { own.map { "\($0)/\(name)" }.first { FileManager.default.fileExists(atPath: $0) } }
@@ -96,10 +96,10 @@ struct HostMachines: Sendable {
         try file.write(contentsOf: Data(text.utf8))
     }
 
-    // MARK: A reboot of the host
+    // MARK: Simulating a host reboot
 
-    /// What a reboot of the host does to the machines: their processes, namespaces, links, mounts, cgroups and what is of
-    /// them under /run are gone; what is on disk stays.
+    /// Simulates a host reboot: removes the machines' processes, namespaces, links, mounts, cgroups and files under /run, but keeps their
+    /// disks.
     func reboot(_ bench: Bench) async throws {
         _ = try await until(every: .milliseconds(50), "all processes are gone") { () -> Bool? in
             let members = members()
@@ -110,7 +110,7 @@ struct HostMachines: Sendable {
             try await bench.run("ip", ["netns", "delete", name]).expect(0)
         }
         if FileManager.default.fileExists(atPath: "/sys/class/net/slw\(uid)") {
-            // It may go by itself, with the namespace at its other end.
+            // The link may disappear by itself, with the namespace at its other end.
             _ = try await bench.run("ip", ["link", "delete", "slw\(uid)"])
         }
         for folder in cgroups() { try await Self.removeCgroup(folder) }
@@ -136,7 +136,7 @@ struct HostMachines: Sendable {
         }
     }
 
-    /// Everything that the kernel still has of the machines.
+    /// Lists the kernel resources that remain of the machines.
     func traces() -> [String] {
         members().map { "process \($0.pid) (\($0.command))" } + cgroups().map { "cgroup \($0)" }
             + Self.names(in: "/run/netns").filter { $0.contains(uid) }.map { "namespace \($0)" }
@@ -147,7 +147,7 @@ struct HostMachines: Sendable {
 
     static func names(in folder: String) -> [String] { (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? [] }
 
-    /// Files under /proc have no size: they are read to their end.
+    /// Reads a file until EOF, because files under /proc report no size.
     static func text(_ path: String) -> String {
         guard let file = FileHandle(forReadingAtPath: path) else { return "" }
         defer { try? file.close() }

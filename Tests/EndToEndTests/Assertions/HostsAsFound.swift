@@ -1,8 +1,8 @@
 import Foundation
 
-/// What the owner of hosts would look at, to see that they came back as they were lent. It knows nothing of Slipway's own comparison.
+/// A snapshot of the hosts, to check that Slipway returns them unchanged. It is independent of Slipway's own comparison.
 struct HostsAsFound: Sendable {
-    /// One fact a line. Left out is what changes by itself: counters, and tables of the firewall that are there but empty.
+    /// Prints one fact per line. Omits things that change by themselves: counters and empty firewall tables.
     private static let script = #"""
         places="/etc /opt /usr/local /home /root"
         find $places -printf 'file %p %y %m %U:%G %l\n'
@@ -31,17 +31,17 @@ struct HostsAsFound: Sendable {
         for host in world.hosts { facts[host] = try await Self.look(at: host, in: world) }
     }
 
-    /// For a host that its owner has changed.
+    /// Takes a new snapshot of a host that its owner has changed.
     mutating func lookAgain(at host: HostsWorld.Host) async throws {
         facts[host] = try await Self.look(at: host, in: world)
     }
 
     func expectUnchanged(_ hosts: [HostsWorld.Host]) async throws {
         for host in hosts {
-            let before = try unwrap(facts[host], "\(host.rawValue) was not looked at")
+            let before = try unwrap(facts[host], "\(host.rawValue) has no snapshot")
             var differences: [String] = []
-            // The kernel removes things a little later than it is asked to.
-            _ = try await until(within: .seconds(15), "\(host.rawValue) is as it was:\n\(differences.joined(separator: "\n"))") {
+            // The kernel removes resources asynchronously.
+            _ = try await until(within: .seconds(15), "\(host.rawValue) is unchanged:\n\(differences.joined(separator: "\n"))") {
                 () async throws -> Bool? in
                 let now = try await Self.look(at: host, in: world)
                 let gone = before.subtracting(now).sorted().map { "- \($0)" }

@@ -2,11 +2,11 @@ import Foundation
 import Glibc
 import TestSupport
 
-/// Looks for a cluster's secrets where they must not be. What is secret it takes from the machines themselves.
+/// Searches for leaks of a cluster's secrets, which it reads from the machines themselves.
 struct SecretSearch: Sendable {
     private var needles: [(name: String, bytes: Data)] = []
 
-    /// Keys of the machines' files, of their SSH daemons and of the exported kubeconfig.
+    /// Collects the keys in the machines' files, their SSH host keys and the exported kubeconfig's key.
     init(_ standing: Standing) async throws {
         for machine in standing.machines {
             let listing = try await standing.on(
@@ -37,23 +37,23 @@ struct SecretSearch: Sendable {
         let key = try String(contentsOfFile: standing.bench.keyFile, encoding: .utf8)
         for line in key.split(separator: "\n") where !line.hasPrefix("#") { add("the key file", String(line)) }
         try check(needles.count > 100, "only \(needles.count) forms of secrets were found to search for")
-        // That a key is told apart from a certificate is what the search rests on.
+        // The search depends on recognizing keys, as opposed to certificates.
         try check(needles.contains { $0.name.contains("ca.key") }, "the authority's key is not among them")
         try check(needles.contains { $0.name.contains("ssh_host") }, "the host keys are not among them")
     }
 
     var count: Int { Set(needles.map(\.name)).count }
 
-    /// As it stands, what it is the base64 of, and both in base64.
+    /// Adds the text, its base64 decoding, and the base64 encodings of both.
     private mutating func add(_ name: String, _ text: String) {
         for form in SecretForms.ofLines(text) { needles.append((name, form)) }
     }
 
-    /// Which secrets are in which of these texts; anything that looks like a private key, too.
+    /// Reports which secrets appear in which texts, and anything that looks like a private key.
     func found(in texts: [(place: String, bytes: Data)]) -> [String] {
         var wanted = needles
         for mark in Self.marks { wanted.append(("something that looks like a private key (\(mark))", Data(mark.utf8))) }
-        // To begin a search costs more than to go through a short text.
+        // Starting a search costs more than scanning a short text, so search all of them at once first.
         var all = Data()
         for text in texts { all.append(text.bytes) }
         var findings: [String] = []
@@ -63,16 +63,16 @@ struct SecretSearch: Sendable {
         return findings
     }
 
-    /// The words of a PEM file, and the same in base64, wherever in a group of three they begin.
+    /// The PEM marker of a private key, in plain text and in base64 at each of the three alignments.
     private static let marks = ["PRIVATE KEY-----", "UFJJVkFURSBLRV", "BSSVZBVEUgS0VZ", "QUklWQVRFIEtFW"]
 }
 
-/// The arguments of processes of the host, gathered while Slipway runs.
+/// Collects the command lines of the host's processes while Slipway runs.
 actor ArgumentWatch {
     private(set) var seen: Set<String> = []
 
-    /// Runs Slipway, which must succeed. Programs that it starts note their own arguments, as most end too soon to be seen. All
-    /// others, as those on machines, are looked at five times a second.
+    /// Runs Slipway, which must succeed. Its child processes record their own arguments, since most exit too quickly to be seen. All other
+    /// processes, such as those on machines, are sampled five times a second.
     nonisolated func run(_ arguments: [String], in store: Store) async throws -> ProgramResult {
         let bench = store.bench
         let notes = "\(bench.folder)/arguments"
@@ -93,21 +93,21 @@ actor ArgumentWatch {
         }
         try result.expect(0)
         let noted = HostMachines.names(in: notes).map { HostMachines.text("\(notes)/\($0)") }
-        try check(noted.contains { $0.contains("ip\0") }, "no run of ip(8) is among the \(noted.count) that noted their arguments")
+        try check(noted.contains { $0.contains("ip\0") }, "no run of ip(8) is among the \(noted.count) that recorded their arguments")
         await add(noted)
         return result
     }
 
     private func add(_ lines: [String]) { seen.formUnion(lines) }
 
-    /// A library for the loader to put into each program. Wrappers on PATH would not do: Slipway looks in fixed folders.
+    /// A library that is preloaded into each program. Wrappers on PATH wouldn't work, because Slipway searches fixed folders.
     private static let recorder = """
         #include <stdlib.h>
         #include <string.h>
         #include <unistd.h>
 
         __attribute__((constructor)) static void note(int count, char **words) {
-            // Only Slipway hands it on. Its programs may start others under another root, which lacks this file.
+            // Only Slipway passes this on. Its children may start programs under another root, which lacks this file.
             if (getppid() != TESTS) unsetenv("LD_PRELOAD");
             char path[] = NOTES "/XXXXXX";
             int file = mkstemp(path);

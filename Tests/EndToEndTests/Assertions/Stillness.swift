@@ -1,11 +1,11 @@
 import Foundation
 import Glibc
 
-/// Everything that a run which changes nothing leaves as it was: taken before and after, it must be equal.
+/// A snapshot of everything that a no-op run must leave alone. Snapshots from before and after must be equal.
 struct Stillness: Sendable {
-    /// By what it is of.
+    /// Fingerprints, keyed by what they describe.
     private var facts: [String: String] = [:]
-    /// Where the API server's audit log ended.
+    /// The length of the API server's audit log at the time of the snapshot.
     private var auditEnd = 0
     private let standing: Standing
     private let auditLog: String
@@ -15,7 +15,7 @@ struct Stillness: Sendable {
         let host = try await HostMachines(Standing.name, of: standing.store)
         let cloud = host.folder(in: standing.bench)
         auditLog = "\(cloud)/machines/\(try standing.control.name)/root/upper/var/log/kubernetes/audit.log"
-        // Who holds the lock is written beside the state; that is no part of it.
+        // The lock files are stored beside the state, but aren't part of it.
         for path in Self.files(under: standing.store.path) where !path.hasSuffix("/lock") && !path.hasSuffix("/lock.owner") {
             facts[path] = try Self.fingerprint(path)
         }
@@ -35,7 +35,7 @@ struct Stillness: Sendable {
         }
     }
 
-    /// When each service came up, how often it was restarted, and as which process it runs.
+    /// Prints each service's start time, restart count and process ID.
     private static let services = """
         for unit in etcd kube-apiserver kube-controller-manager kube-scheduler kubelet kube-proxy containerd \
             slipway-api-address slipway-pod-bridge ssh; do
@@ -43,12 +43,12 @@ struct Stillness: Sendable {
         done
         """
 
-    /// Times are those of the last change of content or mode.
+    /// Lists the installed files, with the time of the last change to their content or mode.
     private static let deliveredFiles = """
         find /etc/slipway /etc/kubernetes /opt/slipway /etc/systemd/system -type f -exec stat --format '%n %i %s %Z %a' {} + | sort
         """
 
-    // MARK: The API server's own account
+    // MARK: The audit log
 
     struct Request: Decodable, CustomStringConvertible {
         struct User: Decodable { var username: String }
@@ -60,7 +60,7 @@ struct Stillness: Sendable {
         var description: String { "\(user.username) \(verb) \(requestURI)" }
     }
 
-    /// What Slipway and its admin asked of the API since then.
+    /// Returns the API requests that Slipway's admin user made since the earlier snapshot.
     func requests(since earlier: Stillness) throws -> [Request] {
         try Self.requests(AuditLog.lines(of: auditLog).dropFirst(earlier.auditEnd))
     }
@@ -72,7 +72,7 @@ struct Stillness: Sendable {
             .filter { $0.user.username == "slipway-admin" }
     }
 
-    // MARK: Files of the host
+    // MARK: Host files
 
     private static func files(under folder: String, below depth: Int = .max) -> [String] {
         guard depth > 0 else { return [] }
@@ -84,12 +84,12 @@ struct Stillness: Sendable {
         }
     }
 
-    /// A file's number, size, time of its last change, and content.
+    /// Returns a file's inode, size, modification time and content hash.
     private static func fingerprint(_ path: String) throws -> String {
         var found = stat()
-        try check(lstat(path, &found) == 0, "\(path) cannot be looked at")
+        try check(lstat(path, &found) == 0, "\(path) cannot be inspected")
         let content = try Data(contentsOf: URL(filePath: path))
-        // Every session begins with a journal of its own: an empty one is as good as another.
+        // Every session starts a new journal, so only the content is compared.
         if path.hasSuffix("/journal.jsonl") { return "\(content.count) \(content.hashValue)" }
         return "\(found.st_ino) \(found.st_size) \(found.st_mtim.tv_sec).\(found.st_mtim.tv_nsec) \(content.hashValue)"
     }

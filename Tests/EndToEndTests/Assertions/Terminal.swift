@@ -1,22 +1,22 @@
 import Foundation
 
-/// A real terminal with a program in it, at which someone types Ctrl-C.
+/// The result of running a program in a real terminal and pressing Ctrl-C.
 struct Terminal: Decodable, Sendable {
     /// The program's exit code, negative for a signal.
     var status: Int32
     /// Whether Ctrl-C was typed.
     var typed: Bool
-    /// Seconds from Ctrl-C to the end.
+    /// Seconds from Ctrl-C until the program exited.
     var seconds: Double
-    /// False when somebody else still had the terminal open a while after the program's end.
+    /// False if another process still had the terminal open a few seconds after the program exited.
     var closed: Bool
-    /// Process and session of the program.
+    /// The program's process ID, which is also its session ID.
     var session: Int32
-    /// Where the program's descriptors led when Ctrl-C was typed.
+    /// The targets of the program's file descriptors when Ctrl-C was typed.
     var descriptors: [String]
     var transcript: String
 
-    /// Types Ctrl-C once `mark` is to be read.
+    /// Runs Slipway, and types Ctrl-C once `mark` appears in its output.
     static func run(_ store: Store, typingControlCAt mark: String, _ arguments: [String]) async throws -> Terminal {
         let bench = store.bench
         let result = try await bench.run(

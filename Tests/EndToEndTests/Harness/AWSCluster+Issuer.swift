@@ -1,7 +1,7 @@
 import Foundation
 import TestSupport
 
-/// For a spec with `issuerStore: s3://tokens`.
+/// Helpers for a spec with `issuerStore: s3://tokens`.
 extension AWSCluster {
     func makeIssuerBucket() async throws {
         try await python(
@@ -14,7 +14,7 @@ extension AWSCluster {
             """)
     }
 
-    /// The published keys are the API server's own, and STS takes a token that it has signed.
+    /// Checks that the published keys are the API server's, and that STS accepts a token that it signed.
     func expectRoleForPods() async throws {
         let served = try await store.kubectl(Self.name, "get", "--raw", "/openid/v1/jwks")
         let answer = try await store.kubectl(

@@ -1,12 +1,12 @@
 import Foundation
 import TestSupport
 
-/// A cluster in private subnets of a VPC that is there, with a bastion, a NAT gateway, a record and a pool of spot instances.
+/// Helpers for a cluster in private subnets of an existing VPC, with a bastion, a NAT gateway, a DNS record and a spot pool.
 extension AWSCluster {
     static let bastion = "\(name)-bastion-1a-1"
     static let dnsName = "api.\(name).example.com"
 
-    /// Somebody else's VPC with a gateway and a subnet, and a hosted zone; the VPC's id.
+    /// Creates a VPC with a gateway and a subnet, and a hosted zone, that Slipway doesn't own. Returns the VPC's ID.
     func makeForeignParts() async throws -> String {
         try await python(
             """
@@ -20,8 +20,8 @@ extension AWSCluster {
         ).trimmingCharacters(in: .whitespacesAndNewlines)
     }
 
-    /// Somebody else's VPC with a public and a private subnet in each of two zones; the spec of a cluster in them, as Terraform prints
-    /// the output that docs/reference/aws.md shows.
+    /// Creates a VPC with a public and a private subnet in each of two zones. Returns a spec for a cluster in them, in the form of the
+    /// Terraform output in docs/reference/aws.md.
     func makeForeignSubnets() async throws -> String {
         try await python(
             """
@@ -56,7 +56,7 @@ extension AWSCluster {
             """)
     }
 
-    /// Runs the commands of docs/reference/aws.md that lead from Terraform to Slipway and back; a function says what Terraform would.
+    /// Runs the Terraform integration commands from docs/reference/aws.md. A shell function stands in for Terraform.
     func createBesideTerraform(_ output: String) async throws {
         let commands = try Manual.examples("sh", in: "docs/reference/aws.md", under: "Terraform for the network").joined()
         let folder = "\(bench.folder)/terraform"
@@ -87,7 +87,7 @@ extension AWSCluster {
             "Terraform would read: \(shown.network.ids)")
     }
 
-    /// Access for this host alone.
+    /// Returns a spec that only allows access from this host.
     func privateSpecification(in vpc: String) -> String {
         """
         apiVersion: slipway.dev/v1alpha1
@@ -113,17 +113,17 @@ extension AWSCluster {
         """
     }
 
-    /// Nobody has an address outside but the bastion, logins lead through it, and the API has its name.
+    /// Checks that only the bastion has a public address, that logins go through it, and that the API has its DNS name.
     func expectHidden() async throws {
         let machines = try await store.machines(Self.name)
         let shown = machines.filter { $0.accessAddress != nil }.map(\.name)
-        try check(shown == [Self.bastion], "\(shown) have an address outside")
+        try check(shown == [Self.bastion], "\(shown) have a public address")
         for machine in machines {
             let name = try await store.on(machine.name, of: Self.name, "hostname").trimmingCharacters(in: .whitespacesAndNewlines)
             try check(name == machine.name, "a login to \(machine.name) led to \(name)")
         }
         let url = try await store.kubectl(Self.name, "config", "view", "--minify", "-o", "jsonpath={.clusters[0].cluster.server}")
-        try check(url == "https://\(Self.dnsName):6443", "people use \(url)")
+        try check(url == "https://\(Self.dnsName):6443", "the kubeconfig uses \(url)")
         let market = try await python(
             """
             for r in ec2.describe_instances()["Reservations"]:
@@ -133,13 +133,13 @@ extension AWSCluster {
         try check(market.split(separator: "\n").map(String.init) == ["\(Self.name)-spare-1a-1"], "spot instances: \(market)")
     }
 
-    /// Pods in another zone, by another route table's subnets, are reached, and machines get out by the gateway only.
+    /// Checks that a worker in another zone reaches the internet, and only through the NAT gateway.
     func expectWaysOut() async throws {
         let worker = "\(Self.name)-nodes-1b-1"
-        // A server on a public address of this world, of somebody else: the bastion.
+        // The bastion serves as a server with a public address in the mock.
         let bastion = try unwrap(
             try await store.machines(Self.name).first { $0.name == Self.bastion }?.accessAddress, "the bastion has no address")
-        // Nobody but `access` may log in there: that the packet arrives is seen by who sent it.
+        // Only `access` ranges may connect there, so a rule for the NAT gateway's address shows where the packet came from.
         let address = try await python("print(ec2.describe_nat_gateways()['NatGateways'][-1]['NatGatewayAddresses'][0]['PublicIp'])")
             .trimmingCharacters(in: .whitespacesAndNewlines)
         try await python(
@@ -158,10 +158,10 @@ extension AWSCluster {
                 "IpProtocol": "tcp", "FromPort": 22, "ToPort": 22, "IpRanges": [{"CidrIp": "\(address)/32"}]}])
             """)
         let refused = try await store.on(worker, of: Self.name, "\(probe) || echo closed")
-        try check(refused.contains("closed"), "an address that no rule names gets in")
+        try check(refused.contains("closed"), "an address that no rule allows can connect")
     }
 
-    /// A packet from a pod's range gets to the API, and its answer back.
+    /// Checks that a request from a pod range reaches the API and gets a response.
     func expectPodsReachAPI() async throws {
         let machines = try await store.machines(Self.name)
         let controlPlaneNode = try unwrap(machines.control.address, "the control plane node has no address")
@@ -175,7 +175,7 @@ extension AWSCluster {
         try check(status != "000" && !status.isEmpty, "a pod does not reach the API: \(status)")
     }
 
-    /// A bastion and a spot instance that are gone are noticed, and others take their places in one run.
+    /// Checks that a terminated bastion and spot instance are detected and replaced in one run.
     func expectBastionReplaced() async throws {
         let lost = try await store.machines(Self.name).filter { [Self.bastion, "\(Self.name)-spare-1a-1"].contains($0.name) }
         let ids = lost.compactMap { $0.providerID?.split(separator: "/").last.map { "\"\($0)\"" } }.joined(separator: ", ")
@@ -187,7 +187,7 @@ extension AWSCluster {
         try check(now.contains("\(Self.name)-bastion-1a-2") && now.contains("\(Self.name)-spare-1a-2"), "the machines are \(now)")
     }
 
-    /// Every machine by another one, the only control plane node and the bastion among them.
+    /// Rolls the only control plane node, the bastion and the pool `nodes` to new machines.
     func expectAllRolled() async throws {
         let old = Set(try await store.machines(Self.name).filter { $0.status == "running" }.map(\.name))
         for field in ["spec.controlPlane.instanceType", "spec.cloud.aws.bastionType", "spec.pools[nodes].instanceType"] {
@@ -199,7 +199,7 @@ extension AWSCluster {
         try check(new.count == old.count && new.intersection(old) == ["\(Self.name)-spare-1a-2"], "from \(old) to \(new)")
     }
 
-    /// The records of the zone, which no listing of the account has.
+    /// Returns the hosted zone's records, which the account listing omits.
     func records() async throws -> String {
         try await python(
             """

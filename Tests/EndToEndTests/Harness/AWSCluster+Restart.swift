@@ -1,7 +1,7 @@
 import TestSupport
 
 extension AWSCluster {
-    /// `update` repairs a file that API servers read at their start, while somebody asks the API all the time.
+    /// Checks that no API request fails while `update` repairs a file that the API servers read at startup.
     func expectAPIRestartedWithoutFailure(on controlPlane: [String]) async throws {
         func starts() async throws -> Set<String> {
             var ids: Set<String> = []

@@ -1,9 +1,9 @@
 import Foundation
 import TestSupport
 
-/// A cluster with a spot pool that AWS is short of, and a steady pool beside it.
+/// Helpers for a cluster with an on-demand pool, and a spot pool for which AWS is short of capacity.
 extension AWSCluster {
-    /// The only place that is left for it.
+    /// The spot machine, in the only zone that has capacity.
     private static let spare = "\(AWSClusterTests.name)-spare-1b-2"
 
     func createShortOfCapacity() async throws {
@@ -36,7 +36,7 @@ extension AWSCluster {
         try check(type == "t3.large", "\(Self.spare) is a \(type)")
     }
 
-    /// With kubelet's credentials at a real API server. The world points the unit to a port of the machine itself (`image.py`).
+    /// Checks the drain with kubelet's credentials against a real API server. The mock points the unit at a local port (`image.py`).
     func expectNoticeMovesPods() async throws {
         let steady = "\(Self.name)-steady-1a-1"
         try await store.kubectl(Self.name, "cordon", steady)
@@ -56,7 +56,7 @@ extension AWSCluster {
         }
         let left = try await pods("stays", ".metadata.uid")
         try check(left == daemons, "a pod of a DaemonSet was evicted")
-        // The machine would cordon itself again, and hide that an update took it back.
+        // Otherwise the machine would cordon itself again, hiding an update that uncordoned it.
         try await store.on(Self.spare, of: Self.name, "systemctl stop slipway-spot-notice")
         try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
         let marks = try await spareNode(
@@ -90,7 +90,7 @@ extension AWSCluster {
         }.joined(separator: "---\n")
     }
 
-    /// A metadata service that has given notice.
+    /// A metadata service that reports a spot interruption.
     private static let notice = """
         import http.server
         class Handler(http.server.BaseHTTPRequestHandler):

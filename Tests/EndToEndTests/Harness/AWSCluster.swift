@@ -2,10 +2,10 @@ import ClusterModel
 import Foundation
 import TestSupport
 
-/// A cluster on AWS through the steps of its life.
+/// Drives a cluster on the AWS mock through its lifecycle.
 struct AWSCluster: Sendable {
     static let name = AWSClusterTests.name
-    /// Of the pool `nodes`. Two are replaced at one go.
+    /// The size of the pool `nodes`. Two workers are replaced at a time.
     private static let workers = Length.isLong ? 3 : 2
 
     let store: Store
@@ -13,9 +13,9 @@ struct AWSCluster: Sendable {
 
     var bench: Bench { store.bench }
 
-    // MARK: Steps of a life
+    // MARK: Lifecycle steps
 
-    /// As a person would: the pool `nodes`, and three control plane nodes.
+    /// Creates the cluster with flags, as a user would: the pool `nodes` and three control plane nodes.
     func create(assets: String? = nil) async throws {
         let calls = try await self.calls()
         let created = try await store.slipway(
@@ -25,12 +25,12 @@ struct AWSCluster: Sendable {
         ).expect(0)
         let made = try await self.calls() - calls
         bench.say("created with \(made) calls")
-        // Whoever has to wait longer asks more often.
+        // A slower run polls more often.
         try check(made <= 200 + Int(max(0, created.seconds - 120) * 2), "the create made \(made) calls")
         try await store.expectHealthy(Self.name, wait: "8m")
     }
 
-    /// The same of a spec of the test's own.
+    /// Creates the cluster from a custom spec.
     func create(_ specification: String) async throws {
         let path = "\(bench.folder)/aws.yaml"
         try Data(specification.utf8).write(to: URL(filePath: path))
@@ -40,7 +40,7 @@ struct AWSCluster: Sendable {
         try await store.expectHealthy(Self.name, wait: "8m")
     }
 
-    /// - Parameter most: how many calls that may take.
+    /// Checks that an update changes nothing, and makes at most `most` API calls.
     func expectNothingToDo(most: Int = 25) async throws {
         let calls = try await self.calls()
         let mutating = try await mutatingCalls()
@@ -48,13 +48,13 @@ struct AWSCluster: Sendable {
         try check(
             result.errors.contains("no changes") || result.output.contains("no changes"), "there is something to do:\(result.lastWords)")
         let made = try await self.calls() - calls
-        bench.say("found that nothing is to be done with \(made) calls")
-        try check(made <= most, "finding out that nothing is to be done made \(made) calls")
+        bench.say("a no-op update made \(made) calls")
+        try check(made <= most, "a no-op update made \(made) calls")
         let changed = try await mutatingCalls() - mutating
         try check(changed == 0, "\(changed) calls changed something")
     }
 
-    /// What user data holds lets nobody pretend to be a machine.
+    /// Checks that the initial host keys in user data can no longer be used to impersonate a machine.
     func expectFirstKeysDead() async throws {
         for machine in try await store.machines(Self.name) {
             let address = try unwrap(machine.accessAddress, "\(machine.name) has no public address")
@@ -89,7 +89,7 @@ struct AWSCluster: Sendable {
         }
     }
 
-    /// A second pool, for clients that are not to be rolled.
+    /// Adds a second pool for the clients, which must not be rolled.
     func addPool() async throws {
         let path = "\(bench.folder)/aws.yaml"
         try Data(specification(type: "t3.medium").utf8).write(to: URL(filePath: path))
@@ -98,9 +98,9 @@ struct AWSCluster: Sendable {
         try await store.expectHealthy(Self.name, wait: "8m")
     }
 
-    /// The pool moves to another instance type while somebody asks all the time.
+    /// Rolls the pool to another instance type under continuous load.
     func expectRollWithoutFailure() async throws {
-        // A rule of somebody else in the cluster's own group: it stays.
+        // Add a foreign rule to the cluster's security group. Slipway must keep it.
         try await python(
             """
             group = next(g for g in ec2.describe_security_groups()["SecurityGroups"] if g["GroupName"].endswith("-nodes"))
@@ -133,11 +133,11 @@ struct AWSCluster: Sendable {
         try await store.expectHealthy(Self.name, wait: "8m")
     }
 
-    /// The control plane moves to another instance type while somebody asks the API all the time.
+    /// Rolls the control plane to another instance type while probing the API.
     func expectAPIRolledWithoutFailure() async throws {
         let old = try await machines("control-plane")
         try await store.slipway("set", "cluster", Self.name, "spec.controlPlane.instanceType=t3.large").expect(0)
-        // A slow answer of a busy host is no failure. A machine that has gone gives none at all.
+        // A slow response on a busy host isn't a failure. A deleted machine never responds.
         let probe = try await APIProbe.during(Self.name, on: bench, in: world, patience: 15) {
             try await store.slipway("rolling-update", "cluster", Self.name, "--yes").expect(0)
         }
@@ -148,7 +148,7 @@ struct AWSCluster: Sendable {
         try await store.expectHealthy(Self.name, wait: "8m")
     }
 
-    /// Gives `body` the address of a load balancer in front of the traffic's Service. It goes with the cluster.
+    /// Calls `body` with the address of a load balancer for the traffic's Service. It is deleted with the cluster.
     private func withLoadBalancer<Result>(_ body: (String) async throws -> Result) async throws -> Result {
         var result: Result?
         try await world.run(
@@ -156,7 +156,7 @@ struct AWSCluster: Sendable {
             environment: ["AWS_DEFAULT_REGION": "us-east-1"]
         ) { controller in
             let address = try await until("the Service's load balancer has healthy targets") { () async throws -> String? in
-                try check(controller.isRunning, "the Service's controller has ended: \(controller.errors)")
+                try check(controller.isRunning, "the Service's controller has exited: \(controller.errors)")
                 return controller.output.split(separator: "\n").first.map(String.init)
             }
             result = try await body(address)
@@ -165,8 +165,8 @@ struct AWSCluster: Sendable {
         return try unwrap(result, "nothing was done")
     }
 
-    /// Each rule and each route is missed when it is gone, by its name, and comes back by an update.
-    /// - Parameter every: of how many one is tried: each takes its time until everything is found as it was.
+    /// Deletes rules and routes one at a time. Checks that validate names each, and that an update restores it.
+    /// - Parameter every: Tests only every nth one, because each takes a while to restore.
     func expectLossesNamed(every: Int) async throws {
         let losses = try await python(
             """
@@ -200,10 +200,10 @@ struct AWSCluster: Sendable {
             try await python(Self.remove(loss))
             try await world.tell("flush")
             let report = try await store.validate(Self.name)
-            try check(report.problems.contains { $0.cause.contains(loss[5]) }, "the loss of '\(loss[5])' is not named:\(report.text)")
+            try check(report.problems.contains { $0.cause.contains(loss[5]) }, "the loss of '\(loss[5])' is not reported:\(report.text)")
             try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
         }
-        bench.say("\(tried.count) of \(losses.count) rules and routes were missed, by name, and are back")
+        bench.say("\(tried.count) of \(losses.count) deleted rules and routes were reported and restored")
         try await store.expectHealthy(Self.name, wait: "8m")
     }
 
@@ -222,8 +222,8 @@ struct AWSCluster: Sendable {
             """
     }
 
-    /// A worker that somebody terminates is noticed, and another takes its place. In the long run a control plane node, too:
-    /// `RollingControlPlaneTests` replaces a lost one each day.
+    /// Checks that a terminated worker is detected and replaced. Long runs also terminate a control plane node, which
+    /// `RollingControlPlaneTests` covers in regular runs.
     func expectReplaced() async throws {
         let all = try await store.machines(Self.name).filter { $0.status == "running" }
         var lost = [try unwrap(all.first { $0.name.contains("-nodes-") }, "no worker")]
@@ -242,7 +242,7 @@ struct AWSCluster: Sendable {
         try await store.slipway("delete", "cluster", Self.name, "--cloud", "aws", "--yes").expect(66)
     }
 
-    // MARK: Looking
+    // MARK: Inspecting
 
     private func machines(_ pool: String) async throws -> [String] {
         try await store.machines(Self.name).filter { $0.status == "running" && $0.name.hasPrefix("\(Self.name)-\(pool)-") }.map(\.name)
@@ -272,7 +272,7 @@ struct AWSCluster: Sendable {
         AWSCalls.changing(try await world.ask("calls", as: [String: Int].self)).values.reduce(0, +)
     }
 
-    /// Runs Python that has `ec2`, a client of the account: a reader and a hand that know nothing of Slipway.
+    /// Runs a Python script with an `ec2` client, to read or change the account independently of Slipway.
     @discardableResult
     func python(_ script: String) async throws -> String {
         let head = "import boto3\nec2 = boto3.client('ec2')\n"
@@ -281,7 +281,7 @@ struct AWSCluster: Sendable {
         ).expect(0).output
     }
 
-    /// Everything that the account holds.
+    /// Returns every resource in the account.
     func listing() async throws -> String {
         let tests = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../..").standardizedFileURL
         let script = tests.appending(path: "AWSCloudTests/account.py").path

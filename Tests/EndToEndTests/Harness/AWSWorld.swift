@@ -1,18 +1,18 @@
 import Foundation
 import TestSupport
 
-/// A world of AWS on this host (Tests/Mocks/AWS): its API, a real machine for every instance, networks that let through what
-/// the API was told. It ends with this process, and there is one at a time on a host.
+/// The AWS mock on this host (Tests/Mocks/AWS): the API, a real machine for every instance, and networks that only allow the configured
+/// traffic. It exits with this process, and only one can run on a host.
 final class AWSWorld: Sendable {
-    /// What the world says of itself when it is ready.
+    /// The settings that the mock prints when it is ready.
     struct Ready: Decodable, Sendable {
         var port: Int
-        /// The port of what tests do behind the API's back.
+        /// The port of the control API, which tests use to bypass the AWS API.
         var control: Int
         var folder: String
-        /// The host's /etc/hosts with the world's names: for programs that are to find them.
+        /// A copy of /etc/hosts that includes the mock's names, for programs that must resolve them.
         var hosts: String
-        /// What machines see of programs on the host.
+        /// The source address that machines see for programs on the host.
         var hostAddress: String
     }
 
@@ -23,7 +23,7 @@ final class AWSWorld: Sendable {
     let bench: Bench
     private let process: ServerProcess
 
-    /// Why it cannot run here, nil when it can.
+    /// Why the mock cannot run here, or nil if it can.
     static let missing: String? = {
         if let missing = Setup.missing { return missing }
         guard S3Server.python != nil else { return "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test" }
@@ -34,9 +34,9 @@ final class AWSWorld: Sendable {
     }()
     static var mayRun: Bool { missing == nil || Setup.isCI }
 
-    /// The world's own checks.
+    /// The script that tests the mock itself.
     static var selftest: String { "\(sources)/selftest.py" }
-    /// What has a load balancer lead to a Service.
+    /// The script that creates a load balancer for a Service.
     static var serviceController: String { "\(sources)/service_controller.py" }
     static var python: String { get throws { try unwrap(S3Server.python, missing ?? "no Python") } }
 
@@ -47,11 +47,11 @@ final class AWSWorld: Sendable {
             ready = try JSONDecoder().decode(Ready.self, from: Data(process.firstLine.utf8))
         } catch {
             process.end()
-            throw Failure("the world said: \(process.firstLine)")
+            throw Failure("the mock printed: \(process.firstLine)")
         }
     }
 
-    /// Runs the body in a new world, which is taken away afterwards, whatever happens. Consoles go to the artifacts.
+    /// Runs `body` with a new mock, and always stops the mock afterwards. Console logs are saved as artifacts.
     static func with<Result>(_ bench: Bench, _ body: (AWSWorld) async throws -> Result) async throws -> Result {
         let world = try await start(bench)
         do {
@@ -64,9 +64,9 @@ final class AWSWorld: Sendable {
         }
     }
 
-    /// The first start on a host makes the image of its machines, which takes two minutes.
+    /// Starts the mock. The first start on a host builds the machine image, which takes two minutes.
     static func start(_ bench: Bench) async throws -> AWSWorld {
-        if let missing { throw Failure("the world of AWS cannot run: \(missing)") }
+        if let missing { throw Failure("the AWS mock cannot run: \(missing)") }
         let python = try python
         var environment = ["PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "\(bench.folder)/home"]
         environment["SLIPWAY_CACHE"] = Setup.environment["SLIPWAY_CACHE"]
@@ -74,12 +74,12 @@ final class AWSWorld: Sendable {
         return try AWSWorld(try await ServerProcess.started(python, arguments, environment: environment), bench: bench)
     }
 
-    /// Kills it, so that it cleans up nothing. The next one does.
+    /// Kills the mock without letting it clean up. The next one cleans up instead.
     func kill() { process.kill() }
 
-    // MARK: Programs in the world
+    // MARK: Running programs
 
-    /// What a program needs to find the API, and nothing else of AWS. Clusters are in another region: their specs say which.
+    /// Points a program at the mock, and away from real AWS. The region differs from the clusters', which their specs set.
     var environment: [String: String] {
         [
             "AWS_ENDPOINT_URL": "http://127.0.0.1:\(ready.port)", "AWS_REGION": "eu-west-1", "AWS_ACCESS_KEY_ID": "AKIDEXAMPLE",
@@ -88,37 +88,37 @@ final class AWSWorld: Sendable {
         ]
     }
 
-    /// Runs a program of PATH that sees the API and resolves the world's names, as the name of a load balancer.
+    /// Runs a program from PATH that can reach the API and resolve the mock's names, such as a load balancer's.
     func run(
         _ program: String, _ arguments: [String], input: [UInt8] = [], environment added: [String: String] = [:],
         limit: Duration = patience, meanwhile: (RunningProgram) async throws -> Void = { _ in }
     ) async throws -> ProgramResult {
-        // The last exec keeps the process: signals reach the program itself.
+        // The final exec keeps the process ID, so signals reach the program itself.
         let script = "mount -n --bind \"$1\" /etc/hosts; shift; exec \"$@\""
         return try await bench.run(
             "unshare", ["--mount", "--propagation", "private", "--", "sh", "-euc", script, "sh", ready.hosts, program] + arguments,
             input: input, environment: environment.merging(added) { $1 }, limit: limit, meanwhile: meanwhile)
     }
 
-    // MARK: Behind the API's back
+    // MARK: Control API
 
-    /// Asks the world's control (README.md has its verbs).
+    /// Queries the mock's control API. Its README.md lists the verbs.
     func ask<Answer: Decodable>(_ verb: String, as type: Answer.Type) async throws -> Answer {
         try await curl(verb, []).json(type)
     }
 
-    /// Tells the world's control to do something.
-    /// - Parameter body: a JSON object.
+    /// Sends a command to the mock's control API.
+    /// - Parameter body: A JSON object.
     @discardableResult
     func tell(_ verb: String, _ body: String = "{}") async throws -> ProgramResult { try await curl(verb, ["--data-binary", body]) }
 
-    /// Puts a folder on the world's internet, and gives its URL.
+    /// Serves a folder on the mock's internet, and returns its URL.
     func publish(_ folder: String) async throws -> String {
         struct Published: Decodable { var url: String }
         return try await tell("publish", #"{"folder": "\#(folder)"}"#).json(Published.self).url
     }
 
-    /// What the host sends to machines goes no faster than `rate`, as tc(8) has it.
+    /// Limits traffic from the host to machines to `rate`, in tc(8) syntax.
     func limit(to rate: String) async throws { try await tell("limit", #"{"rate": "\#(rate)"}"#) }
 
     /// Bytes that the host has sent to machines.
@@ -129,7 +129,7 @@ final class AWSWorld: Sendable {
         }
     }
 
-    /// Waits until machines, networks and load balancers are as the API was told.
+    /// Waits until machines, networks and load balancers reflect all API calls so far.
     func settle() async throws { try await tell("settle") }
 
     private func curl(_ verb: String, _ arguments: [String]) async throws -> ProgramResult {

@@ -3,20 +3,20 @@ import Foundation
 import Glibc
 
 extension Bench {
-    /// For `serve --sockets`. A socket's path has at most 107 bytes, and the run's folder is short enough.
+    /// The folder for `serve --sockets`. Socket paths are limited to 107 bytes, and the run's folder is short enough.
     var sockets: String { "\(folder)/sockets" }
 
-    /// Plays cluster-autoscaler at the cluster's socket.
-    /// - Parameter arguments: those that Tests/Mocks/Autoscaler/autoscaler.py takes after the socket.
+    /// Runs the mock cluster-autoscaler against the cluster's socket.
+    /// - Parameter arguments: The arguments of Tests/Mocks/Autoscaler/autoscaler.py that follow the socket.
     func autoscaler(of cluster: String, _ arguments: String...) async throws -> String {
         let script = Manual.root.appendingPathComponent("Tests/Mocks/Autoscaler/autoscaler.py").path
         let all: [String] = ["-B", script, "\(sockets)/\(cluster).sock"] + arguments
         return try await run("python3", all).expect(0).output.trimmingCharacters(in: .whitespacesAndNewlines)
     }
 
-    /// Runs the body beside `slipway serve --yes`. No pass may fail, not even one that the next makes up for. After any failure the
-    /// keeper's whole log is printed.
-    /// - Parameter world: at whose operator's desk it runs.
+    /// Runs `body` while `slipway serve --yes` is running. Fails if any keeper pass fails, even if a later one succeeds, and prints the
+    /// keeper's log on failure.
+    /// - Parameter mock: The mock hosts, to run the keeper on their operator's network.
     func withKeeper(store: String, in world: HostsWorld? = nil, _ body: (RunningProgram) async throws -> Void) async throws {
         let serve: [String] = [binary, "serve", "--yes", "--sockets", sockets, "-o", "json"]
         let arguments: [String] = ["-c", Self.tether, "\(getpid())"] + serve
@@ -40,7 +40,7 @@ extension Bench {
         }
     }
 
-    /// Becomes the command, and has it killed once the process `$0` is gone: a keeper would outlive a test that is killed, for ever.
+    /// Executes the command, and kills it once process `$0` exits. Otherwise a keeper would outlive a killed test forever.
     private static let tether = """
         (
             while kill -0 $$; do
@@ -53,7 +53,7 @@ extension Bench {
 }
 
 extension RunningProgram {
-    /// What it has logged so far with `-o json`.
+    /// The events logged so far with `-o json`.
     var events: [RunEvent] {
         let decoder = JSONDecoder()
         decoder.dateDecodingStrategy = .iso8601
@@ -61,10 +61,10 @@ extension RunningProgram {
     }
 }
 
-/// Waits until the keeper's log has these words so many times.
+/// Waits until the keeper's log contains `words` the given number of times.
 func said(_ words: String, times: Int = 1, by keeper: RunningProgram) async throws {
     _ = try await until(within: .seconds(240), "the keeper says '\(words)':\n\(keeper.errors.suffix(3000))") { () throws -> Bool? in
-        try check(keeper.isRunning, "the keeper has ended:\n\(keeper.errors.suffix(3000))")
+        try check(keeper.isRunning, "the keeper has exited:\n\(keeper.errors.suffix(3000))")
         return keeper.errors.components(separatedBy: words).count > times ? true : nil
     }
 }

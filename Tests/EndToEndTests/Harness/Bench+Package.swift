@@ -1,7 +1,7 @@
-/// What `spec.keeper` names.
+/// Provides the package for `spec.keeper`.
 extension Bench {
-    /// Lays `files/slipway.deb`: the package of `make test-long`, or else one of the program under test with Swift's libraries.
-    /// - Returns: its digest.
+    /// Writes `files/slipway.deb`: the package from `make test-long`, or else one built from the binary and Swift's libraries.
+    /// - Returns: The package's SHA-256 digest.
     func offerPackage() async throws -> String {
         let arguments: [String] = ["-euc", Self.pack, "pack", folder, binary, Setup.environment["SLIPWAY_TEST_PACKAGE"] ?? ""]
         return String(try await run("sh", arguments).expect(0).output.prefix(64))

@@ -1,7 +1,7 @@
 import Foundation
 import Synchronization
 
-/// The cluster that most tests share. Each test begins by asking for it, and gets it healthy whatever the one before did.
+/// The cluster that most tests share. Each test requests it first and gets it healthy, whatever the previous test did.
 struct Standing: Sendable {
     static let name = "story"
 
@@ -20,11 +20,11 @@ struct Standing: Sendable {
         return try result.expect(0).output.trimmingCharacters(in: .whitespacesAndNewlines)
     }
 
-    /// Runs busybox in a pod of its own, and gives what it printed.
+    /// Runs busybox in a new pod, and returns its output.
     func inPod(of image: String, pull: String, _ command: String...) async throws -> String {
         let pod = ["run", "once", "--image", image, "--image-pull-policy", pull, "--restart", "Never", "--command", "--", "/bin/busybox"]
         try await bench.run("kubectl", ["--context", Self.name] + pod + command, environment: store.environment).expect(0)
-        _ = try await until("the end of a pod of \(image)") {
+        _ = try await until("a pod of \(image) has finished") {
             ["Succeeded", "Failed"].contains(try await kubectl("get", "pod", "once", "-o", "jsonpath={.status.phase}")) ? true : nil
         }
         let said = try await kubectl("logs", "once")
@@ -32,7 +32,7 @@ struct Standing: Sendable {
         return said
     }
 
-    /// Under which its machines reach this host.
+    /// Returns the address at which the cluster's machines reach this host.
     func hostAddress() async throws -> String {
         let machine = try unwrap(worker.address, "the worker has no address")
         let route = try await bench.run("ip", ["route", "get", machine]).expect(0).output

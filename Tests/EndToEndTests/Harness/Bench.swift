@@ -4,10 +4,10 @@ import HostFiles
 import Synchronization
 import TestSupport
 
-/// What all end-to-end tests of one run share: a folder with state stores, key, kubeconfig and machines of its own, and
-/// the host as it was before.
+/// The environment that the end-to-end tests of one run share: a folder with its own state stores, key, kubeconfig and machines, and an
+/// initial snapshot of the host.
 final class Bench: Sendable {
-    /// Every run has a folder here; those of runs that died are cleaned up by the next one.
+    /// The parent of every run's folder. Each run cleans up the folders of runs that crashed.
     static let base = "/var/lib/slipway-e2e"
 
     let folder: String
@@ -16,12 +16,12 @@ final class Bench: Sendable {
     let mirror: String
     let artifacts: String
     let before: HostSnapshot
-    /// Held as long as this process lives: its folder is in use.
+    /// A lock that marks the folder as in use for the lifetime of this process.
     private let lock: Int32
     /// Command lines of the host's processes while the first cluster was created.
     let arguments = ArgumentWatch()
     private let seenUIDs = Mutex<Set<String>>([])
-    /// How often Slipway was killed while it worked on machines, by verb.
+    /// How often Slipway was killed while working on machines, by command.
     private let kills = Mutex<[String: Int]>([:])
 
     /// Why the remaining tests of the suite can't use its clusters; nil while they can.
@@ -30,15 +30,15 @@ final class Bench: Sendable {
     var localRoot: String { "\(folder)/local" }
     var kubeconfig: String { "\(folder)/kubeconfig" }
     var keyFile: String { "\(folder)/key" }
-    /// Output of everything that was run, for the search for secrets.
+    /// The folder with the output of every program, which is searched for secrets.
     var outputs: String { "\(folder)/outputs" }
 
-    /// - Parameter name: of the suite; its artifacts are in a folder of this name.
+    /// - Parameter name: The suite's name, used for its artifacts folder.
     static func open(_ name: String) async throws -> Bench {
         if let missing = Setup.missing { throw Failure("the end-to-end tests cannot run: \(missing)") }
-        // Beside others the host never comes to rest.
+        // A shared host never settles, so don't wait for that.
         let isShared = Setup.isSharedHost
-        // Another run must not take a folder for a dead one's before its lock is taken.
+        // Without this lock, another run could mistake the new folder for a crashed run's before it is locked.
         return try await FolderLock.with(base, make: true) {
             try await cleanUpDeadRuns()
             return try Bench(name, before: isShared ? try await HostSnapshot.take() : try await HostSnapshot.settled())
@@ -74,26 +74,26 @@ final class Bench: Sendable {
         }
     }
 
-    /// A store of clusters; each has a name of its own under the run's folder.
+    /// Returns the state store with this name in the run's folder.
     func store(_ name: String) -> Store { Store(bench: self, name: name) }
 
     var busybox: String { "\(mirror)/slipway/linux/amd64/busybox" }
 
-    /// What the programs of a run see. Nothing of the person's own.
+    /// The environment of the run's programs. It includes none of the developer's own configuration.
     var environment: [String: String] {
         var environment = [
             "PATH": Setup.environment["PATH"] ?? "/usr/bin:/bin", "HOME": "\(folder)/home", "LC_ALL": "C", "NO_COLOR": "1",
-            // Wide enough that no sentence is broken.
+            // Wide enough that no message is wrapped.
             "COLUMNS": "1000",
             "KUBECONFIG": kubeconfig, "SLIPWAY_LOCAL_ROOT": localRoot, "SLIPWAY_KEY_FILE": keyFile,
-            // Nothing that runs in a test's cluster is to reach what is beyond this host.
+            // Nothing in a test cluster may reach beyond this host.
             "SLIPWAY_LOCAL_EGRESS": "false",
         ]
         environment["SLIPWAY_CACHE"] = Setup.environment["SLIPWAY_CACHE"]
         return environment
     }
 
-    /// Runs a program of PATH.
+    /// Runs a program from PATH.
     func run(
         _ program: String, _ arguments: [String], input: [UInt8] = [], environment added: [String: String] = [:],
         limit: Duration = patience, meanwhile: (RunningProgram) async throws -> Void = { _ in }
@@ -105,7 +105,7 @@ final class Bench: Sendable {
     }
 
     func say(_ sentence: String) {
-        // Print would keep it back until the end when the output is a file.
+        // `print` would buffer until exit when the output is a file.
         FileHandle.standardOutput.write(Data("    \(sentence)\n".utf8))
     }
 
@@ -113,7 +113,7 @@ final class Bench: Sendable {
 
     func countKill(of verb: String) { kills.withLock { $0[verb, default: 0] += 1 } }
 
-    /// `make test` adds these lines up.
+    /// Prints the kill counts, which `make test` adds up.
     private func sayKills() {
         let kills = kills.withLock { $0 }.sorted { $0.key < $1.key }
         guard !kills.isEmpty else { return }
@@ -123,7 +123,7 @@ final class Bench: Sendable {
 
     // MARK: Clusters on the host
 
-    /// Uids of all clusters that this run has on the host, or had.
+    /// The UIDs of all clusters that this run has, or had, on the host.
     var uids: Set<String> {
         let now = (try? FileManager.default.contentsOfDirectory(atPath: localRoot)) ?? []
         return seenUIDs.withLock { seen in
@@ -132,9 +132,9 @@ final class Bench: Sendable {
         }
     }
 
-    // MARK: The end
+    // MARK: Cleanup
 
-    /// Deletes what is left, last made first, and the run's folder.
+    /// Deletes the remaining clusters, newest first, and the run's folder.
     func close() async throws {
         sayKills()
         keepRunLogs()
@@ -146,7 +146,7 @@ final class Bench: Sendable {
         }
     }
 
-    /// What each run of Slipway did and how long it took: no secret is in it, and it tells what became slower.
+    /// Saves Slipway's run logs as artifacts. They contain no secrets, and show which steps became slower.
     private func keepRunLogs() {
         let files = FileManager.default
         try? files.createDirectory(atPath: "\(artifacts)/runs", withIntermediateDirectories: true)
@@ -168,7 +168,7 @@ final class Bench: Sendable {
         }
     }
 
-    /// The kernel's lock of a run's folder, nil when its run is alive.
+    /// Locks a run's folder. Returns nil if that run is still alive.
     private static func lock(_ folder: String) -> Int32? {
         let file = Glibc.open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard file >= 0 else { return nil }
@@ -179,7 +179,7 @@ final class Bench: Sendable {
         return file
     }
 
-    /// Everything that a run has on the host, by the records of the local cloud, each from the store that it was made from.
+    /// Deletes every cluster in the run's local cloud records, each through the store that created it.
     private static func deleteClusters(of folder: String, binary: String) async throws {
         struct Network: Decodable {
             struct Identity: Decodable { var name: String }
@@ -201,12 +201,12 @@ final class Bench: Sendable {
                     "PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "\(folder)/home", "KUBECONFIG": "\(folder)/kubeconfig",
                     "SLIPWAY_LOCAL_ROOT": root, "SLIPWAY_KEY_FILE": "\(folder)/key",
                 ], outputsIn: "\(folder)/outputs", limit: patience)
-            print("    deleted what was left of cluster \(cluster.name): \(deleted.status)")
+            print("    deleted leftover cluster \(cluster.name): \(deleted.status)")
             try deleted.expect(0)
         }
     }
 
-    /// What somebody had in the kubeconfig before; it must stay.
+    /// Existing kubeconfig entries, which Slipway must preserve.
     static let othersKubeconfig = """
         apiVersion: v1
         kind: Config

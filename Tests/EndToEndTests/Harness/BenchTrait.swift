@@ -2,7 +2,7 @@ import Foundation
 import Synchronization
 import Testing
 
-/// Gives the suite its bench and takes it away afterwards, whatever happened.
+/// Sets up the suite's harness, and always tears it down afterwards.
 struct BenchTrait: SuiteTrait, TestScoping {
     @TaskLocal static var bench: Bench?
 
@@ -21,13 +21,13 @@ struct BenchTrait: SuiteTrait, TestScoping {
 }
 
 extension Trait where Self == BenchTrait {
-    /// - Parameter name: of the folder of the suite's artifacts.
+    /// - Parameter name: The name of the suite's artifacts folder.
     static func bench(_ name: String) -> Self { BenchTrait(name: name) }
 }
 
-/// Runs one test's body, tells its time, and keeps what helps to find out why it failed.
+/// Runs a test's body, logs its duration, and saves diagnostics if it fails.
 func onBench(_ name: String = #function, _ body: (Bench) async throws -> Void) async throws {
-    let bench = try unwrap(BenchTrait.bench, "the suite has no bench")
+    let bench = try unwrap(BenchTrait.bench, "the suite has no harness")
     let title = name.replacing("()", with: "")
     let start = ContinuousClock.now
     if let breakage = bench.breakage.withLock({ $0 }) { throw Failure("not run, because \(breakage)") }
@@ -37,7 +37,7 @@ func onBench(_ name: String = #function, _ body: (Bench) async throws -> Void) a
         bench.say("== \(title): done in \(text(seconds(since: start)))")
     } catch {
         bench.say("== \(title): FAILED after \(text(seconds(since: start)))")
-        // The tests of a suite share their clusters, and each of the others would wait just as long.
+        // The suite's tests share clusters, so each remaining test would time out too.
         if ContinuousClock.now - start >= patience { bench.breakage.withLock { $0 = "\(title) timed out on the shared cluster" } }
         await bench.collect(title)
         throw error
@@ -45,7 +45,7 @@ func onBench(_ name: String = #function, _ body: (Bench) async throws -> Void) a
 }
 
 extension Bench {
-    /// Journals, consoles and state of every machine that is there, into the folder of artifacts.
+    /// Copies the journals, console logs and state of all machines to the artifacts folder.
     func collect(_ test: String) async {
         let files = FileManager.default
         let target = "\(artifacts)/\(test)"
@@ -63,7 +63,7 @@ extension Bench {
                 try? files.copyItem(atPath: "\(folder)/console.log", toPath: "\(target)/\(machine)-\(uid).console")
             }
         }
-        // Secrets are encrypted in it, and the key is elsewhere.
+        // The stores are safe to copy: their secrets are encrypted, and the key is elsewhere.
         for store in ((try? files.contentsOfDirectory(atPath: folder)) ?? []) where store.hasPrefix("state") {
             try? files.copyItem(atPath: "\(folder)/\(store)", toPath: "\(target)/\(store)")
         }

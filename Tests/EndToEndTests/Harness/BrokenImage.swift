@@ -1,20 +1,20 @@
 import Foundation
 
-/// A cache of its own whose machine image boots to nothing: after two seconds it says why, and powers off.
+/// A separate cache whose machine image fails to boot: after two seconds it prints an error and powers off.
 struct BrokenImage: Sendable {
     static let lastWords = "slipway-test: the disk of this machine is broken"
 
-    /// For `$SLIPWAY_CACHE`.
+    /// The value for `$SLIPWAY_CACHE`.
     let cache: String
-    /// What makes each of the images break. There is one for each recipe that this host ever made machines by.
+    /// The links that enable the failing unit, one for each image recipe that this host has built.
     private var wants: [String] = []
 
-    /// Links the files of the real image, and changes none of them.
+    /// Hard-links the files of the real images, without changing them.
     init(_ bench: Bench) async throws {
         cache = "\(bench.folder)/broken-cache"
         let real = "\(Setup.environment["SLIPWAY_CACHE"] ?? "/var/cache/slipway")/images"
         try FileManager.default.createDirectory(atPath: "\(cache)/images", withIntermediateDirectories: true)
-        // Not those whose name begins with a dot: they are being made.
+        // Skip images whose name starts with a dot: they are still being built.
         let images = try FileManager.default.contentsOfDirectory(atPath: real).filter { !$0.hasPrefix(".") }
         try await bench.run("cp", ["--archive", "--link"] + images.map { "\(real)/\($0)" } + ["\(cache)/images"]).expect(0)
         let unit = """
@@ -38,7 +38,7 @@ struct BrokenImage: Sendable {
         try check(!wants.isEmpty, "there is no image in \(real)")
     }
 
-    /// From its next start on a machine boots as it should.
+    /// Makes machines boot normally from their next start.
     func fix() throws {
         for link in wants { try FileManager.default.removeItem(atPath: link) }
     }

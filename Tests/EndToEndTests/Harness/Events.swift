@@ -1,7 +1,7 @@
 import ClusterModel
 import Foundation
 
-/// A moment in a run, told by the events on its standard error.
+/// A point in a run, identified by an event on its standard error.
 struct Moment: Sendable {
     var title: String
     var matches: @Sendable (RunEvent) -> Bool
@@ -22,14 +22,14 @@ struct Moment: Sendable {
 extension RunningProgram {
     func reach(_ moment: Moment) async throws { _ = try await reach([moment]) }
 
-    /// Waits for one of these moments, and says which. Lines that are no events (warnings, the closing words) are passed over.
-    /// - Throws: when the program ends before.
+    /// Waits for one of these points, and returns it. Ignores lines that aren't events, such as warnings and the summary.
+    /// - Throws: If the program exits first.
     func reach(_ moments: [Moment]) async throws -> Moment {
         let decoder = JSONDecoder()
         decoder.dateDecodingStrategy = .iso8601
         let file = try FileHandle(forReadingFrom: URL(filePath: errorPath))
         defer { try? file.close() }
-        // Only what is new is read: the run needs the processors.
+        // Read only new output, to leave the CPU to the run.
         var unread = Data()
         let title = moments.first?.title ?? ""
         return try await until(every: .milliseconds(5), title) { () -> Moment? in
@@ -41,7 +41,7 @@ extension RunningProgram {
                 guard let event = try? decoder.decode(RunEvent.self, from: line) else { continue }
                 if let moment = moments.first(where: { $0.matches(event) }) { return moment }
             }
-            try check(!isOver, "the run ended before this moment: \(title)\n\(errors.suffix(2000))")
+            try check(!isOver, "the run ended before this point: \(title)\n\(errors.suffix(2000))")
             return nil
         }
     }

@@ -3,14 +3,14 @@ import Foundation
 import TestSupport
 
 extension HA {
-    /// Set to prove that the measurement sees failures: pods are killed where a drain should have moved them.
+    /// Kills pods instead of letting the drain move them, to prove that the measurement detects failures.
     private static var breaksDrains: Bool { Setup.environment["SLIPWAY_TEST_BROKEN_DRAIN"] != nil }
 
-    /// How long packets to a new machine's pods lead nowhere.
+    /// How long the route to a new machine's pods is missing, in seconds.
     private static let routeDelay = 20.0
 
-    /// Three workers and then the control plane are rolled while somebody asks all the time, and a route comes late. Of the control
-    /// plane it is the node with the API's address, and in the long run all three, to another size.
+    /// Rolls three workers and then the control plane under continuous load, with one route delayed. Regular runs replace the control plane
+    /// node that holds the API address. Long runs resize all three.
     func expectRollWithoutFailure() async throws {
         try await store.slipway("update", "cluster", Self.name, "-f", try specFile(workers: 3), "--yes").expect(0)
         let traffic = Traffic(store, cluster: Self.name, clients: "heavy")
@@ -21,13 +21,13 @@ extension HA {
         let larger = try specFile(workers: 3, type: "local.medium", controlPlaneType: Length.isLong ? "local.medium" : "local.small")
         try await store.slipway("replace", "-f", larger).expect(0)
         let updated = try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
-        try check((updated.output + updated.errors).contains("slipway rolling-update cluster"), "update says nothing of the roll")
+        try check((updated.output + updated.errors).contains("slipway rolling-update cluster"), "update does not mention the roll")
         try check(try await names(in: "nodes") == old, "update replaced machines")
 
         var window: ClosedRange<Date>?
         var replaced = oldControlPlane
         let (all, fewest) = try await traffic.during {
-            // The clients' own way is among them by now.
+            // By now, these include the clients' own route.
             let known = try await routes()
             let pool = try await store.slipway(
                 "rolling-update", "cluster", Self.name, "--pool", "nodes", "--yes", "-o", "json"
@@ -45,17 +45,17 @@ extension HA {
                     "rolling-update", "cluster", Self.name, chosen[0], chosen[1], "--yes", "-o", "json"
                 ).expect(0)
             }
-            try check(probe.longestGap < HighAvailabilityTests.longestGap, "the API was away for \(probe.longestGap) s")
+            try check(probe.longestGap < HighAvailabilityTests.longestGap, "the API was unavailable for \(probe.longestGap) s")
             window = try RollReport.window(of: [pool, try unwrap(controlPlane, "the control plane nodes were not rolled")])
         }
-        let counted = try RollReport.expectNoFailure(all, in: try unwrap(window, "the roll told nothing"), bench)
+        let counted = try RollReport.expectNoFailure(all, in: try unwrap(window, "the roll logged no events"), bench)
         try check(fewest >= Traffic.replicas - 1, "only \(fewest) pods were available")
         bench.say("never fewer than \(fewest) of \(Traffic.replicas) pods were available")
         let new = try await names(in: "nodes")
         try check(new.count == 3 && Set(new).isDisjoint(with: old), "the pool is now \(new)")
         let controlPlane = try await names(in: "control-plane")
         let gone = oldControlPlane.filter { !controlPlane.contains($0) }
-        // Each is followed by one in its zone: names differ in their last digit alone.
+        // Each replacement is in the same zone, so the names differ only in their last digit.
         let areInPlace = controlPlane.map { String($0.dropLast()) } == oldControlPlane.map { String($0.dropLast()) }
         try check(gone == replaced && areInPlace, "the control plane nodes are now \(controlPlane)")
         let places = try await store.kubectl(
@@ -67,7 +67,7 @@ extension HA {
         try await expectLarger()
     }
 
-    /// A pod that asks for more than any node has waits.
+    /// Checks that a pod stays pending if it requests more memory than any node has.
     private func expectTooLarge() async throws {
         try await store.expectAllocatable(Self.name)
         try await store.kubectl(
@@ -91,7 +91,7 @@ extension HA {
         }
     }
 
-    /// After the roll the nodes offer more, and the pod that waited runs.
+    /// Checks that the rolled nodes are larger, and that the pending pod now runs.
     private func expectLarger() async throws {
         let nodes = try await store.expectAllocatable(Self.name).filter { $0.name.contains("-nodes-") }
         try check(nodes.count == 3 && nodes.allSatisfy { $0.type == "local.medium" }, "the nodes are \(nodes)")
@@ -111,17 +111,17 @@ extension HA {
         return try await bench.run("ip", ["-n", "slw-\(uid)", "route"] + words).expect(0).output
     }
 
-    /// Those of the cluster's router.
+    /// Returns the routes of the cluster's router.
     private func routes() async throws -> Set<String> { Set(try await route(["show"]).split(separator: "\n").map(String.init)) }
 
-    /// What the cloud answered comes late: the first route that a run sets leads nowhere for so many seconds.
-    /// - Parameter known: the routes that were there before the run.
+    /// Simulates an eventually consistent cloud: removes the first route that the run sets, and restores it after a delay.
+    /// - Parameter known: The routes that existed before the run.
     private func delayRoute(_ program: RunningProgram, besides known: Set<String>, by seconds: Double) async throws {
         try await program.reach(Moment("a route is set") { $0.kind == .stepDone && $0.action == .setRoute })
         let late = try unwrap(try await routes().subtracting(known).first, "there is no new route")
         let words = late.split(separator: " ").map(String.init)
         _ = try await route(["del"] + words)
-        bench.say("away for \(text(seconds)): route \(late)")
+        bench.say("removed for \(text(seconds)): route \(late)")
         try await Task.sleep(for: .seconds(seconds))
         _ = try await route(["add"] + words)
     }

@@ -1,6 +1,6 @@
 import Foundation
 
-/// The cluster of the tests of high availability.
+/// The cluster for the high availability tests.
 struct HA: Sendable {
     static let name = HighAvailabilityTests.name
 
@@ -9,7 +9,7 @@ struct HA: Sendable {
 
     var bench: Bench { store.bench }
 
-    /// Healthy, whatever the test before did to it.
+    /// Returns the cluster in a healthy state, whatever the previous test did to it.
     static func standing(on bench: Bench) async throws -> HA {
         let store = bench.store("state")
         var cluster = HA(store: store, machines: [])
@@ -29,8 +29,7 @@ struct HA: Sendable {
         ["create", "cluster", name, "-f", try HA(store: bench.store("state"), machines: []).specFile(workers: 2), "--yes"]
     }
 
-    /// The spec, with so many workers in its first pool.
-    /// - Parameter type: of these.
+    /// Writes the spec, and returns its path. `workers` and `type` apply to the first pool.
     func specFile(workers: Int, type: String = "local.small", controlPlaneType: String = "local.small") throws -> String {
         let path = "\(bench.folder)/ha-\(workers).yaml"
         let zones = HighAvailabilityTests.zones.joined(separator: ", ")
@@ -56,7 +55,7 @@ struct HA: Sendable {
         return path
     }
 
-    /// Brings it back to health by `update`, when it is not.
+    /// Runs `update` if the cluster is unhealthy.
     func fix() async throws {
         if try await store.validate(Self.name).isHealthy { return }
         try await store.slipway("update", "cluster", Self.name, "--yes").expect(0)
@@ -78,7 +77,7 @@ struct HA: Sendable {
 
     // MARK: The API's address
 
-    /// Control plane nodes that have the API's address on their link, as far as they can be asked.
+    /// Returns the running control plane nodes that hold the API's address.
     func holders(except dead: String? = nil) async throws -> [String] {
         struct Cluster: Decodable {
             struct Network: Decodable { var apiAddress: String }
@@ -89,7 +88,7 @@ struct HA: Sendable {
         let (address, host) = (cluster.network.apiAddress, HostMachines(uid: cluster.uid))
         var found: [String] = []
         for (name, leader) in host.leaders().sorted(by: { $0.key < $1.key }) where name.contains("control-plane") && name != dead {
-            // Asked from outside of the machine: it may be cut off.
+            // Query from outside the machine, because it may be disconnected.
             let links = try await bench.run("nsenter", ["--net", "--target", "\(leader)", "ip", "-4", "-o", "address", "show"])
             if links.output.contains(" \(address)/") { found.append(name) }
         }
@@ -105,7 +104,7 @@ struct HA: Sendable {
 
     // MARK: Links
 
-    /// Cuts or joins the links of machines at the cluster's bridge.
+    /// Sets the machines' links on the cluster's bridge to "up" or "down".
     func links(of machines: [Store.Machine], _ state: String) async throws {
         let uid = try await host().uid
         for machine in machines {
@@ -114,9 +113,9 @@ struct HA: Sendable {
         }
     }
 
-    // MARK: What was restarted
+    // MARK: Detecting restarts
 
-    /// When the main services of each machine were started, by machine.
+    /// Returns the start times of the main services, by machine.
     func uptimes(of names: [String]? = nil) async throws -> [String: String] {
         var found: [String: String] = [:]
         for name in names ?? machines.map(\.name) {

@@ -1,7 +1,7 @@
 import ClusterModel
 import Foundation
 
-/// A cluster on the world of hosts, and Slipway at the desk of its operator.
+/// A cluster on the mock hosts, with Slipway running on the operator's network.
 struct HostsCluster: Sendable {
     typealias Host = HostsWorld.Host
 
@@ -12,10 +12,10 @@ struct HostsCluster: Sendable {
     var store: String { "\(bench.folder)/state-\(name)" }
     var specFile: String { "\(bench.folder)/\(name).yaml" }
 
-    /// Writes `specFile`, with the host keys that the hosts have now.
+    /// Writes `specFile` with the hosts' current host keys.
     /// - Parameters:
-    ///   - maximum: with it the pool scales, from `count` on.
-    ///   - unpinned: a host whose key is left out.
+    ///   - maximum: If set, the pool autoscales between `count` and this size.
+    ///   - unpinned: A host whose key is omitted.
     func writeSpec(
         controlPlane: [Host] = Host.controlPlane, workers: [Host], count: Int = 2, maximum: Int? = nil, controlPlaneCount: Int = 3,
         unpinned: Host? = nil
@@ -55,8 +55,8 @@ struct HostsCluster: Sendable {
 
     // MARK: Programs
 
-    /// `slipway ARGUMENTS`, told with its time. No command may need more than a few logins at the jump host.
-    /// - Parameter passwordFile: in place of the one with the right password.
+    /// Runs Slipway and logs the duration. Fails if the command logs in to the jump host more than three times.
+    /// - Parameter passwordFile: Overrides the file with the correct sudo password.
     @discardableResult
     func slipway(
         _ arguments: String..., passwordFile: String? = nil, meanwhile: (RunningProgram) async throws -> Void = { _ in }
@@ -72,18 +72,18 @@ struct HostsCluster: Sendable {
         return result
     }
 
-    /// `kubectl` with the exported kubeconfig, from where the hosts can be reached.
+    /// Runs `kubectl` with the exported kubeconfig on the router, which can reach the hosts.
     @discardableResult
     func kubectl(_ arguments: String..., input: String = "") async throws -> String {
         try await world.run(at: .router, "kubectl", ["--context", name] + arguments, input: Array(input.utf8))
             .expect(0).output.trimmingCharacters(in: .whitespacesAndNewlines)
     }
 
-    /// Brings the cluster to `specFile`.
+    /// Updates the cluster to match `specFile`.
     @discardableResult
     func update() async throws -> ProgramResult { try await slipway("update", "cluster", name, "-f", specFile, "--yes") }
 
-    // MARK: Looking
+    // MARK: Inspecting
 
     private struct Machines: Decodable { var items: [Store.Machine] }
 
@@ -91,14 +91,14 @@ struct HostsCluster: Sendable {
         try await slipway("get", "machines", name, "-o", "json").expect(0).json(Machines.self).items
     }
 
-    /// The name of the machine that the host is.
+    /// Returns the name of the machine on this host.
     func machine(on host: Host) async throws -> String {
         let all = try await machines()
         return try unwrap(all.first { $0.address == host.address }, "no machine is on \(host.rawValue): \(all.map(\.name))").name
     }
 
-    /// The addresses of the nodes that are ready.
-    /// - Parameter host: whose API server is asked.
+    /// Returns the addresses of the ready nodes.
+    /// - Parameter host: The host whose API server is queried.
     func readyNodes(asking host: Host = .cp1) async throws -> Set<String> {
         let lines = try await kubectl(
             "--server=https://\(host.address):6443", "--request-timeout=10s", "get", "nodes", "-o",
@@ -107,7 +107,7 @@ struct HostsCluster: Sendable {
         return Set(lines.split(separator: "\n").filter { $0.hasPrefix("True ") }.map { String($0.dropFirst("True ".count)) })
     }
 
-    /// Healthy, with nodes on these hosts and no others.
+    /// Checks that the cluster is healthy, with nodes on exactly these hosts.
     func expectHealthy(controlPlane: [Host] = Host.controlPlane, workers: [Host]) async throws {
         try await slipway("validate", "cluster", name, "--wait", "5m").expect(0)
         let wanted = Set((controlPlane + workers).map(\.address))
@@ -122,22 +122,22 @@ struct HostsCluster: Sendable {
         try check((result.output + result.errors).contains("no changes"), "there is something to do:\(result.lastWords)")
     }
 
-    /// `validate hosts` refuses `specFile` for this check.
-    /// - Returns: the errors of that check at the host, or at any host if none is named.
+    /// Checks that `validate hosts` rejects `specFile` because of this check.
+    /// - Returns: That check's errors for `host`, or for all hosts if it is nil.
     @discardableResult
     func expectFinding(_ kind: String, at host: Host? = nil, passwordFile: String? = nil) async throws -> [HostReport.Finding] {
         try await refusal(passwordFile: passwordFile).expectErrors(of: kind, at: host)
     }
 
-    /// Why `validate hosts` refuses `specFile`.
+    /// Runs `validate hosts`, which must reject `specFile`, and returns its report.
     func refusal(passwordFile: String? = nil) async throws -> HostReport {
         try await slipway("validate", "hosts", "-f", specFile, "-o", "json", passwordFile: passwordFile).expect(2).json(HostReport.self)
     }
 }
 
 extension HostReport {
-    /// - Parameter host: nil for any.
-    /// - Throws: when there is none.
+    /// Returns a check's errors for `host`, or for all hosts if it is nil.
+    /// - Throws: If there are none.
     func expectErrors(of kind: String, at host: HostsWorld.Host?) throws -> [Finding] {
         let asked = hosts.filter { host == nil || "\($0.address)" == host?.address }
         let found = asked.flatMap(\.errors).filter { $0.check == kind }

@@ -1,4 +1,4 @@
-/// Firewalls that the owner of the hosts has set up. They drop whatever they don't name.
+/// Firewalls set up by the hosts' owner. They drop all traffic that they don't explicitly allow.
 struct HostsFirewalls: Sendable {
     private static let network = "10.77.0.0/16"
     private static let controlPlane = "10.77.1.8/29"
@@ -6,7 +6,7 @@ struct HostsFirewalls: Sendable {
 
     let world: HostsWorld
 
-    /// Lets logins in, and nothing else.
+    /// Enables ufw, allowing only SSH.
     func enableUFW(on host: HostsWorld.Host) async throws {
         try await world.unpack(["ufw"] + Self.python, on: host)
         try await world.on(
@@ -20,7 +20,7 @@ struct HostsFirewalls: Sendable {
             """)
     }
 
-    /// The ports that docs/start/hosts.md names for a host of the control plane, and no others.
+    /// Opens exactly the ports that docs/start/hosts.md lists for a control plane host.
     func openUFW(on host: HostsWorld.Host) async throws {
         try await world.on(
             host,
@@ -31,7 +31,7 @@ struct HostsFirewalls: Sendable {
             """)
     }
 
-    /// As Debian sets it up: it lets logins in. Root needs no polkit.
+    /// Enables firewalld with Debian's defaults, which allow SSH. Root doesn't need polkit.
     func enableFirewalld(on host: HostsWorld.Host) async throws {
         let packages: [String] = [
             "firewalld", "python3-firewall", "python3-nftables", "python3-jsonschema", "python3-attr", "python3-pyrsistent",
@@ -47,10 +47,10 @@ struct HostsFirewalls: Sendable {
             """)
     }
 
-    /// A table with the ports that docs/start/hosts.md names for a worker, in the place of an earlier one.
+    /// Loads or replaces a table that opens the ports that docs/start/hosts.md lists for a worker.
     /// - Parameters:
-    ///   - both: further rules of its chains `input` and `forward`.
-    ///   - forward: further rules of the latter alone.
+    ///   - both: Extra rules for the `input` and `forward` chains.
+    ///   - forward: Extra rules for the `forward` chain only.
     func loadNftables(on host: HostsWorld.Host, both: String = "", forward: String = "") async throws {
         try await world.on(
             host,

@@ -1,13 +1,13 @@
 import Foundation
 import Glibc
 
-/// Plain Debian hosts behind a jump host (Tests/Mocks/test-hosts-world). They end with this process.
+/// Plain Debian hosts behind a jump host (Tests/Mocks/test-hosts-world). They stop when this process exits.
 struct HostsWorld: Sendable {
     enum Host: String, CaseIterable, Sendable {
         case cp1, cp2, cp3
-        /// Has a firewall and a unit of somebody else.
+        /// Has a firewall and a systemd unit that aren't Slipway's.
         case w1
-        /// Its sudo wants a password.
+        /// Requires a password for sudo.
         case w2
         case w3
 
@@ -25,16 +25,16 @@ struct HostsWorld: Sendable {
         }
     }
 
-    /// What can happen to a host.
+    /// An event that a test can cause on a host.
     enum Fate: String, Sendable {
         case kill, boot, reboot, reinstall, cut, mend
     }
 
     /// Where a program runs.
     enum Place: String, Sendable {
-        /// Reaches the jump host alone.
+        /// Can only reach the jump host.
         case operatorsDesk = "operator"
-        /// Reaches all hosts.
+        /// Can reach all hosts.
         case router = "inside"
     }
 
@@ -43,14 +43,14 @@ struct HostsWorld: Sendable {
     private static let script = Manual.root.appendingPathComponent("Tests/Mocks/test-hosts-world").path
 
     let bench: Bench
-    /// Those that were booted.
+    /// The hosts that were booted.
     let hosts: [Host]
 
     var folder: String { "\(bench.folder)/hosts-world" }
     var keyFile: String { "\(folder)/key" }
     var passwordFile: String { "\(folder)/password" }
 
-    /// Runs the body in a new world, which is taken away afterwards, whatever happens. After a failure journals go to the artifacts.
+    /// Runs `body` with new hosts, and always removes them afterwards. On failure, their journals are saved as artifacts.
     static func with(_ bench: Bench, hosts: [Host] = Host.allCases, _ body: (HostsWorld) async throws -> Void) async throws {
         let world = HostsWorld(bench: bench, hosts: hosts)
         let start = ContinuousClock.now
@@ -59,10 +59,10 @@ struct HostsWorld: Sendable {
             script, ["up", world.folder, "\(getpid())"],
             environment: ["SLIPWAY_TEST_HOSTS": hosts.map(\.rawValue).joined(separator: " ")]
         ) { program in
-            // An error that left this closure would kill the script before it has cleaned up.
+            // Throwing from this closure would kill the script before it cleans up.
             do {
                 _ = try await until("the hosts are up") { () throws -> Bool? in
-                    try check(program.isRunning, "the world of hosts has ended:\n\(program.errors)")
+                    try check(program.isRunning, "the mock hosts have exited:\n\(program.errors)")
                     return FileManager.default.fileExists(atPath: "\(world.folder)/ready") ? true : nil
                 }
                 bench.say("\(text(seconds(since: start)))  \(hosts.count) hosts are up")
@@ -77,7 +77,7 @@ struct HostsWorld: Sendable {
         try ended.expect(0)
     }
 
-    /// Runs a program of PATH. Signals reach the program itself.
+    /// Runs a program from PATH. Signals reach the program itself.
     func run(
         at place: Place, _ program: String, _ arguments: [String], input: [UInt8] = [], environment: [String: String] = [:],
         meanwhile: (RunningProgram) async throws -> Void = { _ in }
@@ -93,18 +93,18 @@ struct HostsWorld: Sendable {
             .expect(0).output.trimmingCharacters(in: .whitespacesAndNewlines)
     }
 
-    /// Returns when it has happened: a host that boots is up by then.
+    /// Causes the event and waits for it to complete. After a boot, the host is up.
     func cause(_ fate: Fate, _ host: Host) async throws {
         let result = try await bench.run(Self.script, [fate.rawValue, folder, host.rawValue]).expect(0)
         bench.say("\(text(result.seconds))  \(fate.rawValue) \(host.rawValue)")
     }
 
-    /// Gives the host the files of Debian's packages. What their scripts would do is left to the caller.
+    /// Unpacks Debian packages on the host. The caller must do whatever their install scripts would.
     func unpack(_ packages: [String], on host: Host) async throws {
         try await bench.run(Self.script, ["unpack", folder, host.rawValue] + packages).expect(0)
     }
 
-    /// Puts Debian's package where the host's apt finds it.
+    /// Makes a Debian package available to the host's apt.
     func offer(_ package: String, to host: Host) async throws {
         try await bench.run(Self.script, ["offer", folder, host.rawValue, package]).expect(0)
     }
@@ -113,7 +113,7 @@ struct HostsWorld: Sendable {
 
     var jumpFingerprint: String { get throws { try read("fingerprints/jump") } }
 
-    /// How often somebody has logged in to the jump host.
+    /// The number of logins to the jump host so far.
     var logins: Int { get throws { try read("jump.log").components(separatedBy: "Accepted publickey").count - 1 } }
 
     private func read(_ name: String) throws -> String {

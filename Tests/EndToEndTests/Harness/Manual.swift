@@ -1,10 +1,10 @@
 import Foundation
 
-/// The manual's own examples, to be run as they are printed.
+/// Extracts the manual's examples, so that tests can run them verbatim.
 enum Manual {
     static let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../../..").standardized
 
-    /// The examples of a language in a section of a page.
+    /// Returns the code blocks of one language from a section of a page.
     static func examples(_ language: String, in page: String, under title: String) throws -> [String] {
         let text = try String(contentsOf: root.appendingPathComponent(page), encoding: .utf8)
         let section = try unwrap(text.components(separatedBy: "\n## \(title)\n").dropFirst().first, "\(page) has no section '\(title)'")

@@ -3,7 +3,7 @@ import Glibc
 import Subprocess
 import SystemPackage
 
-/// A program that runs, its output in files: nobody has to read it for the program to go on.
+/// A running program. Its output goes to files, so it never blocks on a full pipe.
 struct RunningProgram: Sendable {
     let pid: pid_t
     let outputPath: String
@@ -12,7 +12,7 @@ struct RunningProgram: Sendable {
     var output: String { Self.text(outputPath) }
     var errors: String { Self.text(errorPath) }
 
-    /// False as soon as the process has ended, collected or not.
+    /// False as soon as the process has exited, even if it hasn't been reaped.
     var isRunning: Bool {
         var ended = siginfo_t()
         return waitid(P_PID, id_t(pid), &ended, WEXITED | WNOHANG | WNOWAIT) == 0 && ended.si_signo == 0
@@ -25,10 +25,10 @@ struct RunningProgram: Sendable {
     }
 }
 
-/// What came of a program.
+/// The result of running a program.
 struct ProgramResult: Sendable {
     var command: String
-    /// The exit code; 128 and the number of the signal that ended it.
+    /// The exit code, or 128 plus the number of the signal that terminated it.
     var status: Int32
     var output: String
     var errors: String
@@ -36,20 +36,20 @@ struct ProgramResult: Sendable {
 
     var wasKilled: Bool { status == 128 + SIGKILL }
 
-    /// The end of what it said.
+    /// The last lines of its output.
     var lastWords: String {
         let lines = (errors + output).split(separator: "\n")
         return lines.suffix(15).map { "\n    | \($0)" }.joined()
     }
 
-    /// - Throws: when it did not end with this code.
+    /// - Throws: If the program exited with a different code.
     @discardableResult
     func expect(_ status: Int32) throws -> ProgramResult {
         try check(self.status == status, "\(command) ended with \(self.status) instead of \(status):\(lastWords)")
         return self
     }
 
-    /// - Throws: when a part is not in what it said on standard error, wherever its lines were wrapped.
+    /// - Throws: If standard error lacks one of the parts. Line wrapping is ignored.
     func expectErrors(contain parts: String...) throws {
         let said = errors.split(whereSeparator: \.isNewline)
             .map { $0.drop { $0 == " " || $0 == "|" } }
@@ -57,7 +57,7 @@ struct ProgramResult: Sendable {
         for part in parts { try check(said.contains(part), "\(command) does not say '\(part)':\(lastWords)") }
     }
 
-    /// The standard output as JSON.
+    /// Decodes standard output as JSON.
     func json<Value: Decodable>(_ type: Value.Type) throws -> Value {
         do {
             return try JSONDecoder().decode(type, from: Data(output.utf8))
@@ -68,8 +68,8 @@ struct ProgramResult: Sendable {
 }
 
 enum Program {
-    /// Runs a program to its end. It is killed when that takes longer than `limit`.
-    /// - Parameter meanwhile: what is done while it runs; it may send signals. Its time does not count.
+    /// Runs a program to completion, and kills it if that takes longer than `limit`.
+    /// - Parameter meanwhile: Runs alongside the program and may send it signals. Its time doesn't count toward `limit`.
     static func run(
         _ path: String, _ arguments: [String], environment: [String: String], input: [UInt8] = [], outputsIn folder: String,
         limit: Duration, meanwhile: (RunningProgram) async throws -> Void = { _ in }

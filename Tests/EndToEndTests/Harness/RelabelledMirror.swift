@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Mirrors with a release that no package has.
+/// Creates mirrors with a fake next release.
 enum RelabelledMirror {
     /// Links everything of mirror $1 into $2, and adds its programs under the next patch number. $3 rejects all flags.
     private static let script = """
@@ -24,9 +24,9 @@ enum RelabelledMirror {
         printf %s "${new#v}"
         """
 
-    /// The mirror's programs again, as the next patch release. All else of an upgrade is real.
-    /// - Parameter rejecting: a program of that release that knows none of its flags.
-    /// - Returns: its folder, and its release without the `v`.
+    /// Creates a mirror that has the same binaries as the next patch release. Everything else about an upgrade to it is real.
+    /// - Parameter rejecting: A binary of that release that rejects all flags.
+    /// - Returns: The mirror's folder, and its version without the `v`.
     static func make(_ bench: Bench, rejecting: KubernetesBinary? = nil) async throws -> (folder: String, version: String) {
         let folder = "\(bench.folder)/\(rejecting == nil ? "relabelled" : "incompatible")"
         let made = try await bench.run("sh", ["-c", script, "sh", bench.mirror, folder, rejecting?.rawValue ?? ""]).expect(0)

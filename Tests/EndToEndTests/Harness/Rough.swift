@@ -1,16 +1,16 @@
 import Foundation
 import Glibc
 
-/// One control plane node and a pool in two zones.
+/// A cluster with one control plane node and a pool in two zones.
 struct Rough: Sendable {
     static let name = "rough"
-    /// For `kubectl get pods -o`: node and phase of each, a line for each.
+    /// A format for `kubectl get pods -o` that prints each pod's node and phase on a line.
     static let placesOfPods = #"jsonpath={range .items[*]}{.spec.nodeName} {.status.phase}{"\n"}{end}"#
 
     let store: Store
     var bench: Bench { store.bench }
 
-    /// Does nothing when the cluster is there.
+    /// Creates the cluster, unless it exists.
     func create(workers: Int) async throws {
         guard !FileManager.default.fileExists(atPath: "\(store.folder(of: Self.name))/state.json") else { return }
         let arguments = [
@@ -33,7 +33,7 @@ struct Rough: Sendable {
         try await store.machines(Self.name).filter { $0.role == "worker" }.map(\.name).sorted()
     }
 
-    /// Pods that take a place and end at once when they are told to.
+    /// Returns a Deployment of idle pods that terminate immediately.
     static func steady(replicas: Int) -> String {
         """
         apiVersion: apps/v1
@@ -52,7 +52,7 @@ struct Rough: Sendable {
         """
     }
 
-    /// - Parameter places: asks a cluster for `placesOfPods`.
+    /// - Parameter places: Lists a cluster's pods in the format `placesOfPods`.
     static func expectOnlyPod(on node: String, places: () async throws -> String) async throws {
         var pods = ""
         _ = try await until(within: .seconds(240), "the only pod runs on \(node): \(pods)") { () async throws -> Bool? in
@@ -66,7 +66,7 @@ struct Rough: Sendable {
         try await kubectl("rollout", "status", "deployment/steady", "--timeout=500s")
     }
 
-    /// A budget for the deployment.
+    /// Creates a disruption budget for the Deployment.
     func limit(unavailable: Int) async throws {
         let manifest = """
             apiVersion: \(Setup.budgetVersion)
@@ -78,7 +78,7 @@ struct Rough: Sendable {
         try await kubectl("apply", "-f", "-", input: manifest)
     }
 
-    /// Pods of the deployment that run and are not about to end.
+    /// Counts the Deployment's pods that are running and not terminating.
     func running() async throws -> Int {
         try await kubectl(
             "get", "pods", "-l", "app=steady", "-o",
@@ -86,16 +86,16 @@ struct Rough: Sendable {
         ).split(separator: "\n").count { $0 == "," }
     }
 
-    /// Its process 1 is killed and its disk is gone.
+    /// Kills the machine and deletes its disk.
     func lose(_ machine: String) async throws {
         let host = try await HostMachines(Self.name, of: store)
         kill(try unwrap(host.leaders()[machine], "\(machine) has no process 1"), SIGKILL)
-        _ = try await until("\(machine) has ended") { host.members().contains { $0.machine == machine } ? nil : true }
+        _ = try await until("\(machine) has stopped") { host.members().contains { $0.machine == machine } ? nil : true }
         try FileManager.default.removeItem(atPath: "\(host.folder(in: bench))/machines/\(machine)")
     }
 
     func expectNothingMarked() async throws { try await store.expectNothingMarked(Self.name) }
 
-    /// Healthy, nothing marked, nothing more to do.
+    /// Checks that the cluster is healthy, with no leftovers from a roll and no pending changes.
     func expectSettled() async throws { try await store.expectSettled(Self.name) }
 }

@@ -2,15 +2,15 @@ import ClusterModel
 import Foundation
 import Glibc
 
-/// What the end-to-end tests are told about this machine (see scripts/test).
+/// The test environment's settings, which scripts/test provides.
 enum Setup {
     static let environment = ProcessInfo.processInfo.environment
 
     static var isCI: Bool { environment["CI"] == "true" }
-    /// With CI=true nothing is skipped: what is missing fails the tests instead.
+    /// With CI=true nothing is skipped: a missing prerequisite fails the tests instead.
     static var mayRun: Bool { missing == nil || isCI }
 
-    /// Why the tests cannot run here, nil when they can.
+    /// Why the tests cannot run here, or nil if they can.
     static let missing: String? = {
         guard geteuid() == 0 else { return "local machines need root" }
         for name in ["SLIPWAY_TEST_BINARY", "SLIPWAY_TEST_MIRROR"] {
@@ -25,7 +25,7 @@ enum Setup {
 
     /// The newest release of Kubernetes that the mirror has.
     static let release = release(in: "stable.txt")
-    /// Its newest release of the minor before that. A mirror of 1.20 has none.
+    /// The mirror's newest release of the previous minor version. Nil for a mirror of 1.20.
     static let previousRelease = release.flatMap { release(in: "stable-1.\($0.minor - 1).txt") }
 
     private static func release(in file: String) -> KubernetesVersion? {
@@ -39,42 +39,42 @@ enum Setup {
     /// The API version of disruption budgets.
     static var budgetVersion: String { release?.isAtLeast(1, 21) == true ? "policy/v1" : "policy/v1beta1" }
 
-    /// A program on PATH.
+    /// Finds a program on PATH.
     static func find(_ program: String) -> String? {
         (environment["PATH"] ?? "").split(separator: ":").lazy.map { "\($0)/\(program)" }.first { access($0, X_OK) == 0 }
     }
 
-    /// Other stories run meanwhile, so only what carries our names is compared. `make test` compares the whole host itself.
+    /// True if other suites run concurrently, so only this run's resources are compared. `make test` compares the whole host.
     static var isSharedHost: Bool { environment["SLIPWAY_TEST_SHARED_HOST"] != nil }
 }
 
-/// A check that failed, in a sentence for the person who reads the log.
+/// A failed check, with a message for the log.
 struct Failure: Error, CustomStringConvertible {
     let description: String
 
     init(_ description: String) { self.description = description }
 }
 
-/// Fails the test at once: what comes after would only hide the cause.
+/// Fails the test immediately, because later failures would only hide the cause.
 func check(_ condition: Bool, _ sentence: @autoclosure () -> String) throws {
     guard condition else { throw Failure(sentence()) }
 }
 
-/// The value, or the end of the test.
+/// Returns the value, or fails the test if it is nil.
 func unwrap<Value>(_ value: Value?, _ sentence: @autoclosure () -> String) throws -> Value {
     guard let value else { throw Failure(sentence()) }
     return value
 }
 
-/// How long anything may take: much longer than it does, as machines may be busy.
+/// The default timeout. It is generous, because the host may be busy.
 let patience = Duration.seconds(600)
 
 func seconds(since start: ContinuousClock.Instant) -> Double { (ContinuousClock.now - start) / .seconds(1) }
 
 func text(_ seconds: Double) -> String { String(format: "%.1f s", seconds) }
 
-/// Asks again until `condition` gives a value. A question that takes long is not asked more than a quarter of the time: what is waited
-/// for needs the processors.
+/// Polls until `condition` returns a value. Slow conditions are polled less often, about a quarter of the time, to leave the CPU to
+/// whatever is being waited for.
 func until<Value>(
     within limit: Duration = patience, every pause: Duration = .milliseconds(250), _ sentence: @autoclosure () -> String,
     _ condition: () async throws -> Value?

@@ -1,6 +1,6 @@
 import Foundation
 
-/// What nodes offer to pods.
+/// Checks of the nodes' allocatable resources.
 extension Store {
     struct Node: Sendable {
         var name: String
@@ -24,7 +24,7 @@ extension Store {
         var items: [Item]
     }
 
-    /// Their `status.allocatable`.
+    /// Returns the nodes with their `status.allocatable`.
     func nodes(_ cluster: String) async throws -> [Node] {
         let text = try await kubectl(
             cluster, "get", "nodes", "-o",
@@ -32,18 +32,18 @@ extension Store {
                 + "{.status.allocatable.cpu} {.status.allocatable.memory}{\"\\n\"}{end}")
         return try text.split(separator: "\n").map { line in
             let words = line.split(separator: " ").map(String.init)
-            try check(words.count == 4, "no node: \(line)")
+            try check(words.count == 4, "cannot parse the node: \(line)")
             return Node(name: words[0], type: words[1], milliCPUs: try Self.thousandths(words[2]), memory: try Self.bytes(words[3]))
         }
     }
 
-    /// Every node offers exactly what `get instance-types` says of its type and role. A kubelet that was started again says so
-    /// within ten seconds.
+    /// Checks that each node's allocatable resources match `get instance-types` for its type and role. A restarted kubelet takes up to ten
+    /// seconds to report them.
     @discardableResult
     func expectAllocatable(_ cluster: String) async throws -> [Node] {
         let types = try await slipway("get", "instance-types", "-o", "json").expect(0).json(Types.self).items
         func difference(_ node: Node) throws -> String? {
-            let type = try unwrap(types.first { $0.name == node.type }, "\(node.name) is of no known type: \(node.type)")
+            let type = try unwrap(types.first { $0.name == node.type }, "\(node.name) has an unknown type: \(node.type)")
             let wanted = (node.name.contains("-control-plane-") ? type.controlPlane : type.worker).allocatable
             let (cpu, memory) = (try Self.thousandths(wanted.cpu), try Self.bytes(wanted.memory))
             guard node.milliCPUs != cpu || node.memory != memory else { return nil }
@@ -61,12 +61,12 @@ extension Store {
 
     private static func thousandths(_ quantity: String) throws -> Int {
         let value = quantity.hasSuffix("m") ? Int(quantity.dropLast()) : Int(quantity).map { $0 * 1000 }
-        return try unwrap(value, "\(quantity) is no quantity of processors")
+        return try unwrap(value, "\(quantity) is not a CPU quantity")
     }
 
     private static func bytes(_ quantity: String) throws -> Int {
         let units = ["Ki": 10, "Mi": 20, "Gi": 30]
         let shift = units[String(quantity.suffix(2))]
-        return try unwrap(Int(shift == nil ? quantity[...] : quantity.dropLast(2)), "\(quantity) is no quantity of memory") << (shift ?? 0)
+        return try unwrap(Int(shift == nil ? quantity[...] : quantity.dropLast(2)), "\(quantity) is not a memory quantity") << (shift ?? 0)
     }
 }

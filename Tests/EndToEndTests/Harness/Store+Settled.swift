@@ -1,5 +1,5 @@
 extension Store {
-    /// No node is cordoned, or has what a roll puts there.
+    /// Checks that no node is cordoned, or has a taint or annotation left by a roll.
     func expectNothingMarked(_ cluster: String) async throws {
         let marked = try await kubectl(
             cluster, "get", "nodes", "-o",
@@ -9,7 +9,7 @@ extension Store {
         try check(!marked.contains("true") && !marked.contains("slipway.dev/"), "nodes are marked:\n\(marked)")
     }
 
-    /// Healthy, nothing marked, nothing more to do.
+    /// Checks that the cluster is healthy, with no leftovers from a roll and no pending changes.
     func expectSettled(_ cluster: String) async throws {
         try await expectHealthy(cluster, wait: "8m")
         try await expectNothingMarked(cluster)

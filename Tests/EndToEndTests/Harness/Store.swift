@@ -2,13 +2,13 @@ import Foundation
 import Glibc
 import TestSupport
 
-/// The built Slipway with a state store of the run's own, used as a person would.
+/// Runs the built Slipway binary against one of the run's state stores, as a user would.
 struct Store: Sendable {
     let bench: Bench
     let name: String
-    /// Where its clusters are on AWS: programs find its names and its API.
+    /// The AWS mock, if the clusters run on it. Programs then use its API and resolve its names.
     var world: AWSWorld?
-    /// They win over all others, for example to name a bucket instead of the folder.
+    /// Environment variables that override all others, for example to use a bucket instead of the folder.
     var variables: [String: String] = [:]
 
     init(bench: Bench, name: String, world: AWSWorld? = nil) {
@@ -17,7 +17,7 @@ struct Store: Sendable {
         self.world = world
     }
 
-    /// Runs a program of PATH where the clusters are.
+    /// Runs a program from PATH where it can reach the clusters.
     func run(
         _ program: String, _ arguments: [String], input: [UInt8] = [], limit: Duration = patience,
         meanwhile: (RunningProgram) async throws -> Void = { _ in }
@@ -31,7 +31,7 @@ struct Store: Sendable {
 
     var path: String { "\(bench.folder)/\(name)" }
     var environment: [String: String] {
-        // On AWS it may do what the documented policy permits, and nothing else.
+        // On AWS, Slipway only has the permissions of the documented policy.
         let usual: [String: String] = ["SLIPWAY_STATE": path].merging(world == nil ? [:] : ["AWS_ACCESS_KEY_ID": S3Server.operatorKey]) {
             $1
         }
@@ -40,7 +40,7 @@ struct Store: Sendable {
 
     func folder(of cluster: String) -> String { "\(path)/\(cluster)" }
 
-    /// `slipway ARGUMENTS`, told with its time.
+    /// Runs Slipway and logs the duration.
     @discardableResult
     func slipway(
         _ arguments: String..., input: [UInt8] = [], limit: Duration = patience,
@@ -53,10 +53,10 @@ struct Store: Sendable {
         return result
     }
 
-    /// Runs `slipway ARGUMENTS`, with its events as JSON lines, and kills it (SIGKILL) at this moment.
-    /// - Parameter later: moments that follow it. The signal may have come late the last time, and what would come now is done already:
-    ///   then it is the first of these.
-    /// - Returns: false when the run was done before the signal came.
+    /// Runs Slipway with JSON events, and sends it SIGKILL at `moment`.
+    /// - Parameter later: Subsequent points. If the previous kill arrived late, `moment` may already be past, and the first of these is
+    ///   used instead.
+    /// - Returns: False if the run finished before the signal arrived.
     @discardableResult
     func kill(at moment: Moment, or later: [Moment] = [], _ arguments: [String]) async throws -> Bool {
         var reached = moment
@@ -76,7 +76,7 @@ struct Store: Sendable {
         return true
     }
 
-    /// The arguments of `create` for one control plane node and one worker.
+    /// Returns the `create` arguments for one control plane node and one worker.
     static func createArguments(_ cluster: String, mirror: String) -> [String] {
         [
             "create", "cluster", cluster, "--cloud", "local", "--zones", "local-a", "--control-plane-count", "1", "--node-count", "1",
@@ -84,7 +84,7 @@ struct Store: Sendable {
         ]
     }
 
-    /// Creates, or goes on creating, one control plane node and one worker. Events come as JSON lines.
+    /// Creates, or resumes creating, one control plane node and one worker. Events are printed as JSON lines.
     func create(_ cluster: String, meanwhile: (RunningProgram) async throws -> Void = { _ in }) async throws -> ProgramResult {
         let result = try await run(
             bench.binary, Self.createArguments(cluster, mirror: bench.mirror) + ["-o", "json"], meanwhile: meanwhile)
@@ -93,7 +93,7 @@ struct Store: Sendable {
         return result
     }
 
-    // MARK: What it answers
+    // MARK: Queries
 
     struct Machine: Decodable, Equatable, Sendable {
         var name: String
@@ -106,7 +106,7 @@ struct Store: Sendable {
         var providerID: String?
         var hostKey: String?
 
-        /// What must not change as long as the machine exists.
+        /// The fields that must not change while the machine exists.
         var identity: [String?] { [name, role, address, podCIDR, providerID, hostKey] }
     }
 
@@ -134,7 +134,7 @@ struct Store: Sendable {
         var text: String { problems.map { "\n    | \($0.address): \($0.cause)" }.joined() }
     }
 
-    /// - Throws: when the exit code is another than the report's.
+    /// - Throws: If the exit code contradicts the report.
     func validate(_ cluster: String, wait: String? = nil) async throws -> Report {
         let result =
             if let wait { try await slipway("validate", "cluster", cluster, "-o", "json", "--wait", wait) } else {
@@ -150,14 +150,14 @@ struct Store: Sendable {
         try check(report.isHealthy, "cluster \(cluster) is not healthy:\(report.text)")
     }
 
-    /// A cluster that is not healthy, with a problem at an address that ends like this.
+    /// Checks that the cluster is unhealthy, with a problem at this address.
     func expectProblem(_ cluster: String, at address: String) async throws {
         let report = try await validate(cluster)
         try check(!report.isHealthy, "cluster \(cluster) is healthy, but \(address) is not")
         try check(report.problems.contains { $0.address == address }, "no problem is at \(address):\(report.text)")
     }
 
-    /// Runs a script on a machine, as `slipway ssh` does.
+    /// Runs a script on a machine with `slipway ssh`.
     @discardableResult
     func on(_ machine: String, of cluster: String, _ script: String, input: [UInt8] = []) async throws -> String {
         let result = try await run(bench.binary, ["ssh", cluster, machine, "--", script], input: input)
@@ -167,7 +167,7 @@ struct Store: Sendable {
 
     // MARK: Kubernetes
 
-    /// `kubectl` with the exported kubeconfig.
+    /// Runs `kubectl` with the exported kubeconfig.
     @discardableResult
     func kubectl(_ cluster: String, _ arguments: String..., input: String = "") async throws -> String {
         let result = try await run("kubectl", ["--context", cluster] + arguments, input: Array(input.utf8))

@@ -1,14 +1,14 @@
 import Foundation
 import Glibc
 
-/// A host as most people have it: systemd is its first process. It is this machine's own system or that of another root, booted in
-/// namespaces of its own, over a layer that is gone with it.
+/// A typical host, with systemd as its init process. It boots this machine's root file system, or another one, in new namespaces on a
+/// temporary overlay.
 struct SystemdHost: Sendable {
-    /// Ends the host in order when it is told to end, and when the tests are gone: `host DATA PID-OF-TESTS CACHE PROGRAMS ROOT`.
+    /// Boots the host. Shuts it down on SIGTERM, or kills it when the tests exit. Usage: `host DATA PID-OF-TESTS CACHE PROGRAMS ROOT`.
     private static let script = """
         data=$1 tests=$2 name=slipway-test-host
         mkdir -p "$data"
-        # All of this is seen in here only.
+        # These mounts are only visible in this namespace.
         mount -t tmpfs host /run
         mount -t tmpfs host /mnt
         mkdir /mnt/upper /mnt/work /mnt/root
@@ -20,7 +20,7 @@ struct SystemdHost: Sendable {
             systemd-modules-load.service sys-kernel-config.mount sys-kernel-debug.mount sys-kernel-tracing.mount; do
             ln -sf /dev/null "$units/$unit"
         done
-        # A part of each hierarchy of cgroups is the host's.
+        # The host gets a subtree of each cgroup hierarchy.
         hierarchies=$(awk '$3 == "cgroup" || $3 == "cgroup2" { print $2 }' /proc/mounts)
         leave() {
             for top in $hierarchies; do
@@ -51,7 +51,7 @@ struct SystemdHost: Sendable {
         leave
         """
 
-    /// Controllers of version 1 come read-only. Mounted again they are the host's own.
+    /// Remounts the cgroup v1 controllers, which start out read-only, so that the host can use them.
     private static let controllers = """
         grep ' cgroup ' /proc/mounts | while read -r _ folder _ options _; do
             case ,$options, in *,name=*) continue ;; esac
@@ -65,7 +65,7 @@ struct SystemdHost: Sendable {
 
     private static func data(_ bench: Bench) -> String { "\(bench.folder)/systemd-host" }
 
-    /// Boots it, and shuts it down when `body` is done.
+    /// Boots the host, and shuts it down when `body` returns.
     static func booted(_ bench: Bench, root: String = "/", _ body: (SystemdHost) async throws -> Void) async throws {
         let cache = Setup.environment["SLIPWAY_CACHE"] ?? "/var/cache/slipway"
         _ = try await bench.run(
@@ -96,7 +96,7 @@ struct SystemdHost: Sendable {
         }
     }
 
-    /// Runs a program on it.
+    /// Runs a program on the host.
     @discardableResult
     func run(_ program: String, _ arguments: String...) async throws -> ProgramResult {
         let data = Self.data(bench)

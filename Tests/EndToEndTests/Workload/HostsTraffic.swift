@@ -18,19 +18,19 @@ struct HostsTraffic: Sendable {
 
     func remove() async throws { try await cluster.kubectl("delete", "-f", "-", input: server.manifest) }
 
-    // MARK: From pod to pod
+    // MARK: Pod-to-pod traffic
 
     private struct Pod {
         var name: String
         var address: String
     }
 
-    /// A pod on each of the two hosts gets an answer from the other one, by its address and by the Service.
+    /// Checks that pods on the two hosts reach each other, both directly and through the Service.
     func expectPodsReachEachOther(on first: HostsWorld.Host, _ second: HostsWorld.Host) async throws {
         let service = try await cluster.kubectl("get", "service", "web", "-o", "jsonpath={.spec.clusterIP}")
         for (from, to) in [(first, second), (second, first)] {
             var answers = ""
-            // Pods of a host that has just booted are still changing their addresses, and the Service picks one by chance.
+            // Retry, because pods on a freshly booted host still change addresses, and the Service picks a pod at random.
             _ = try await until(within: .seconds(120), "a pod on \(from.rawValue) reaches one on \(to.rawValue): \(answers)") {
                 () async throws -> Bool? in
                 guard let client = try await pod(on: from), let target = try await pod(on: to) else { return nil }
@@ -61,8 +61,8 @@ struct HostsTraffic: Sendable {
 
     // MARK: Under load
 
-    /// Asks all the time while `body` runs, and no request may fail.
-    /// - Parameter gate: the host whose node port is asked. `body` must leave it alone: nothing balances between hosts here.
+    /// Sends requests continuously while `body` runs, and checks that none fails.
+    /// - Parameter gate: The host whose node port gets the requests. `body` must not disrupt it, as there is no load balancer.
     func expectNoFailure(through gate: HostsWorld.Host, _ body: () async throws -> Void) async throws {
         let url = "http://\(gate.address):\(Traffic.nodePort)/"
         _ = try await until(within: .seconds(120), "\(url) answers") { () async throws -> Bool? in
@@ -71,7 +71,7 @@ struct HostsTraffic: Sendable {
         }
         let arguments = ["load", gate.address, "\(Traffic.nodePort)", "8", "70"]
         let load = try await cluster.world.run(at: .router, server.program, arguments) { client in
-            _ = try await until("the client asks") { () -> Bool? in client.output.isEmpty ? nil : true }
+            _ = try await until("the client sends requests") { () -> Bool? in client.output.isEmpty ? nil : true }
             try await body()
             client.send(SIGTERM)
         }.expect(0)
@@ -79,7 +79,7 @@ struct HostsTraffic: Sendable {
         let failed = all.filter { $0.result != "ok" }
         bench.say("\(all.count) requests in \(text(load.seconds)), \(failed.count) failed")
         try check(failed.isEmpty, "\(failed.count) requests failed:\n\(failed.prefix(20).map(\.text).joined(separator: "\n"))")
-        // Eight clients with pauses of 70 ms make a hundred a second where nothing holds them up.
+        // Eight clients that pause for 70 ms make about a hundred requests a second if nothing blocks them.
         try check(all.count >= Int(load.seconds * 20), "only \(all.count) requests were made")
     }
 }

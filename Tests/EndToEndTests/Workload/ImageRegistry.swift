@@ -1,17 +1,17 @@
 import Foundation
 import Glibc
 
-/// A true registry on this host, at the address under which a cluster's machines reach it. It lets in who logs in.
+/// A real registry on this host that requires a login, at an address that the cluster's machines can reach.
 struct ImageRegistry: Sendable {
-    /// With its port.
+    /// The address, including the port.
     let address: String
 
     static let user = "deploy"
     static let password = "correct horse"
-    /// The same password by bcrypt.
+    /// The htpasswd entry, with the bcrypt hash of `password`.
     private static let line = "deploy:$2b$05$abcdefghijklmnopqrstuuHNbAKRhpaujgo33bRWs.NLUTJO3lOy2\n"
 
-    /// Serves an empty one as long as `body` runs.
+    /// Serves an empty registry while `body` runs.
     static func serving(_ standing: Standing, _ body: (ImageRegistry) async throws -> Void) async throws {
         let bench = standing.bench
         let registry = ImageRegistry(address: "\(try await standing.hostAddress()):5000")

@@ -1,16 +1,16 @@
 import Foundation
 
-/// An issuer of OpenID Connect on this host, at the address under which a cluster's machines reach it.
+/// An OpenID Connect issuer on this host, at an address that the cluster's machines can reach.
 struct LoginServer: Sendable {
     let url: String
-    /// PEM of its certificate.
+    /// The issuer's certificate, in PEM format.
     let certificate: String
-    /// Has kubectl's plugin `oidc-login`, which gives Ben's token at once instead of after a login in a browser.
+    /// A folder with a fake `oidc-login` plugin for kubectl, which returns Ben's token without a browser login.
     let programs: String
 
     static let client = "kubernetes"
 
-    /// Serves as long as `body` runs.
+    /// Serves the issuer while `body` runs.
     static func serving(_ standing: Standing, _ body: (LoginServer) async throws -> Void) async throws {
         let bench = standing.bench
         let url = "https://\(try await standing.hostAddress()):5001"

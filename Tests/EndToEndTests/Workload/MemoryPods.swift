@@ -1,6 +1,6 @@
 import Foundation
 
-/// Pods of one program that takes so much memory and keeps it.
+/// Pods that allocate a given amount of memory and hold it.
 struct MemoryPods: Sendable {
     static let image = "slipway.example/memory:1"
     private static let source = """
@@ -8,10 +8,10 @@ struct MemoryPods: Sendable {
         #include <stdlib.h>
         #include <unistd.h>
         int main(int count, char **words) {
-            /* Time for containerd to begin to watch. */
+            /* Give containerd time to start watching for OOM kills. */
             sleep(1);
             size_t size = count > 1 ? strtoul(words[1], NULL, 10) << 20 : 0;
-            /* Or the compiler would leave it all out. */
+            /* Without volatile, the compiler would optimize the writes away. */
             volatile char *memory = malloc(size + 1);
             if (memory == NULL) return 1;
             for (size_t at = 0; at < size; at += 4096) memory[at] = 1;
@@ -27,7 +27,7 @@ struct MemoryPods: Sendable {
 
     private var bench: Bench { store.bench }
 
-    /// Makes the image and gives it to a machine. There is no registry.
+    /// Builds the image and imports it on a machine, since there is no registry.
     func bring(to machine: String) async throws {
         let (source, program, archive) = ("\(bench.folder)/memory.c", "\(bench.folder)/memory", "\(bench.folder)/memory.tar")
         if !FileManager.default.fileExists(atPath: archive) {
@@ -41,8 +41,8 @@ struct MemoryPods: Sendable {
     }
 
     /// - Parameters:
-    ///   - requests: as `cpu: 1, memory: 1Gi`, the same in `limits`.
-    ///   - holds: MiB.
+    ///   - requests: Resources such as `cpu: 1, memory: 1Gi`. `limits` has the same format.
+    ///   - holds: The memory to allocate, in MiB.
     func start(_ name: String, on machine: String, requests: String, limits: String, holds: Int) async throws {
         try await store.kubectl(
             cluster, "apply", "-f", "-",
@@ -64,7 +64,7 @@ struct MemoryPods: Sendable {
                 """)
     }
 
-    /// Waits until it holds all of it.
+    /// Waits until the pod has allocated all of its memory.
     func expectHeld(_ name: String) async throws {
         _ = try await until("the pod \(name) holds its memory") { () -> Bool? in
             let log = try? await store.kubectl(cluster, "logs", name)
@@ -72,7 +72,7 @@ struct MemoryPods: Sendable {
         }
     }
 
-    /// As `{"running":{...}}`.
+    /// Returns the pod's phase, reason and container state, which looks like `{"running":{...}}`.
     func state(_ name: String) async throws -> String {
         try await store.kubectl(
             cluster, "get", "pod", name, "-o", "jsonpath={.status.phase} {.status.reason} {.status.containerStatuses[0].state}")

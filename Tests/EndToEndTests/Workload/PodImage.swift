@@ -1,19 +1,19 @@
 import Foundation
 
-/// Images for pods, made on this host: there is neither a registry nor a builder.
+/// Builds pod images on this host, which has neither a registry nor an image builder.
 enum PodImage {
     private static let scripts = Manual.root.appendingPathComponent("scripts").path
 
     /// - Parameters:
-    ///   - root: the folder of its files.
-    ///   - options: of `scripts/make-image`.
+    ///   - root: The folder with the image's files.
+    ///   - options: Options for `scripts/make-image`.
     static func pack(
         _ root: String, as names: String..., entry: String = "null", options: [String] = [], into archive: String, _ bench: Bench
     ) async throws {
         try await bench.run("\(scripts)/make-image", options + [root, archive, entry] + names).expect(0)
     }
 
-    /// Of one program in /bin, and a page to serve.
+    /// Builds an image with one program in /bin, and optionally a page to serve.
     static func make(
         _ name: String, of program: String, page: String? = nil, entry: String = "null", into archive: String, _ bench: Bench
     ) async throws {
@@ -27,7 +27,7 @@ enum PodImage {
         try files.removeItem(atPath: root)
     }
 
-    /// A mirror that has the images of the add-ons `dns` and `storage`: real ones where `base` has them, and stand-ins otherwise.
+    /// Returns a mirror with the images of the add-ons `dns` and `storage`: real ones if `base` has them, and stand-ins otherwise.
     static func mirrorWithAddons(_ bench: Bench, base: String = Setup.mirror) async throws -> String {
         let folder = "\(bench.folder)/mirror-with-addons"
         if !FileManager.default.fileExists(atPath: folder) {
@@ -38,7 +38,7 @@ enum PodImage {
         return folder
     }
 
-    /// Traefik, or a stand-in where there is no package of it.
+    /// Returns Traefik, or a stand-in if there is no package for it.
     static func ingressController(_ bench: Bench) async throws -> (archive: String, manifest: String) {
         let folder = "\(bench.folder)/ingress"
         bench.say(try await bench.run("\(scripts)/ingress", [folder]).expect(0).output.trimmingCharacters(in: .newlines))

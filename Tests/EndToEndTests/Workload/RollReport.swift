@@ -1,9 +1,9 @@
 import ClusterModel
 import Foundation
 
-/// What clients saw while machines were replaced.
+/// Evaluates the requests that clients made while machines were replaced.
 enum RollReport {
-    /// From the first cordon to the last machine removed.
+    /// Returns the period from the first cordon to the last machine deletion.
     static func window(of rolls: [ProgramResult]) throws -> ClosedRange<Date> {
         let decoder = JSONDecoder()
         decoder.dateDecodingStrategy = .iso8601
@@ -11,11 +11,11 @@ enum RollReport {
         let events = lines.compactMap { try? decoder.decode(RunEvent.self, from: Data($0.utf8)) }
         let first = events.first { $0.kind == .stepStarted && $0.action == .cordonNode }?.time
         let last = events.last { $0.kind == .stepDone && $0.action == .deleteMachine }?.time
-        // Events have whole seconds.
+        // Event times are in whole seconds.
         return try unwrap(first, "nothing was cordoned")...(try unwrap(last, "no machine was removed")).addingTimeInterval(1)
     }
 
-    /// What was asked meanwhile, and that nothing failed.
+    /// Checks that no request in the window failed, and returns those requests.
     @discardableResult
     static func expectNoFailure(_ all: [Traffic.Request], in window: ClosedRange<Date>, _ bench: Bench) throws -> [Traffic.Request] {
         let counted = all.filter { window.contains($0.start) }
@@ -33,10 +33,10 @@ enum RollReport {
         try check(
             failed.isEmpty, "\(failed.count) of \(counted.count) requests failed:\n\(failed.prefix(20).map(\.text).joined(separator: "\n"))"
         )
-        // Sixteen clients with pauses of 70 ms make two hundred a second where nothing holds them up.
+        // Sixteen clients that pause for 70 ms make about two hundred requests a second if nothing blocks them.
         try check(counted.count >= min(10_000, Int(seconds * 50)), "only \(counted.count) requests were made")
         try check(kept * 10 >= counted.count * 3, "only \(kept) of \(counted.count) requests reused a connection")
-        try check(inside > 0 && inside < counted.count, "one of the clients asked nothing")
+        try check(inside > 0 && inside < counted.count, "one of the clients made no requests")
         return counted
     }
 }

@@ -1,11 +1,11 @@
 import Foundation
 
-/// Pods that do nothing but ask for a place: more than half of a small node's memory, so that there is room for one a node, and
-/// for one on the memory-heavy pool that is larger than a small node.
+/// Idle pods that request more than half of a small node's memory, so only one fits on each node. An optional pod is too large for a small
+/// node, and runs on the memory-heavy pool.
 struct SpreadPods: Sendable {
     let cluster: HA
 
-    /// Returns when `running` of them run, and the one of the memory-heavy pool if it was asked for.
+    /// Deploys the pods, and waits until `running` of them run, plus the heavy pod if requested.
     func deploy(replicas: Int, running: Int, heavy: Bool) async throws {
         _ = try await cluster.kubectl("apply", "-f", "-", input: Self.manifest(replicas: replicas) + (heavy ? Self.heavy : ""))
         _ = try await until("\(running) pods run") { () -> Bool? in
@@ -14,7 +14,7 @@ struct SpreadPods: Sendable {
         }
     }
 
-    /// Names of the nodes on which pods run.
+    /// Returns the names of the nodes that run the pods.
     func nodes() async throws -> (spread: [String], heavy: [String]) {
         func places(_ app: String) async throws -> [String] {
             try await cluster.kubectl(

@@ -2,7 +2,7 @@ import Foundation
 import Glibc
 import Synchronization
 
-/// A Deployment that answers requests, its budget, and clients that ask all the time.
+/// A web Deployment, its disruption budget, and clients that send it requests continuously.
 struct Traffic: Sendable {
     static let image = "slipway.example/traffic:1"
     static let replicas = 6
@@ -10,7 +10,7 @@ struct Traffic: Sendable {
 
     let store: Store
     let cluster: String
-    /// The pool where one client is a pod, and whose port the other one asks. It must not be rolled meanwhile.
+    /// The pool that runs the inside client, and whose node port the outside client uses. It must not be rolled meanwhile.
     let clients: String
 
     init(_ store: Store, cluster: String, clients: String = "other") {
@@ -24,10 +24,10 @@ struct Traffic: Sendable {
 
     // MARK: Setting up
 
-    /// The pods run on the pool `nodes`.
+    /// Deploys the server on the pool `nodes`, and the client pod on the clients' pool.
     func deploy() async throws {
         try await server.build()
-        // There is no registry: the machines have the image, those of a roll too.
+        // There is no registry. Loading the image also puts it on machines that a roll creates.
         try await store.slipway("load", "image", cluster, server.archive, "--yes").expect(0)
         try await store.kubectl(cluster, "apply", "-f", "-", input: server.manifest)
         try await store.kubectl(cluster, "rollout", "status", "deployment/web", "--timeout=500s")
@@ -36,20 +36,19 @@ struct Traffic: Sendable {
         try await store.kubectl(cluster, "wait", "--for=condition=Ready", "pod/client", "--timeout=500s")
     }
 
-    // MARK: Asking
+    // MARK: Sending requests
 
-    /// Asks from outside, through the port of a machine of the clients' pool, while `body` runs, and tells it how many pods the
-    /// budget counts as available at least.
-    /// - Parameter load balancer: the address of a load balancer of the Service, where a third client asks then. Each time over a new connection:
-    ///   one that is kept ends with the machine that it leads through.
-    /// - Returns: all requests of these clients, in the order of their beginning.
+    /// Sends requests from outside the cluster to a node port in the clients' pool while `body` runs.
+    /// - Parameter loadBalancer: The address of the Service's load balancer, for a third client. That client never reuses a connection,
+    ///   because one would break when the machine it passes through is deleted.
+    /// - Returns: All clients' requests by start time, and the lowest number of available pods.
     func during(
         loadBalancer: String? = nil, _ body: () async throws -> Void
     ) async throws -> (requests: [Request], fewestAvailable: Int) {
         let gate = try unwrap(
             try await store.machines(cluster).first { $0.name.contains("-\(clients)-") }, "the pool \(clients) has no machine")
         guard store.world == nil else {
-            // From this host, which is outside of every network of the world.
+            // Send from this host, which is outside all of the mock's networks.
             let address = try unwrap(gate.accessAddress, "\(gate.name) has no public address")
             return try await during(["env"], gate: address, loadBalancer: loadBalancer, body)
         }
@@ -88,16 +87,15 @@ struct Traffic: Sendable {
             guard let loadBalancer else { return try await body() }
             balanced = try await ask(loadBalancer, "80", "1", "20", meanwhile: body)
         }
-        // A kubelet whose connection was to a control plane node that has just left finds out by its next request, and this may
-        // be that one.
+        // Retry: a kubelet that was connected to a removed control plane node only notices on its next request, which may be this one.
         let inside = try await until("the client's log is there") { try? await store.kubectl(cluster, "logs", "client") }
         let requests = try [("outside", outside), ("inside", inside), ("balancer", balanced)].flatMap { client, lines in
             try lines.split(separator: "\n").map { try Request(client, $0) }
         }
-        return (requests.sorted { $0.start < $1.start }, try unwrap(fewest.value, "kubectl never said how many pods are available"))
+        return (requests.sorted { $0.start < $1.start }, try unwrap(fewest.value, "kubectl never reported how many pods are available"))
     }
 
-    /// Ends after some seconds: the API server that is watched may have left without a word.
+    /// Watches the number of available pods for a few seconds only, because the API server may vanish without closing the watch.
     private func watchPods(telling fewest: Fewest) async throws {
         let arguments: [String] = [
             "--context", cluster, "--request-timeout=15s", "get", "deployment", "web", "--watch", "-o",
@@ -121,7 +119,7 @@ struct Traffic: Sendable {
         func see(_ number: Int) { seen.withLock { $0 = min($0 ?? number, number) } }
     }
 
-    /// The network namespace of a run's clients outside, by the name of its folder.
+    /// Returns the network namespace of a run's outside clients, given the name of the run's folder.
     static func space(of run: String) -> String { "load-\(run)" }
 
     static func remove(_ space: String) {
@@ -134,9 +132,9 @@ struct Traffic: Sendable {
 
     struct Request: Sendable {
         var client: String
-        /// When it began.
+        /// The time at which the request started.
         var start: Date
-        /// `new`, `fresh` or `kept`: a connection for this one, the first on one that is kept, or on one that was.
+        /// The connection: `new` (single-use), `fresh` (first request on a keep-alive connection) or `kept` (reused).
         var kind: String
         var result: String
         var milliseconds: Int
@@ -144,7 +142,9 @@ struct Traffic: Sendable {
 
         init(_ client: String, _ line: Substring) throws {
             let words = line.split(separator: " ").map(String.init)
-            guard words.count == 5, let start = Double(words[0]), let took = Int(words[3]) else { throw Failure("no request: \(line)") }
+            guard words.count == 5, let start = Double(words[0]), let took = Int(words[3]) else {
+                throw Failure("cannot parse the request: \(line)")
+            }
             self.client = client
             self.start = Date(timeIntervalSince1970: start / 1000)
             kind = words[1]

@@ -1,8 +1,8 @@
-/// The server and the client of the load tests, one static program.
+/// The load tests' server and client, as one static program.
 ///
-/// The server keeps connections open. From its preStop hook on it answers `Connection: close`, and once told to end it does so
-/// when its last connection is gone. The client asks once and never again: every request is one line of its log, with when it
-/// began (milliseconds), on what kind of connection, what came of it, how long it took and which pod answered.
+/// The server keeps connections open. After its preStop hook it responds with `Connection: close`, and after SIGTERM it exits once its last
+/// connection closes. The client never retries. It logs one line per request: the start time in milliseconds, the kind of connection, the
+/// result, the duration and the pod that responded.
 enum TrafficProgram {
     static let source = #"""
         #define _GNU_SOURCE
@@ -49,9 +49,9 @@ enum TrafficProgram {
             setsockopt(fds[0].fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
             if (bind(fds[0].fd, (struct sockaddr *)&a, sizeof a) || listen(fds[0].fd, 512)) return 1;
             for (;;) {
-                /* Kubelet asks once a second until the end. */
+                /* Kubelet keeps probing once a second until the server exits. */
                 if (told_to_end && count == 1 && now_ms() - last > 500) return 0;
-                /* Clients never pause for so long: this one's way here is gone, with the machine that it led through. */
+                /* Clients never pause this long, so the machine that this connection passed through was deleted. */
                 for (int i = 1; i < count; i++)
                     if (told_to_end && now_ms() - heard[i] > 3000) shutdown(fds[i].fd, SHUT_RDWR);
                 if (poll(fds, count, 200) < 0 && errno != EINTR) return 1;
@@ -79,7 +79,7 @@ enum TrafficProgram {
                                 strlen(host) + 1, closes ? "close" : "keep-alive", host);
                             if (send(fds[i].fd, answer, size, MSG_NOSIGNAL) != size) gone = 1;
                             used[i] = 0;
-                            /* The client closes first, having read all: nothing is cut off. */
+                            /* Let the client close first, so that the response isn't truncated. */
                             if (closes) shutdown(fds[i].fd, SHUT_WR);
                         } else if (used[i] == sizeof head[i] - 1) gone = 1;
                     }
@@ -114,7 +114,7 @@ enum TrafficProgram {
             return -1;
         }
 
-        /* Whether the answer is whole and right; `closes` says what the server said. */
+        /* Returns NULL for a complete 200 response, or else the error. Sets `closes` if the server will close. */
         static const char *ask(int fd, int keeps, int *closes, char *pod) {
             char text[2048];
             size_t used = 0;

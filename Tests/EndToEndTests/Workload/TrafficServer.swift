@@ -1,6 +1,6 @@
 import Foundation
 
-/// `TrafficProgram` as a program, as an image, and as the Deployment `web` with its Service and its budget.
+/// Builds `TrafficProgram` as a binary and an image, and defines the Deployment `web` with its Service and budget.
 struct TrafficServer: Sendable {
     private static let apart =
         "{podAntiAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 100, "
@@ -8,15 +8,15 @@ struct TrafficServer: Sendable {
 
     let bench: Bench
     let replicas: Int
-    /// Whether a pod goes to a node that has none yet, where there is one.
+    /// Whether pods prefer nodes that don't have one yet.
     var spreads = false
 
-    /// Also the client, for this host.
+    /// The binary, which also serves as the client on this host.
     var program: String { "\(files)/bin/traffic" }
     var archive: String { "\(bench.folder)/traffic.tar" }
     private var files: String { "\(bench.folder)/traffic-image" }
 
-    /// Makes `program` and `archive`. The image has busybox, too, for commands in its pods.
+    /// Builds `program` and `archive`. The image includes busybox, for running commands in its pods.
     func build() async throws {
         let source = "\(bench.folder)/traffic.c"
         try Data(TrafficProgram.source.utf8).write(to: URL(filePath: source))
@@ -47,7 +47,7 @@ struct TrafficServer: Sendable {
                   command: [/bin/traffic, serve, "8080"]
                   ports: [{containerPort: 8080}]
                   readinessProbe: {httpGet: {path: /, port: 8080}, periodSeconds: 1, timeoutSeconds: 10}
-                  # Long enough for every proxy to hear that it goes.
+                  # Long enough for every proxy to learn that the pod is terminating.
                   lifecycle: {preStop: {exec: {command: [/bin/traffic, prestop, "4"]}}}
         ---
         apiVersion: v1

@@ -1,7 +1,7 @@
 import Foundation
 
-/// The tutorial's application, deployed as the page says, with its names, volumes and ingress. The distribution's packages serve for
-/// its images: there is no registry.
+/// The tutorial's application, deployed as documented, with DNS, volumes and an ingress. There is no registry, so its images are built from
+/// the distribution's packages.
 struct Tutorial: Sendable {
     private static let page = "docs/start/tutorial.md"
     private static let host = "notes.example.com"
@@ -15,7 +15,7 @@ struct Tutorial: Sendable {
         let files = FileManager.default
         try files.createDirectory(atPath: folder, withIntermediateDirectories: true)
         try files.copyItem(atPath: Manual.root.appendingPathComponent("examples").path, toPath: "\(folder)/examples")
-        // Straight onto the worker's disk: SSH would take long for these 230 MB.
+        // Write directly to the worker's disk, because SSH would be slow for these 230 MB.
         let worker = try standing.worker
         let host = try await HostMachines(Standing.name, of: standing.store)
         let archive = "\(host.folder(in: bench))/machines/\(worker.name)/containerd/images.tar"
@@ -44,24 +44,25 @@ struct Tutorial: Sendable {
         ).expect(0)
     }
 
-    // MARK: Asking
+    // MARK: Requests
 
-    /// Sends a request to the application, and gives its answer.
+    /// Sends a request to the application, and returns the response.
     func request(_ options: String = "") async throws -> String {
         let address = try await kubectl("get", "service/web", "-o", "jsonpath={.spec.clusterIP}")
         return try await answer("\(options) http://\(address)/")
     }
 
-    /// As people outside do, who know the certificate.
+    /// Sends a request through the ingress, as an outside user who trusts the certificate would.
     func requestThroughIngress() async throws -> String {
         try await run(
             """
             openssl req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=\(Self.host) -addext subjectAltName=DNS:\(Self.host) \
                 -keyout notes.key -out notes.pem 2>&1
             """)
-        // The rest of that example asks for the address of another controller.
+        // Only create the Secret. The rest of that example gets the address of a different controller.
         let commands = try Manual.examples("sh", in: Self.page, under: "Use it").joined().split(separator: "\n")
-        try await run(try unwrap(commands.first { $0.contains("create secret tls") }.map(String.init), "nothing brings the certificate"))
+        try await run(
+            try unwrap(commands.first { $0.contains("create secret tls") }.map(String.init), "no command installs the certificate"))
         let address = try await standing.kubectl("get", "--namespace", "ingress", "service/ingress", "-o", "jsonpath={.spec.clusterIP}")
         let certificate = Array(try Data(contentsOf: URL(filePath: "\(folder)/notes.pem")))
         try await standing.on(standing.worker, "cat >/tmp/notes.pem", input: certificate)
@@ -75,10 +76,10 @@ struct Tutorial: Sendable {
         }
     }
 
-    /// Waits until the watcher's log is like this.
+    /// Waits until the watcher's log satisfies `isWanted`.
     func expectWatched(_ isWanted: (String) -> Bool) async throws {
         var seen = ""
-        let found: Bool? = try? await until("the watcher tells of it") { () async throws -> Bool? in
+        let found: Bool? = try? await until("the watcher reports the change") { () async throws -> Bool? in
             // There is no log until its container runs.
             seen = (try? await kubectl("logs", "deployment/watch")) ?? ""
             return isWanted(seen) ? true : nil
@@ -93,7 +94,7 @@ struct Tutorial: Sendable {
 
     // MARK: Images
 
-    /// One for the application, with the packages of its Dockerfile, and for a database that starts as the upstream's image does.
+    /// Builds one image for both the application, with its Dockerfile's packages, and a database that starts like the official image.
     private func packImages(into archive: String) async throws {
         let (files, root, example) = (FileManager.default, "\(folder)/root", "\(folder)/examples/notes")
         for path in ["etc", "srv", "usr/bin"] { try files.createDirectory(atPath: "\(root)/\(path)", withIntermediateDirectories: true) }
@@ -107,7 +108,7 @@ struct Tutorial: Sendable {
         let recipe = try String(contentsOfFile: "\(example)/Dockerfile", encoding: .utf8)
         let install = try unwrap(recipe.firstMatch(of: /--no-install-recommends (.+)/), "the Dockerfile installs nothing")
         let packages = install.output.1.split(separator: " ").map(String.init) + ["postgresql-15", "coreutils", "dash", "util-linux"]
-        // The database can do without a compiler of its own, and nothing here calls Perl.
+        // The database doesn't need its JIT compiler, and nothing here uses Perl.
         let unused = ["*llvm*", "libz3*", "*perl*", "locales*", "libc-l10n*"]
         try await PodImage.pack(
             root, as: "example.com/notes:1", "docker.io/library/postgres:17", entry: #"["database"]"#,
@@ -126,7 +127,7 @@ struct Tutorial: Sendable {
             echo 'host all all all scram-sha-256' >>"$PGDATA/pg_hba.conf"
             echo "CREATE DATABASE $POSTGRES_USER;" | as_postgres postgres --single -D "$PGDATA" postgres
         fi
-        # Ended so, it does not wait for its clients.
+        # On SIGINT, Postgres exits without waiting for its clients.
         trap 'kill -INT "$!"' TERM
         setpriv --reuid=999 --regid=999 --clear-groups postgres -D "$PGDATA" -c listen_addresses='*' -c unix_socket_directories=/tmp &
         wait "$!" || wait "$!"

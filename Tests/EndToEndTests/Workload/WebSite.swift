@@ -1,6 +1,6 @@
 import Foundation
 
-/// A small web site, from an image that is made here of one program and one page.
+/// A small web site, with an image built here from busybox and one page.
 struct WebSite: Sendable {
     static let image = "slipway.example/web:1"
     static let page = "Hello from a pod on a cluster that Slipway created."
@@ -8,7 +8,7 @@ struct WebSite: Sendable {
 
     let standing: Standing
 
-    /// Brings image and manifests, and waits until the pods are ready.
+    /// Imports the image, applies the manifests, and waits until the pods are ready.
     func deploy() async throws {
         let bench = standing.bench
         let archive = "\(bench.folder)/web.tar"
@@ -54,7 +54,7 @@ struct WebSite: Sendable {
 
     // MARK: Fetching
 
-    /// From this host, through the port that the Service has on a machine.
+    /// Fetches the page from this host, through a machine's node port.
     func fetch(through machine: Store.Machine) async throws {
         let port = try await standing.kubectl("get", "service", "web", "-o", "jsonpath={.spec.ports[0].nodePort}")
         let address = try unwrap(machine.address, "\(machine.name) has no address")
@@ -63,7 +63,7 @@ struct WebSite: Sendable {
         }
     }
 
-    /// On a machine, through the address of the Service.
+    /// Fetches the page on a machine, through the Service's cluster IP.
     func fetch(on machine: Store.Machine) async throws {
         let address = try await standing.kubectl("get", "service", "web", "-o", "jsonpath={.spec.clusterIP}")
         try await expectPage("http://\(address)/") { url in
@@ -74,7 +74,7 @@ struct WebSite: Sendable {
     }
 
     private func expectPage(_ url: String, _ fetch: (String) async throws -> ProgramResult) async throws {
-        // Ready pods come to every machine's proxy a moment later.
+        // Each machine's proxy learns of ready pods with a short delay.
         let result = try await until("the page of \(url)") {
             let result = try await fetch(url)
             return result.status == 0 ? result : nil
