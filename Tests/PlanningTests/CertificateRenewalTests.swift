@@ -5,16 +5,16 @@ import Testing
 
 @testable import Planning
 
-/// None outlives its authority: in an authority's last days another certificate would end with the old one.
+/// A certificate can't outlive its CA, so shortly before the CA expires a renewal would gain nothing.
 @Suite struct CertificateRenewalTests {
     private static let now = Date(timeIntervalSince1970: 1_800_000_000)
     private static func day(_ count: Double) -> Date { now.addingTimeInterval(count * 86_400) }
 
     @Test(arguments: [
-        // The certificate's last day, its authority's, and whether a new one is worth a restart.
+        // Days until the certificate expires, days until its CA expires, and whether a renewal is worth a restart.
         (89.0, 3000.0, true), (91, 3000, false), (59, 59, false), (10, 59, true), (-1, -1, false), (-1, 20, true),
     ])
-    func onlyWhatLastsLongerIsIssued(certificate: Double, authority: Double, isDue: Bool) {
+    func certificateIsRenewedOnlyIfTheNewOneLastsLonger(certificate: Double, authority: Double, isDue: Bool) {
         let (until, end) = (Self.day(certificate), Self.day(authority))
         #expect(CertificateRenewal.isDue(until, authorityUntil: end, now: Self.now) == isDue)
         let seen = Observation(
@@ -24,7 +24,7 @@ import Testing
         #expect((CertificateRenewal.reason(left, now: Self.now) != nil) == isDue)
     }
 
-    @Test func authoritiesAreNamedInTheirLastDays() {
+    @Test func expiringAuthoritiesAreReported() {
         #expect(CertificateRenewal.end(ofCAs: Self.day(91), of: "demo", now: Self.now) == nil)
         let near = CertificateRenewal.end(ofCAs: Self.day(59.5), of: "demo", now: Self.now)
         #expect(near?.cause == "the cluster's certificate authorities expire in 59 days, and all certificates with them")
@@ -32,8 +32,8 @@ import Testing
         #expect(CertificateRenewal.end(ofCAs: Self.day(-1), of: "demo", now: Self.now)?.cause.contains("have expired") == true)
     }
 
-    /// With certificates that have ended etcd's members do not reach each other, and none comes back alone.
-    @Test func membersWithoutALeaderAreChangedAtRest() throws {
+    /// With expired certificates, etcd's members can't reach each other, and none can recover on its own.
+    @Test func leaderlessMembersAreStoppedTogether() throws {
         var desired = Fixtures.cluster()
         desired.spec.controlPlane.count = 3
         var world = World(desired)
@@ -48,8 +48,8 @@ import Testing
         #expect(try world.plan().isEmpty)
     }
 
-    /// As those of earlier releases do where nobody runs anything for a year.
-    @Test func anUpdateChangesMembersAtRestWhoseCertificatesHaveEnded() throws {
+    /// Certificates issued by earlier releases expire if Slipway isn't run for a year.
+    @Test func updateRenewsExpiredCertificatesWhileEtcdIsStopped() throws {
         var desired = Fixtures.cluster()
         desired.spec.controlPlane.count = 3
         var world = World(desired)

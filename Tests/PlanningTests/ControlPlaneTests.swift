@@ -5,7 +5,7 @@ import Testing
 
 @testable import Planning
 
-/// Control planes of several nodes.
+/// Tests planning for control planes with several nodes.
 @Suite struct ControlPlaneTests {
     private static let controlPlane = ["demo-control-plane-a-1", "demo-control-plane-b-2", "demo-control-plane-c-3"]
 
@@ -26,7 +26,7 @@ import Testing
         plan.steps.filter { if case .machine(.installContent) = $0.action { $0.address.name.contains("control-plane") } else { false } }
     }
 
-    @Test(arguments: [1, 3, 5]) func allFormEtcdTogetherAndNoAPIServerStartsBefore(count: Int) throws {
+    @Test(arguments: [1, 3, 5]) func etcdBootstrapsWithAllMembersBeforeAPIServersStart(count: Int) throws {
         let world = World(cluster(count))
         let steps = try world.plan().steps
         let forming = try #require(steps.first { $0.id == "etcd/demo#form-etcd" })
@@ -41,8 +41,8 @@ import Testing
         #expect(members.allSatisfy { ready.after.contains("service/\($0)/api#start-services") })
     }
 
-    /// The create was killed when etcd had formed and that was not noted yet.
-    @Test func machinesThatACreateNoLongerWantsGoBeforeEtcdForms() throws {
+    /// The create was killed after etcd had bootstrapped, but before that was recorded.
+    @Test func surplusMachinesAreDeletedBeforeEtcdBootstraps() throws {
         var world = World(cluster(3))
         let first = try world.plan().steps
         let formed = try #require(first.firstIndex { $0.action.name == .formEtcd })
@@ -54,13 +54,13 @@ import Testing
         #expect(removals.count == 2 && Set(removals).isSubset(of: forming.after), "\(forming.after)")
     }
 
-    @Test func onePerZoneAndTheNextRunFindsNothingToDo() throws {
+    @Test func nodesAreSpreadOverZonesAndConverge() throws {
         let world = try converged()
         #expect(world.state.machines.keys.filter { $0.contains("control-plane") }.sorted() == Self.controlPlane)
         #expect(try world.plan().isEmpty)
     }
 
-    @Test func runningControlPlaneNodesAreChangedOneAfterTheOther() throws {
+    @Test func runningNodesAreUpdatedOneAtATime() throws {
         #expect(contentSteps(try World(cluster()).plan()).allSatisfy(\.tokens.isEmpty), "nothing runs yet")
         var world = try converged()
         for controlPlaneNode in Self.controlPlane { world.change(controlPlaneNode) { $0.specDigest = "another" } }
@@ -78,8 +78,8 @@ import Testing
         #expect(schedule.isFinished && delivering == 1)
     }
 
-    /// A change that breaks one of them must not get to the others.
-    @Test func nothingIsDeliveredToTheNextOnceOneIsBroken() throws {
+    /// A change that breaks one node must not reach the others.
+    @Test func failedUpdateDoesNotReachTheOtherNodes() throws {
         var world = try converged()
         for controlPlaneNode in Self.controlPlane { world.change(controlPlaneNode) { $0.specDigest = "another" } }
         var schedule = try Schedule(world.plan(), limits: .standard)
@@ -94,8 +94,8 @@ import Testing
         #expect(schedule.isFinished && delivered == [Self.controlPlane[0]])
     }
 
-    /// Its content may be what fixes it, and nobody relies on it.
-    @Test func oneThatIsBrokenIsChangedBeforeThoseThatServe() throws {
+    /// The update may fix the node, and nothing relies on it.
+    @Test func unhealthyNodeIsUpdatedFirst() throws {
         var world = try converged()
         for controlPlaneNode in Self.controlPlane { world.change(controlPlaneNode) { $0.specDigest = "another" } }
         world.change(Self.controlPlane[2]) { $0.services[.apiserver] = "failed" }
@@ -105,8 +105,8 @@ import Testing
         #expect(contents[2].after.contains(contents[1].id))
     }
 
-    /// While one restarts the others have a quorum that way.
-    @Test func aLostOneIsReplacedBeforeTheOthersAreChanged() throws {
+    /// This keeps the quorum while one of the others restarts.
+    @Test func lostNodeIsReplacedBeforeOthersAreUpdated() throws {
         var world = try converged()
         for controlPlaneNode in Self.controlPlane { world.change(controlPlaneNode) { $0.specDigest = "another" } }
         lose(Self.controlPlane[0], &world)
@@ -121,7 +121,7 @@ import Testing
         world.observation.hosts[name] = nil
     }
 
-    // MARK: One that runs and does not answer
+    // MARK: Running but unreachable nodes
 
     private func withSilent() throws -> World {
         var world = try converged()
@@ -130,7 +130,7 @@ import Testing
         return world
     }
 
-    @Test func oneThatDoesNotAnswerHoldsUpNoWorker() throws {
+    @Test func unreachableNodeDoesNotBlockWorkers() throws {
         var world = try withSilent()
         world.desired.spec.pools[0].count += 1
         let steps = Dictionary(uniqueKeysWithValues: try world.plan().steps.map { ($0.id, $0) })
@@ -142,8 +142,8 @@ import Testing
         }
     }
 
-    /// Etcd takes no new member while one of its members is dead.
-    @Test func oneThatDoesNotAnswerLeavesBeforeItsReplacementComesAndIsGivenNothing() throws {
+    /// Etcd accepts no new member while an existing one is down.
+    @Test func unreachableNodeLeavesEtcdBeforeItsReplacementJoins() throws {
         var world = try withSilent()
         let plan = try Planner.roll(world.input, .machine(Self.controlPlane[1]))
         #expect(plan.newMachines.map(\.replaces) == [Self.controlPlane[1]])
@@ -155,7 +155,7 @@ import Testing
         #expect(try world.plan().isEmpty)
     }
 
-    @Test func oneThatIsStoppedLeavesFirstWhenTheyAreTooMany() throws {
+    @Test func stoppedNodeIsRemovedFirstWhenScalingDown() throws {
         var world = try converged()
         world.desired = cluster(1)
         let index = try #require(world.observation.cloud.machines.firstIndex { $0.name == Self.controlPlane[1] })
@@ -164,13 +164,13 @@ import Testing
         let plan = try world.plan()
         #expect(plan.steps.filter { $0.action.name == .leaveEtcd }.map(\.address.name) == [Self.controlPlane[1], Self.controlPlane[0]])
         let stop = try #require(plan.steps.first { $0.id == "service/\(Self.controlPlane[0])/control-plane#stop-services" })
-        #expect(stop.guards == [.etcdQuorum], "the others are asked before it stops serving")
+        #expect(stop.guards == [.etcdQuorum], "the quorum is checked before the node stops")
         for step in plan.steps { world.perform(step) }
         #expect(world.etcdMembers == [Self.controlPlane[2]])
         #expect(try world.plan().isEmpty)
     }
 
-    @Test func aStoppedControlPlaneNodeIsStartedAndTheOthersAreLeftAlone() throws {
+    @Test func stoppedNodeIsStartedWithoutTouchingOthers() throws {
         var world = try converged()
         let index = try #require(world.observation.cloud.machines.firstIndex { $0.name == Self.controlPlane[1] })
         world.observation.cloud.machines[index].status = .stopped
@@ -181,7 +181,7 @@ import Testing
             "\(plan.steps.map(\.id))")
     }
 
-    @Test func lostDataOfAQuorumIsRefused() throws {
+    @Test func dataLossOnAMajorityIsRefused() throws {
         var world = try converged()
         for controlPlaneNode in Self.controlPlane.prefix(2) { world.change(controlPlaneNode) { $0.hasEtcdData = false } }
         let error = #expect(throws: SlipwayError.self) { try world.plan() }
@@ -189,9 +189,9 @@ import Testing
         #expect(error?.cause.contains(Self.controlPlane[0]) == true && error?.cause.contains(Self.controlPlane[1]) == true)
     }
 
-    // MARK: Their number
+    // MARK: Scaling
 
-    @Test func oneBecomesThreeOneMemberAfterTheOtherAndTheFirstIsLeftAlone() throws {
+    @Test func scalingUpAddsMembersOneAtATime() throws {
         var world = try converged(1)
         world.desired = cluster(3)
         let plan = try world.plan()
@@ -210,7 +210,7 @@ import Testing
         #expect(world.etcdMembers.count == 3)
     }
 
-    @Test func threeBecomeOneOutOfEtcdFirstAndTheMachineLast() throws {
+    @Test func scalingDownRemovesMemberBeforeItsMachine() throws {
         var world = try converged()
         world.desired.spec.controlPlane.count = 1
         world.desired.spec.controlPlane.zones = ["local-b"]
@@ -233,8 +233,8 @@ import Testing
         #expect(world.etcdMembers == ["demo-control-plane-b-2"])
     }
 
-    /// Cut anywhere, growing and shrinking end in the same members.
-    @Test(arguments: [(1, 3), (3, 5), (3, 1), (5, 3)]) func everyPrefixOfAChangeOfNumberConverges(from: Int, to: Int) throws {
+    /// Scaling up or down ends with the same members, wherever the run is interrupted.
+    @Test(arguments: [(1, 3), (3, 5), (3, 1), (5, 3)]) func interruptedScalingConverges(from: Int, to: Int) throws {
         var grown = try converged(from)
         grown.desired = cluster(to)
         let start = grown
@@ -244,15 +244,15 @@ import Testing
             var world = start
             for step in try world.plan().steps.prefix(cut) { world.perform(step) }
             try world.converge()
-            #expect(try world.plan().isEmpty, "cut after \(cut) steps")
-            #expect(world.etcdMembers.sorted() == grown.etcdMembers.sorted(), "cut after \(cut) steps")
+            #expect(try world.plan().isEmpty, "interrupted after \(cut) steps")
+            #expect(world.etcdMembers.sorted() == grown.etcdMembers.sorted(), "interrupted after \(cut) steps")
             #expect(world.state.machines.keys.sorted() == grown.state.machines.keys.sorted())
         }
     }
 
     // MARK: Repair
 
-    @Test func aLostControlPlaneNodeIsTakenOutOfEtcdAndReplacedByOneOfAnotherName() throws {
+    @Test func lostNodeIsRemovedFromEtcdAndReplacedUnderNewName() throws {
         var world = try converged()
         world.observation.cloud.machines.removeAll { $0.name == Self.controlPlane[0] }
         world.observation.hosts[Self.controlPlane[0]] = nil
@@ -261,13 +261,13 @@ import Testing
         let join = try #require(plan.steps.first { $0.action.name == .joinEtcd })
         #expect(leave.address.name == Self.controlPlane[0] && join.address.name == "demo-control-plane-a-4")
         #expect(join.after.contains(leave.id))
-        #expect(!plan.steps.contains { $0.id.hasSuffix("stop-services") }, "nobody answers there")
+        #expect(!plan.steps.contains { $0.id.hasSuffix("stop-services") }, "the lost machine can't be reached")
         try world.converge()
         #expect(try world.plan().isEmpty)
         #expect(world.etcdMembers.sorted() == ["demo-control-plane-a-4", "demo-control-plane-b-2", "demo-control-plane-c-3"])
     }
 
-    @Test func repairComesBeforeAnyOtherChangeOfMembers() throws {
+    @Test func repairPrecedesOtherMembershipChanges() throws {
         var world = try converged()
         world.desired = cluster(1)
         world.observation.cloud.machines.removeAll { $0.name == Self.controlPlane[0] }
@@ -279,15 +279,15 @@ import Testing
         #expect(try world.plan().isEmpty)
     }
 
-    /// Its etcd would form of no members, and no later plan would form it again.
-    @Test func aRepairMakesNoClusterThatWasNeverMade() throws {
+    /// Etcd would be bootstrapped with no members, and no later plan would bootstrap it again.
+    @Test func repairDoesNotCreateACluster() throws {
         let world = World(cluster(3))
         #expect(try Planner.repair(world.input).isEmpty)
         #expect(try !world.plan().isEmpty)
     }
 
-    /// Three were to become one, and the run was cut off when the last machine had gone and its end was not written down yet.
-    @Test func aMachineThatIsGoneAndNoMemberAnyMoreIsOnlyForgotten() throws {
+    /// Scaling from three to one was interrupted after the last machine was deleted, but before that was recorded.
+    @Test func deletedFormerMemberIsOnlyRemovedFromTheState() throws {
         var world = try converged()
         world.desired.spec.controlPlane.count = 1
         let all = try world.plan().steps
@@ -300,7 +300,7 @@ import Testing
         #expect(world.state.machines.values.count { $0.role == .controlPlane } == 1)
     }
 
-    @Test func aControlPlaneNodeThatLostItsDataComesBackAsAnotherMember() throws {
+    @Test func nodeThatLostItsDataRejoinsAsNewMember() throws {
         var world = try converged()
         world.change(Self.controlPlane[1]) { facts in
             facts.hasEtcdData = false
@@ -314,7 +314,7 @@ import Testing
         #expect(try world.plan().isEmpty)
     }
 
-    @Test func lostMachinesOfAQuorumAreRefused() throws {
+    @Test func lossOfAMajorityOfMachinesIsRefused() throws {
         var world = try converged()
         world.observation.cloud.machines.removeAll { Self.controlPlane.prefix(2).contains($0.name) }
         let error = #expect(throws: SlipwayError.self) { try world.plan() }

@@ -15,7 +15,7 @@ import Testing
 
     private func actions(_ plan: Plan) -> [String] { plan.steps.map(\.id) }
 
-    @Test func oneRunMakesTheClusterAndTheNextFindsNothingToDo() throws {
+    @Test func clusterConvergesInOneRun() throws {
         var world = World(Fixtures.cluster(workers: 3, zones: ["local-a", "local-b"]))
         try world.converge()
         #expect(actions(try world.plan()) == [])
@@ -31,12 +31,12 @@ import Testing
         for _ in 0..<20 { #expect(try encoder.encode(world.plan()) == first) }
     }
 
-    @Test func aPlanSurvivesItsOwnJSON() throws {
+    @Test func planRoundTripsThroughJSON() throws {
         let plan = try World().plan()
         #expect(try JSONDecoder().decode(Plan.self, from: JSONEncoder().encode(plan)) == plan)
     }
 
-    @Test func theFirstMarkIsSetBeforeAnyEtcdStartsAndTheSecondBeforeAnyAPIServer() throws {
+    @Test func etcdStatusIsRecordedBeforeAndAfterBootstrap() throws {
         let ids = actions(try World().plan())
         let forming = try #require(ids.firstIndex(of: "state/etcd-initialising#mark-etcd"))
         let formed = try #require(ids.firstIndex(of: "etcd/demo#form-etcd"))
@@ -49,7 +49,7 @@ import Testing
         #expect(steps["service/demo-control-plane-a-1/api#start-services"]?.after.contains("state/etcd-initialised#mark-etcd") == true)
     }
 
-    @Test func aRouteIsSetBeforeTheKubeletStartsAndANodeIsAdmittedLast() throws {
+    @Test func routePrecedesKubeletAndAdmissionFollowsIt() throws {
         let steps = try World().plan().steps
         let kubelet = try #require(steps.first { $0.id == "service/demo-nodes-a-1/kubelet#start-services" })
         #expect(kubelet.after.contains("route/demo-nodes-a-1#set-route"))
@@ -57,7 +57,7 @@ import Testing
         #expect(admission.after.contains(kubelet.id))
     }
 
-    /// Nor does the proxy wait for kubelet: after a reboot it is kubelet that is held back until the proxy is up.
+    /// The proxy doesn't wait for the kubelet either, because after a reboot the kubelet waits for the proxy.
     @Test func onlyTheProxyWaitsForTheAPI() throws {
         let plan = try World().plan()
         let steps = Dictionary(uniqueKeysWithValues: plan.steps.map { ($0.id, $0) })
@@ -81,7 +81,7 @@ import Testing
         #expect(content.after == ["host/demo-nodes-a-1#connect"])
     }
 
-    /// A run that was cut anywhere leaves a world from which the next plan gets to the same end.
+    /// Wherever a run is interrupted, the next plan reaches the same end state.
     @Test func everyPrefixOfAPlanConvergesToTheSameCluster() throws {
         let whole = try converged()
         let count = try World().plan().steps.count
@@ -89,13 +89,13 @@ import Testing
             var world = World()
             for step in try world.plan().steps.prefix(cut) { world.perform(step) }
             try world.converge()
-            #expect(try world.plan().isEmpty, "cut after \(cut) steps")
-            #expect(world.state.machines == whole.state.machines, "cut after \(cut) steps")
+            #expect(try world.plan().isEmpty, "interrupted after \(cut) steps")
+            #expect(world.state.machines == whole.state.machines, "interrupted after \(cut) steps")
             #expect(world.state.etcd == whole.state.etcd)
         }
     }
 
-    @Test func aKilledCreateWithAnIntentAndNoAnswerAsksForTheSameMachineAgain() throws {
+    @Test func recordedIntentIsRetriedWithTheSameMachine() throws {
         var world = World()
         for step in try world.plan().steps {
             if case .cloud(.createMachine(let design)) = step.action {
@@ -121,7 +121,7 @@ import Testing
         #expect(!plan.isEmpty)
     }
 
-    @Test func ordinalsOnlyGrowAlsoWhenTheStateForgot() throws {
+    @Test func ordinalsAreNotReusedAfterStateLoss() throws {
         var world = try converged()
         world.state.apply(.machineGone(name: "demo-nodes-a-1"))
         world.state.highWater = [:]
@@ -132,7 +132,7 @@ import Testing
         #expect(created == ["demo-nodes-a-8"])
     }
 
-    @Test func aRebootIsRepairedRoutesAndNetworkFirst() throws {
+    @Test func rebootRestoresNetworkAndRoutesBeforeMachines() throws {
         var world = try converged()
         world.observation.cloud.routes = [:]
         world.reboot()
@@ -148,7 +148,7 @@ import Testing
         #expect(try world.plan().isEmpty)
     }
 
-    @Test func emptiedEtcdDataOfTheOnlyControlPlaneNodeIsRefused() throws {
+    @Test func dataLossOnTheOnlyControlPlaneNodeIsRefused() throws {
         var world = try converged()
         world.change("demo-control-plane-a-1") { facts in
             facts.hasEtcdData = false
@@ -159,7 +159,7 @@ import Testing
         #expect(error?.cause.contains("/var/lib/etcd/member") == true)
     }
 
-    @Test func aLostControlPlaneNodeIsRefusedEvenWhenTheStateWasLostToo() throws {
+    @Test func lostControlPlaneIsRefusedEvenWithoutState() throws {
         var world = try converged()
         world.observation.cloud.machines.removeAll { $0.role == .controlPlane }
         #expect(throws: SlipwayError.self) { try world.plan() }
@@ -168,8 +168,8 @@ import Testing
         #expect(error?.code == .refused, "the network's tag still says that it was initialised")
     }
 
-    /// The mark is written in two places; a kill in between must not leave a cluster that refuses to go on.
-    @Test func aMarkThatReachedOnlyTheStateIsWrittenToTheNetworkToo() throws {
+    /// The etcd status is written in two places. A kill in between must not leave a cluster that can't be resumed.
+    @Test func etcdStatusIsCopiedFromStateToNetworkTag() throws {
         var world = World()
         for step in try world.plan().steps {
             if step.id == "state/etcd-initialising#mark-etcd", case .record(.markEtcd(let mark)) = step.action {
@@ -184,7 +184,7 @@ import Testing
         #expect(actions(try world.plan()) == ["state/etcd-initialised#mark-etcd"])
     }
 
-    @Test func certificatesAreRenewedNinetyDaysBeforeTheirEnd() throws {
+    @Test func certificatesAreRenewedNinetyDaysBeforeExpiry() throws {
         var world = try converged()
         let until = Int(world.now.timeIntervalSince1970) + 91 * 86_400
         world.change("demo-nodes-a-1") { $0.certificatesUntil = until }
@@ -203,7 +203,7 @@ import Testing
         #expect(plan.steps.first?.action == .machine(.startServices(services: [.kubelet])))
     }
 
-    @Test func filesChangedOnAMachineAreBroughtBack() throws {
+    @Test func modifiedFilesAreRestored() throws {
         var world = try converged()
         world.change("demo-nodes-a-1") { $0.damagedFiles = ["/etc/kubernetes/kubelet.yaml"] }
         let plan = try world.plan()
@@ -211,14 +211,14 @@ import Testing
         #expect(plan.steps.first { $0.id == "host/demo-nodes-a-1#install-content" }?.reason.description.contains("kubelet.yaml") == true)
     }
 
-    @Test func nothingIsPlannedOnAnUnknownMachine() throws {
+    @Test func planningFailsIfAMachineStatusIsUnknown() throws {
         var world = try converged()
         world.observation.cloud.machines[0].status = .unknown
         let error = #expect(throws: SlipwayError.self) { try world.plan() }
         #expect(error?.code == .unreachable)
     }
 
-    @Test func movingRangesAreRefused() throws {
+    @Test func changingThePodRangeIsRefused() throws {
         var world = try converged(Fixtures.cluster(workers: 2))
         world.desired.spec.network.podCIDR = Fixtures.cidr("10.245.0.0/16")
         #expect(#expect(throws: SlipwayError.self) { try world.plan() }?.code == .refused)

@@ -35,7 +35,7 @@ import Testing
         #expect(plan.steps.filter { $0.action.name == .deleteMachine }.count == 2)
     }
 
-    @Test func protectionIsRefused() throws {
+    @Test func protectedClusterIsNotDeleted() throws {
         var world = World()
         world.state.desired.spec.deletionProtection = true
         let error = #expect(throws: SlipwayError.self) {
@@ -44,7 +44,7 @@ import Testing
         #expect(error?.code == .refused)
     }
 
-    @Test func volumesStayUnlessTheyAreTheClustersOwnAndTheUserSaysSo() throws {
+    @Test func volumesAreDeletedOnlyIfOwnedAndRequested() throws {
         var world = World()
         try world.converge()
         let volumes = [
@@ -57,22 +57,22 @@ import Testing
         }
         let kept = try plan(deleting: false)
         #expect(!kept.steps.contains { $0.action.name == .deleteVolume })
-        let others = "volumes stay that carry the cluster's name and not its uid, so they may be another's: vol-2 (20 GiB)"
+        let others = "keeping volumes that have the cluster's name but not its uid, and may belong to another cluster: vol-2 (20 GiB)"
         #expect(
             kept.warnings == [
-                "volumes stay with their data, and are paid for, unless you say --delete-volumes: vol-1 (10 GiB for default/data-0)",
+                "volumes are kept with their data, and are still billed, unless you pass --delete-volumes: vol-1 (10 GiB for default/data-0)",
                 others,
             ])
         let gone = try plan(deleting: true)
         let step = try #require(gone.steps.first { $0.action.name == .deleteVolume })
         #expect(gone.steps.count { $0.action.name == .deleteVolume } == 1 && step.address == Address(.volume, "vol-1"))
         #expect(step.action.isIrreversible && step.reason.old == "10 GiB for default/data-0")
-        // A machine that runs holds it.
+        // A volume can't be deleted while it's attached to a running machine.
         #expect(Set(step.after).isSuperset(of: gone.steps.filter { $0.action.name == .deleteMachine }.map(\.id)))
         #expect(gone.steps.last?.after.contains(step.id) == true && gone.warnings == [others])
     }
 
-    @Test func aSecondDeleteOfNothingIsEmpty() throws {
+    @Test func deletingAMissingClusterPlansNothing() throws {
         let plan = try Planner.delete(ClusterIdentity(name: "demo", uid: "0011aabb"), state: nil, observation: CloudObservation())
         #expect(plan.isEmpty)
     }

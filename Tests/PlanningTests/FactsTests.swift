@@ -5,12 +5,12 @@ import Testing
 
 @testable import Planning
 
-/// The facts of a plan are exactly what the planner looks at: everything else in an observation is a trap that no plan steps
-/// into, and each kind of fact changes some plan.
+/// Checks that a plan's facts are exactly what the planner reads: no other field of an observation affects a plan, and each kind of fact
+/// affects some plan.
 @Suite struct FactsTests {
-    // MARK: Worlds
+    // MARK: Scenarios
 
-    /// Clusters in different need, each with something in every field that an observation has.
+    /// Returns clusters that need different plans, each with every field of its observation set.
     private static func worlds() throws -> [(name: String, world: World)] {
         var settled = World(Fixtures.cluster(workers: 2))
         try settled.converge()
@@ -38,14 +38,14 @@ import Testing
                 node.unschedulable = true
             }
         }
-        add("about to leave", settled) { $0.node("demo-nodes-a-1") { $0.taints = [NodeDesign.leavingTaint] } }
-        add("a label too many", settled) { world in
+        add("about to be removed", settled) { $0.node("demo-nodes-a-1") { $0.taints = [NodeDesign.leavingTaint] } }
+        add("stale label", settled) { world in
             world.node("demo-nodes-a-1") { node in
                 node.annotations[NodeDesign.labelsAnnotation] = "old,slipway.dev/pool"
                 node.labels["old"] = "1"
             }
         }
-        add("a taint too many", settled) { world in
+        add("stale taint", settled) { world in
             world.node("demo-nodes-a-1") { node in
                 node.annotations[NodeDesign.taintsAnnotation] = Taint(key: "old", effect: .noSchedule).description
                 node.taints = [Taint(key: "old", effect: .noSchedule)]
@@ -54,7 +54,7 @@ import Testing
         return worlds.map { ($0.0, filled($0.1)) }
     }
 
-    /// With something in every field.
+    /// Returns a copy with every field of the observation set.
     private static func filled(_ world: World) -> World {
         var world = world
         world.observation.cloud.network?.tags[Tag.store] = "file:///srv"
@@ -83,7 +83,7 @@ import Testing
         return world
     }
 
-    /// What is planned, or why nothing is.
+    /// Returns the update plan and the roll plan as JSON, or the errors that prevent them.
     private static func outcome(_ world: World, _ observation: Observation) throws -> [String] {
         var world = world
         world.observation = observation
@@ -98,9 +98,9 @@ import Testing
         PlanningInput.facts(of: observation, state: world.state, content: World.content)
     }
 
-    // MARK: The traps
+    // MARK: Fields that aren't facts
 
-    @Test func everythingElseIsATrapThatNoPlanStepsInto() throws {
+    @Test func fieldsOutsideTheFactsAffectNoPlan() throws {
         for (name, world) in try Self.worlds() {
             let before = try Self.outcome(world, world.observation)
             let facts = Self.facts(world, world.observation)
@@ -108,7 +108,7 @@ import Testing
             var trapped = tree
             var traps: Set<String> = []
             for path in JSON.leaves(tree) {
-                // The trap alone must not be a fact; then all of them are set at once.
+                // Collect the changes that leave the facts unchanged on their own, then apply them all at once.
                 guard let value = JSON.value(tree, path), let trap = Self.trap(value),
                     let one = try? JSON.decode(JSON.set(tree, path, trap), changedAt: path, from: world.observation),
                     Self.facts(world, one) == facts
@@ -122,7 +122,7 @@ import Testing
             let after = try Self.outcome(world, observation)
             #expect(after == before, "\(name)")
             for text in after { #expect(!text.contains("TRAP"), "\(name)") }
-            // What they are, so that nobody widens the facts without noticing.
+            // List the expected fields, so that the facts can't be widened unnoticed.
             #expect(
                 traps.isSuperset(
                     of: [
@@ -143,7 +143,7 @@ import Testing
         }
     }
 
-    // MARK: Each fact counts
+    // MARK: Facts
 
     @Test func everyKindOfFactChangesSomePlan() throws {
         let candidates: [JSONValue?] = [
@@ -157,7 +157,7 @@ import Testing
             let before = try Self.outcome(world, world.observation)
             let facts = Self.facts(world, world.observation)
             let tree = try JSON.tree(world.observation)
-            // Of many machines with the same kind of fact the first ones tell enough.
+            // Checking the first few machines with the same kind of fact is enough.
             var tries: [String: Int] = [:]
             for path in JSON.leaves(tree) where !counting.contains(Self.kind(path)) && tries[Self.kind(path), default: 0] < 3 {
                 tries[Self.kind(path), default: 0] += 1
@@ -174,11 +174,11 @@ import Testing
                 }
             }
         }
-        #expect(idle.subtracting(counting) == [], "in the facts, and no plan is another for it")
+        #expect(idle.subtracting(counting) == [], "these facts affect no plan")
         #expect(counting.count > 20, "\(counting.sorted())")
     }
 
-    /// A path without the names in it.
+    /// Returns the path without indices and names.
     private static func kind(_ path: [String]) -> String {
         path.filter { Int($0) == nil && !$0.hasPrefix("demo-") && $0 != "_0" && $0 != "reached" }
             .map { $0.contains("/") && !$0.hasPrefix("slipway.dev") ? "*" : $0 }.joined(separator: ".")
@@ -195,7 +195,7 @@ private enum JSON {
         try JSONDecoder().decode(Observation.self, from: JSONEncoder().encode(tree))
     }
 
-    /// The same for a tree that differs from `original` in one leaf. Only the part with that leaf is read, which is several times as fast.
+    /// Decodes a tree that differs from `original` in one leaf. Only the part with that leaf is decoded, which is several times faster.
     static func decode(_ tree: JSONValue, changedAt path: [String], from original: Observation) throws -> Observation {
         func part<Part: Decodable>(_ type: Part.Type, depth: Int) throws -> Part {
             try JSONDecoder().decode(type, from: JSONEncoder().encode(value(tree, Array(path.prefix(depth))) ?? JSONValue.null))
@@ -225,7 +225,7 @@ private enum JSON {
         return value[first].flatMap { JSON.value($0, rest) }
     }
 
-    /// Nil removes.
+    /// Replaces the leaf at `path`, or removes it if `leaf` is nil.
     static func set(_ value: JSONValue, _ path: [String], _ leaf: JSONValue?) -> JSONValue {
         guard let first = path.first else { return leaf ?? .null }
         let rest = Array(path.dropFirst())

@@ -5,7 +5,7 @@ import Testing
 
 @testable import Planning
 
-/// Clusters whose pools list their hosts. A host is called by the last number of its address.
+/// Tests clusters whose pools list their hosts. A host is identified by the last octet of its address.
 @Suite struct HostsTests {
     private func host(_ number: Int, zone: String? = nil) -> HostSpec {
         HostSpec(address: Fixtures.address("192.0.2.\(number)"), zone: zone)
@@ -28,7 +28,7 @@ import Testing
         return cluster
     }
 
-    /// With workers on 11 and 12.
+    /// Returns a converged cluster with workers on hosts 11 and 12.
     private func standing(controlPlane: [HostSpec]? = nil) throws -> World {
         var world = World(cluster(controlPlane: controlPlane, [pool("nodes", [host(11), host(12)])]))
         try world.converge()
@@ -51,7 +51,7 @@ import Testing
         return try #require(found, "no step \(action)")
     }
 
-    /// All that has to be done before the step.
+    /// Returns the IDs of all steps that `step` transitively depends on.
     private func ancestors(of step: Step, in plan: Plan) -> Set<String> {
         var all: Set<String> = []
         var open = step.after
@@ -69,7 +69,7 @@ import Testing
         world.node(name) { $0.conditions = [.init(type: "Ready", status: "Unknown")] }
     }
 
-    @Test func hostsAreTakenInTheirOrderAndSparesStay() throws {
+    @Test func hostsAreClaimedInOrderAndSparesStayFree() throws {
         var world = World(cluster([pool("nodes", [host(13), host(11), host(12)], count: 2)]))
         try world.converge()
         #expect(taken(world, by: "nodes") == [13, 11])
@@ -78,7 +78,7 @@ import Testing
         #expect(next.steps.isEmpty, "a new order moves no machine")
     }
 
-    @Test func aKeeperFinishesAClaimThatTheOtherHostsHaveNotHeardOf() throws {
+    @Test func keeperUpdatesPeersAfterAnInterruptedClaim() throws {
         var nodes = pool("nodes", [host(11), host(12)], count: 1)
         nodes.minimum = 1
         nodes.maximum = 2
@@ -95,7 +95,7 @@ import Testing
         #expect(ancestors(of: admit, in: rest).contains(network.id))
     }
 
-    @Test func aDrainThatFailsDoesNotGrowAPoolThatScales() throws {
+    @Test func failedDrainDoesNotGrowAnAutoscaledPool() throws {
         var nodes = pool("nodes", [host(11), host(12), host(13)], count: 1)
         nodes.minimum = 1
         nodes.maximum = 2
@@ -111,7 +111,7 @@ import Testing
         #expect(taken(world, by: "nodes") == [12])
     }
 
-    @Test func onlyANewNetworkIsDescribed() throws {
+    @Test func onlyANewNetworkHasASummary() throws {
         var world = World(cluster([pool("nodes", [host(11)])]))
         #expect(try world.plan().networkSummary == "a tunnel between the hosts, on UDP port 8472")
         try world.converge()
@@ -119,7 +119,7 @@ import Testing
         #expect(try world.plan().networkSummary == nil)
     }
 
-    @Test func aRemovedHostIsDrainedAfterTheSpareHasJoined() throws {
+    @Test func removedHostIsDrainedAfterTheSpareJoins() throws {
         var world = try standing()
         let old = try machine(on: 11, world).name
         world.desired = cluster([pool("nodes", [host(12), host(13)])])
@@ -134,7 +134,7 @@ import Testing
         #expect(taken(world, by: "nodes") == [12, 13])
     }
 
-    @Test(arguments: [("nodes", "b"), ("batch", "a")]) func aHostThatMovesLeavesBeforeItJoins(name: String, zone: String) throws {
+    @Test(arguments: [("nodes", "b"), ("batch", "a")]) func movedHostLeavesBeforeItRejoins(name: String, zone: String) throws {
         var world = try standing()
         let old = try machine(on: 12, world).name
         let moved = host(12, zone: zone)
@@ -150,7 +150,7 @@ import Testing
         #expect(new.zone == zone)
     }
 
-    @Test(arguments: [1, 3]) func aControlPlaneHostLeavesAfterItsSuccessorHasJoined(count: Int) throws {
+    @Test(arguments: [1, 3]) func controlPlaneHostLeavesAfterItsSuccessorJoins(count: Int) throws {
         var world = try standing(controlPlane: (1...count).map { host($0) })
         let old = try machine(on: 1, world).name
         let numbers = Array(2...(count + 1))
@@ -164,7 +164,7 @@ import Testing
         #expect(world.etcdMembers.count == count)
     }
 
-    @Test func theOnlyControlPlaneHostCannotLeaveToJoinAgain() throws {
+    @Test func movingTheOnlyControlPlaneHostIsRefused() throws {
         var world = try standing()
         world.desired = cluster(controlPlane: [host(1, zone: "b")], world.desired.spec.pools)
         let error = #expect(throws: SlipwayError.self) { try world.plan() }
@@ -172,7 +172,7 @@ import Testing
         #expect(error?.cause.contains("only control plane node") == true)
     }
 
-    @Test func aSilentWorkerIsLeftAloneWithAWarning() throws {
+    @Test func unreachableWorkerIsLeftAloneWithAWarning() throws {
         var world = try standing()
         let name = try machine(on: 12, world).name
         silence(name, in: &world)
@@ -183,7 +183,7 @@ import Testing
         #expect(plan.needsRoll == nil)
     }
 
-    @Test func aHostThatReturnsIsCleanedBeforeItIsClaimedAgain() throws {
+    @Test func returningHostIsCleanedBeforeItIsClaimedAgain() throws {
         var world = try standing()
         let whole = world.desired
         let old = try machine(on: 12, world)
@@ -200,7 +200,7 @@ import Testing
         #expect(before.contains(clean.id))
     }
 
-    @Test func aRollWithASpareNeverLacksAWorker() throws {
+    @Test func rollWithASpareKeepsFullCapacity() throws {
         var world = try rolling()
         var parts: [Bool] = []
         repeat {
@@ -214,7 +214,7 @@ import Testing
         #expect(taken(world, by: "nodes") == [13, 11])
     }
 
-    /// At the beginning of a roll of all workers, with a spare on 13.
+    /// Returns a cluster at the start of a roll of all workers, with host 13 as a spare.
     private func rolling() throws -> World {
         var world = World(cluster([pool("nodes", [host(11), host(12), host(13)], count: 2)]))
         try world.converge()
@@ -222,7 +222,7 @@ import Testing
         return world
     }
 
-    @Test func theFirstMachineOnASpareIsValidatedBeforeAWorkerGoes() throws {
+    @Test func canaryOnASpareIsValidatedBeforeAnyDrain() throws {
         let plan = try Planner.roll(rolling().input, .all)
         let validate = try step(.validateNode, try step(.createMachine, in: plan).address.name, in: plan)
         let before = ancestors(of: try step(.drainNode, in: plan), in: plan)
@@ -230,7 +230,7 @@ import Testing
         #expect(plan.warnings == ["this is the first part: the rest is planned once it is done"])
     }
 
-    @Test func anInterruptedRollDoesNotTryToGiveASilentWorkerBack() throws {
+    @Test func resumedRollDoesNotReleaseAnUnreachableWorker() throws {
         var world = try rolling()
         let (old, silent) = (try machine(on: 11, world).name, try machine(on: 12, world).name)
         let first = try Planner.roll(world.input, .all)
@@ -242,7 +242,7 @@ import Testing
         #expect(going == [old])
     }
 
-    @Test func hostsThatMoveLeaveOneAtATime() throws {
+    @Test func movedHostsLeaveOneAtATime() throws {
         var world = try standing()
         world.desired = cluster([pool("renamed", [host(11), host(12)])])
         #expect(try world.plan().steps.count { $0.action.name == .deleteMachine } == 1)
@@ -250,13 +250,13 @@ import Testing
         #expect(taken(world, by: "renamed") == [11, 12])
     }
 
-    @Test func theCordonOfAHostThatJoinsAgainDoesNotWaitForItsSuccessor() throws {
+    @Test func cordonOfAMovedHostDoesNotWaitForItsSuccessor() throws {
         var world = try standing()
         world.desired = cluster([pool("nodes", [host(11), host(12, zone: "b")])])
         #expect(try step(.cordonNode, in: world.plan()).guards == [.poolAvailable(pool: "nodes", least: 1)])
     }
 
-    @Test func aRollGoesOnBesideASilentWorker() throws {
+    @Test func rollProceedsDespiteAnUnreachableWorker() throws {
         var world = World(cluster([pool("nodes", [host(11), host(12), host(13)])]))
         try world.converge()
         silence(try machine(on: 13, world).name, in: &world)
@@ -264,7 +264,7 @@ import Testing
         #expect(cordon.guards == [.poolAvailable(pool: "nodes", least: 1)])
     }
 
-    @Test func aControlPlaneHostThatIsHalfGivenBackHasNoServicesToStop() throws {
+    @Test func partlyReleasedControlPlaneHostHasNoServicesToStop() throws {
         var world = try standing(controlPlane: [host(1), host(2), host(3)])
         let old = try machine(on: 1, world).name
         world.desired = cluster(controlPlane: [host(2), host(3), host(4)], world.desired.spec.pools)
@@ -275,7 +275,7 @@ import Testing
         #expect(!plan.steps.contains { $0.action.name == .stopServices })
     }
 
-    @Test func aRepairLetsNoControlPlaneHostJoinAgainWhoseLineIsGone() throws {
+    @Test func repairDoesNotRejoinAHostRemovedFromTheSpec() throws {
         var world = try standing(controlPlane: [host(1), host(2), host(3)])
         world.desired = cluster(controlPlane: [host(2), host(3), host(4)], world.desired.spec.pools)
         for step in try world.plan().steps where step.action.name != .deleteMachine { world.perform(step) }
@@ -283,8 +283,8 @@ import Testing
         #expect(plan.steps.map(\.id) == [])
     }
 
-    /// It does not list the later host, so no look would find that.
-    @Test func anOlderCopyOfTheStoreIsKnownByTheOrdinalsOnTheControlPlane() throws {
+    /// The older copy doesn't list the host that was added later, so no observation would find it.
+    @Test func staleStoreIsDetectedByHighWaterTag() throws {
         var world = try standing()
         world.observation.cloud.network?.tags[ClusterModel.Tag.highWaterPrefix + "nodes"] = "2"
         try StepsBack.check(world.state, secrets: nil, seen: world.observation)
@@ -293,7 +293,7 @@ import Testing
         #expect(error?.code == .refused)
     }
 
-    @Test func aStopPassesOverASilentWorker() throws {
+    @Test func stopSkipsAnUnreachableWorker() throws {
         var world = try standing()
         let name = try machine(on: 12, world).name
         silence(name, in: &world)
@@ -301,6 +301,6 @@ import Testing
         let stopped = plan.steps.filter { $0.action.name == .stopMachine }.map(\.address.name)
         #expect(stopped.count == 2)
         #expect(!stopped.contains(name))
-        #expect(plan.warnings == ["\(name) does not answer: what runs on it is not stopped"])
+        #expect(plan.warnings == ["\(name) does not answer: its services are not stopped"])
     }
 }

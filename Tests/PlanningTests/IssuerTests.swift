@@ -4,7 +4,7 @@ import Testing
 
 @testable import Planning
 
-/// When the issuer of tokens is published, used and withdrawn.
+/// Tests when the token issuer is published, used and withdrawn.
 @Suite struct IssuerTests {
     private static let url = "https://tokens.s3.us-east-1.amazonaws.com/0011aabb"
 
@@ -23,7 +23,7 @@ import Testing
         return try Planner.converge(input, intent: .update)
     }
 
-    @Test func aNewClusterPublishesBeforeAllElseAndSignsFromTheStart() throws {
+    @Test func newClusterPublishesIssuerFirstAndUsesItFromTheStart() throws {
         let world = World(cluster(store: "s3://tokens", minor: 20))
         let plan = try world.plan()
         #expect(plan.steps.prefix(3).map(\.action.name) == [.ensureSecrets, .publishIssuer, .ensureNetwork])
@@ -32,7 +32,7 @@ import Testing
         #expect(world.state.apiIssuers(for: world.desired.spec) == [Self.url, TokenIssuer.inCluster])
     }
 
-    @Test func aReleaseWithOneIssuerRefusesTheSwitch() throws {
+    @Test func issuerChangeIsRefusedOnSingleIssuerReleases() throws {
         var world = World(cluster(store: nil, minor: 20))
         try world.converge()
         world.desired = cluster(store: "s3://tokens", minor: 20)
@@ -40,7 +40,7 @@ import Testing
         #expect(error?.code == .refused)
     }
 
-    @Test func itSignsAfterItIsPublishedAndARollLeavesThatToUpdate() throws {
+    @Test func onlyUpdateSwitchesIssuerAndOnlyAfterPublishing() throws {
         var world = World(cluster(store: nil))
         try world.converge()
         world.desired = cluster(store: "s3://tokens")
@@ -53,7 +53,7 @@ import Testing
         #expect(!roll.steps.contains { $0.action.name == .useIssuer })
     }
 
-    @Test func aFolderThatTheUserTookOverKeepsItsDocuments() throws {
+    @Test func userManagedIssuerKeepsItsDocuments() throws {
         var served = cluster(store: "s3://tokens")
         served.spec.cloud.aws?.issuerURL = "https://id.example.com"
         var world = World(served)
@@ -65,7 +65,7 @@ import Testing
         #expect(ending.isEmpty)
     }
 
-    @Test func aRollDoesNotDependOnTheIssuer() throws {
+    @Test func rollDoesNotDependOnTheIssuer() throws {
         var world = World(cluster(store: "s3://tokens"))
         try world.converge()
         var input = world.input
@@ -74,7 +74,7 @@ import Testing
         #expect(!roll.steps.contains { $0.action.name == .publishIssuer })
     }
 
-    @Test func anIssuerThatIsCorrectedBeforeTheCreateIsNoSwitch() throws {
+    @Test func issuerCorrectedBeforeCreateNeedsNoSwitch() throws {
         var world = World(cluster(store: "s3://misspelt", minor: 20))
         world.desired = cluster(store: "s3://tokens", minor: 20)
         world.state.apply(.desired(world.desired))
@@ -83,7 +83,7 @@ import Testing
         #expect(!plan.steps.contains { $0.action.name == .useIssuer })
     }
 
-    @Test func anotherAddressForTheSameFolderIsWarnedOf() throws {
+    @Test func newURLForTheSameStoreGivesAWarning() throws {
         var world = World(cluster(store: "s3://tokens"))
         try world.converge()
         world.desired.spec.cloud.aws?.issuerURL = "https://id.example.com"
@@ -94,7 +94,7 @@ import Testing
         #expect(!other.contains { $0.contains("another prefix") })
     }
 
-    @Test func whatIsLackingIsPublishedAgain() throws {
+    @Test func missingDocumentsArePublishedAgain() throws {
         var world = World(cluster(store: "s3://tokens"))
         try world.converge()
         var facts = IssuerFacts()
@@ -103,7 +103,7 @@ import Testing
         #expect(try plan(world, facts).steps.map(\.action.name) == [.publishIssuer])
     }
 
-    @Test func aDeleteWithdrawsTheIssuerOfARebuiltStateAndNoneThatWasOnlySet() throws {
+    @Test func deleteWithdrawsIssuerOfRebuiltStateButNotAnUnpublishedOne() throws {
         var world = World(cluster(store: nil))
         try world.converge()
         let wanted = cluster(store: "s3://tokens")
@@ -115,7 +115,7 @@ import Testing
         #expect(Planner.withdrawal(of: rebuilt) == CloudAction.withdrawIssuers(providers: [Self.url], stores: ["s3://tokens"]))
     }
 
-    @Test func anEarlierIssuerGoesWithTheOldKeyOrWithTheCluster() throws {
+    @Test func previousIssuerIsWithdrawnWithOldKeyOrOnDelete() throws {
         var world = World(cluster(store: "s3://tokens"))
         try world.converge()
         world.desired = cluster(store: "s3://other")

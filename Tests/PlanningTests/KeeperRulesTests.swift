@@ -6,7 +6,7 @@ import Testing
 @testable import Planning
 
 @Suite struct KeeperRulesTests {
-    @Test func machinesThatTheAutoscalerGivesUpStillCountAsAStorm() {
+    @Test func machinesBeingScaledDownCountTowardMassFailure() {
         var scene = Scene(workers: 10)
         scene.look.maxima["nodes"] = 12
         scene.set(.hung, "w1", "w2", "w3", "w4")
@@ -14,7 +14,7 @@ import Testing
         #expect(scene.phase(after: 1200) == "held")
     }
 
-    /// A keeper and what it sees, without any operation.
+    /// The keeper's rules and their inputs, without running any operation.
     private struct Scene {
         var look: KeeperLook
         var watch = KeeperWatch()
@@ -35,7 +35,7 @@ import Testing
             }
         }
 
-        /// Looks now, and again after so many seconds.
+        /// Observes now and again after `seconds`, then returns the verdict.
         mutating func after(_ seconds: TimeInterval) -> KeeperVerdict {
             watch.note(look, at: now)
             now += seconds
@@ -50,7 +50,7 @@ import Testing
             case .stopped: "stopped"
             case .waiting: "waiting"
             case .held: "held"
-            case .needsPerson: "person"
+            case .needsPerson: "operator"
             case .repair(let repair): repair.title
             }
         }
@@ -78,7 +78,7 @@ import Testing
         return times.map { scene.phase(after: $0) }
     }
 
-    @Test func eachFaultHasItsTime() {
+    @Test func eachFaultHasItsGracePeriod() {
         var scene = Scene(workers: 3)
         #expect(phases(scene, after: 0) == ["calm"])
         scene.set(.gone, "w1")
@@ -88,12 +88,12 @@ import Testing
         scene.set(.hung, "w1")
         #expect(phases(scene, after: 599, 1) == ["waiting", "replace w1 (hung)"])
         scene.set(.notReady, "w1")
-        #expect(phases(scene, after: 599, 1) == ["waiting", "person"])
+        #expect(phases(scene, after: 599, 1) == ["waiting", "operator"])
         scene.set(.unknown, "w1")
         #expect(phases(scene, after: 600) == ["held"])
     }
 
-    @Test func timeWithoutSightDoesNotCount() {
+    @Test func timeWithoutObservationsDoesNotCount() {
         var scene = Scene(workers: 3)
         scene.set(.hung, "w1")
         _ = scene.after(590)
@@ -104,7 +104,7 @@ import Testing
         #expect(phases(scene, after: 599, 1) == ["waiting", "replace w1 (hung)"])
     }
 
-    @Test func aStormIsMeasuredByThePool() {
+    @Test func massFailureThresholdIsRelativeToPoolSize() {
         var scene = Scene(workers: 10)
         scene.set(.hung, "w1", "w2")
         #expect(phases(scene, after: 600) == ["replace w1 (hung)"])
@@ -116,7 +116,7 @@ import Testing
         #expect(phases(scene, after: 15) == ["held"])
     }
 
-    @Test func spotMachinesThatWereTakenBackAreNoStorm() {
+    @Test func reclaimedSpotMachinesAreNotAMassFailure() {
         var scene = Scene(workers: 3)
         for index in 1...3 { scene.look.machines[index].isSpot = true }
         scene.set(.gone, "w1", "w2", "w3")
@@ -125,7 +125,7 @@ import Testing
         #expect(phases(scene, after: 600) == ["held"])
     }
 
-    @Test func whatIsNotAWorkersFaultIsAPersons() {
+    @Test func otherProblemsNeedAnOperator() {
         let changes: [(inout Scene) -> Void] = [
             { $0.look.begun = "an upgrade" }, { $0.look.isSpecApplied = false }, { $0.look.counts["nodes"] = 4 },
             { $0.look.machines[3].isNew = true }, { $0.look.makesMachines = false }, { $0.set(.stopped, "c") },
@@ -134,23 +134,23 @@ import Testing
             var scene = Scene(workers: 3)
             scene.set(.gone, "w1")
             change(&scene)
-            #expect(phases(scene, after: 600) == ["person"], "\(scene.look)")
+            #expect(phases(scene, after: 600) == ["operator"], "\(scene.look)")
         }
     }
 
-    @Test func failuresAreTriedAgainEverLater() {
+    @Test func failedRepairsBackOffExponentially() {
         var scene = Scene(workers: 3)
         scene.set(.gone, "w1")
         let repair = KeeperRepair(kind: .gone, pool: "nodes", machines: ["w1"])
         let pauses: [TimeInterval] = [60, 120, 240, 480, 960, 1920, 3600, 3600]
         for (number, pause) in pauses.enumerated() {
             scene.fail(repair)
-            let wanted: [String] = [number < 2 ? "waiting" : "person", repair.title]
+            let wanted: [String] = [number < 2 ? "waiting" : "operator", repair.title]
             #expect(phases(scene, after: pause - 1, 1) == wanted)
         }
     }
 
-    @Test func aRetryThatGaveWayDoesNotWaitAgain() {
+    @Test func retryThatYieldedDoesNotBackOffAgain() {
         var scene = Scene(workers: 3)
         scene.set(.gone, "w1")
         let repair = KeeperRepair(kind: .gone, pool: "nodes", machines: ["w1"])
@@ -161,15 +161,15 @@ import Testing
         #expect(phases(scene, after: 15) == [repair.title])
     }
 
-    /// A person has finished it, and later its new machine hangs.
-    @Test func aLaterFaultIsNoRestOfARepair() {
+    /// An operator finished the repair, and its new machine hangs later.
+    @Test func laterFaultDoesNotResumeAnOldRepair() {
         var scene = Scene(workers: 3)
         scene.history.apply(KeeperRepair(kind: .hung, pool: "nodes", machines: ["w0"], made: ["w1"]), at: scene.now)
         scene.set(.hung, "w1")
         #expect(phases(scene, after: 15) == ["waiting"])
     }
 
-    @Test(arguments: Array(UInt64(1)...(Length.isLong ? 20 : 1))) func thirtyDaysKeepTheLimits(_ seed: UInt64) throws {
+    @Test(arguments: Array(UInt64(1)...(Length.isLong ? 20 : 1))) func limitsHoldOverThirtyDaysOfFaults(_ seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
         var scene = Scene(workers: 5)
         var done: [(time: Date, repair: KeeperRepair)] = []
@@ -178,7 +178,7 @@ import Testing
         let faults: [KeeperLook.Condition] = [.gone, .gone, .stopped, .hung, .hung]
         let end = scene.now.addingTimeInterval(30 * 86400)
         while scene.now < end {
-            // Faults come in bad hours, between which nothing happens.
+            // Faults come in bursts, with quiet hours in between.
             for _ in 0..<40 {
                 let index = Int.random(in: 1...5, using: &random)
                 let isHealthy = scene.look.machines[index].condition == .healthy
@@ -203,7 +203,7 @@ import Testing
                 let count: Int = repair.kind == .stopped ? hour.filter { repair.machines.contains($0) }.count : hour.count
                 let limit: Int = repair.kind == .gone ? 5 : 3
                 try #require(count <= limit, "seed \(seed): \(done)")
-                // A restart, with what was stored.
+                // Simulate a restart from the stored history.
                 guard random.chance(10) else { continue }
                 scene.watch = KeeperWatch()
                 scene.history = try JSONDecoder().decode(KeeperHistory.self, from: JSONEncoder().encode(scene.history))
@@ -216,7 +216,7 @@ import Testing
         #expect(kinds.count == 3 && holds > 0)
     }
 
-    @Test(arguments: [KeeperRepair.Kind.gone, .stopped, .hung]) func eachLimitEndsWithItsHour(_ kind: KeeperRepair.Kind) throws {
+    @Test(arguments: [KeeperRepair.Kind.gone, .stopped, .hung]) func repairLimitResetsAfterAnHour(_ kind: KeeperRepair.Kind) throws {
         var scene = Scene(workers: 3)
         let condition = try #require(KeeperLook.Condition(rawValue: kind.rawValue))
         var repairs = 0

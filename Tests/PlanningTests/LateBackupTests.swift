@@ -4,7 +4,7 @@ import Testing
 
 @testable import Planning
 
-/// Copies of etcd's data that are late, or do not get where they are to go, are told before somebody needs them.
+/// Tests that overdue or unsent etcd backups are reported before they are needed.
 @Suite struct LateBackupTests {
     private static let controlPlaneNode = "demo-control-plane-a-1"
 
@@ -19,14 +19,14 @@ import Testing
         return try #require(report.conditions.first { $0.name == "etcd" }).problems.map(\.cause)
     }
 
-    @Test func aCopyIsLateAfterTwoOfItsTurns() throws {
+    @Test func backupIsOverdueAfterTwoIntervals() throws {
         let hourly = BackupSpec()
         #expect(try problems(hourly) { $0.backupAge = Seconds(8000) } == [])
         #expect(try problems(hourly) { $0.backupAge = Seconds(8200) }.first?.contains("there should be one every 1h") == true)
         #expect(try problems(BackupSpec(every: Seconds(7200))) { $0.backupAge = Seconds(8200) } == [])
     }
 
-    @Test func aBucketThatGetsNoneIsNamed() throws {
+    @Test func failingUploadsToTheBucketAreReported() throws {
         let sent = BackupSpec(store: "s3://backups/slipway")
         func change(_ age: Int?) -> (inout HostFacts) -> Void {
             { facts in
@@ -35,9 +35,9 @@ import Testing
             }
         }
         #expect(try problems(sent, change(nil)) == [])
-        // The next copy may get there.
+        // The next upload may still succeed.
         #expect(try problems(sent, change(3700)) == [])
         #expect(try problems(sent, change(8200)).first?.contains("has reached s3://backups/slipway for") == true)
-        #expect(try problems(BackupSpec(), change(8200)) == [], "the mark is of a time when there was a bucket")
+        #expect(try problems(BackupSpec(), change(8200)) == [], "the marker is left over from when a bucket was configured")
     }
 }

@@ -5,13 +5,13 @@ import Testing
 
 @testable import Planning
 
-/// Marks on the network outlive the state: what they say is never read as less than it is.
+/// The network's tags outlive the state, so the planner must never ignore or misread them.
 @Suite struct NetworkMarksTests {
     @Test(arguments: [(Tag.etcdMark, "sealed demo-0011aabb"), (Tag.etcdMark, ""), (Tag.highWaterPrefix + "nodes", "two")])
-    func aValueThatNobodyKnowsIsRefused(_ key: String, _ value: String) throws {
+    func unrecognizedTagValueIsRefused(_ key: String, _ value: String) throws {
         var world = World()
         try world.converge()
-        // As after the loss of the state: nothing else says that etcd was formed.
+        // Simulate a lost state, where only the tag shows that etcd was bootstrapped.
         world.state.etcd = .none
         world.observation.cloud.network?.tags[key] = value
         func refuse(_ plan: () throws -> Void) throws {
@@ -28,8 +28,8 @@ import Testing
         }
     }
 
-    /// The state is an older copy: it knows nothing of a machine that lives and has a pod range.
-    @Test(arguments: ["route", "tag"]) func thePodRangeOfALivingMachineIsTaken(_ witness: String) throws {
+    /// The state is an older copy, which is missing a running machine that has a pod range.
+    @Test(arguments: ["route", "tag"]) func podRangeOfAnUnrecordedMachineIsNotReused(_ witness: String) throws {
         var world = World()
         try world.converge()
         let old = world.state
@@ -46,14 +46,14 @@ import Testing
         #expect(design.name == "demo-nodes-a-3" && design.podCIDR != second.podCIDR)
     }
 
-    @Test func aRouteToAnotherLivingMachineIsNeverReplaced() throws {
+    @Test func routeToAnotherRunningMachineIsNeverReplaced() throws {
         var world = World(Fixtures.cluster(workers: 2))
         try world.converge()
         let range = try #require(world.state.machines["demo-nodes-a-1"]?.podCIDR)
         world.observation.cloud.routes["\(range)"] = "demo-nodes-a-2"
         let error = try #require(throws: SlipwayError.self) { try world.plan() }
         #expect(error.code == .refused && error.cause.contains("demo-nodes-a-2"), "\(error)")
-        // One that is gone keeps nobody out.
+        // A route to a deleted machine may be replaced.
         world.observation.cloud.routes["\(range)"] = "demo-nodes-a-9"
         #expect(try world.plan().steps.contains { $0.id == "route/demo-nodes-a-1#set-route" })
     }

@@ -4,7 +4,7 @@ import Testing
 
 @testable import Planning
 
-/// What left the spec makes a node differ; what others put on it does not.
+/// A label or taint that was removed from the spec is a difference. One that Slipway didn't set is not.
 @Suite struct NodeDifferenceTests {
     private let wanted = NodeDesign(podCIDR: Fixtures.cidr("10.244.3.0/24"), labels: ["a": "1"], taints: [])
 
@@ -14,15 +14,15 @@ import Testing
             conditions: [.init(type: "Ready", status: "True")])
     }
 
-    @Test func aLabelThatSlipwayPutThere() {
+    @Test func staleManagedLabelIsADifference() {
         let before = NodeDesign(podCIDR: wanted.podCIDR, labels: ["a": "1", "old": "x"], taints: [])
         let difference = NodeDifference.first(wanted, node(labels: ["a": "1", "old": "x"], noted: before), providerID: nil)
         #expect(difference == Reason("label old", old: "x", new: "none"))
         #expect(NodeDifference.first(wanted, node(labels: ["a": "1", "old": "x"], noted: wanted), providerID: nil) == nil)
-        #expect(NodeDifference.first(wanted, node(noted: before), providerID: nil) == nil, "somebody took it off already")
+        #expect(NodeDifference.first(wanted, node(noted: before), providerID: nil) == nil, "the label was already removed")
     }
 
-    @Test func aTaintThatSlipwayPutThere() {
+    @Test func staleManagedTaintIsADifference() {
         let taint = Taint(key: "dedicated", value: "gpu", effect: .noSchedule)
         let before = NodeDesign(podCIDR: wanted.podCIDR, labels: ["a": "1"], taints: [taint])
         #expect(

@@ -4,7 +4,7 @@ import Testing
 
 @testable import Planning
 
-/// Where a copy of etcd's data goes, and what comes before.
+/// Tests which machine an etcd backup is restored on, and the steps around the restore.
 @Suite struct RestoreTests {
     private static let controlPlane = ["demo-control-plane-a-1", "demo-control-plane-b-2", "demo-control-plane-c-3"]
 
@@ -24,8 +24,8 @@ import Testing
         }.first
     }
 
-    /// Alone, a newer etcd makes the cluster's version its own, and the older ones cannot join it.
-    @Test func theDataGoesToTheOldestRelease() throws {
+    /// A newer etcd running alone raises the cluster version, and older members can't join it.
+    @Test func backupIsRestoredOnTheOldestRelease() throws {
         var world = try converged()
         #expect(try seat(world) == Self.controlPlane[0])
         #expect(try seat(world, holder: Self.controlPlane[2]) == Self.controlPlane[2])
@@ -35,8 +35,8 @@ import Testing
         #expect(try seat(world, holder: Self.controlPlane[0]) == Self.controlPlane[1])
     }
 
-    /// After an upgrade in place that was interrupted, the first machine is the newest.
-    @Test func theOldestReleaseGetsTheDataThoughItIsStopped() throws {
+    /// After an interrupted in-place upgrade, the first machine has the newest release.
+    @Test func oldestReleaseIsChosenEvenIfStopped() throws {
         var world = try converged()
         let last = Self.controlPlane[2]
         let place = try #require(world.observation.cloud.machines.firstIndex { $0.name == last })
@@ -46,14 +46,14 @@ import Testing
         #expect(try seat(world) == last)
     }
 
-    /// An etcd that is started again without a quorum is never healthy.
-    @Test func whatRunsWithoutAQuorumIsStoppedBeforeItsContentChanges() throws {
+    /// An etcd that is restarted without a quorum never becomes healthy.
+    @Test func memberWithoutQuorumIsStoppedBeforeItsContentChanges() throws {
         var world = try converged()
         let left = Self.controlPlane[2]
         world.change(left) { $0.specDigest = "another" }
         func steps() throws -> [Step] { try Planner.restore(world.input, backup: "copy", on: left).steps }
         let stop = "service/\(left)/control-plane#stop-services"
-        #expect(try !steps().contains { $0.id == stop }, "one after the other is restarted, and the API goes on")
+        #expect(try !steps().contains { $0.id == stop }, "nodes restart one at a time, and the API stays up")
 
         for name in Self.controlPlane.prefix(2) {
             world.observation.cloud.machines.removeAll { $0.name == name }
@@ -68,8 +68,8 @@ import Testing
         #expect(try !steps().contains { $0.id == stop }, "nothing is stopped before it has to be")
     }
 
-    /// The API does not answer yet when the end of a restore is planned, by itself or by an update after it was interrupted.
-    @Test(arguments: [Plan.Intent.restore, .update]) func theEndOfARestoreForgetsWhatTheBackupBroughtBack(intent: Plan.Intent) throws {
+    /// The API is still down when the last part of a restore is planned, whether by the restore or by an update that resumes it.
+    @Test(arguments: [Plan.Intent.restore, .update]) func restoreDeletesStaleNodesFromTheBackup(intent: Plan.Intent) throws {
         var world = try converged()
         let gone = "demo-nodes-a-9"
         world.state.apply(.restoring(RestoreNote(id: "id", backup: "copy")))
@@ -81,8 +81,8 @@ import Testing
         #expect(!rest.isDeferred && rest.steps.map(\.id) == ["node/\(gone)#delete-node"])
     }
 
-    /// An older copy of the store came back, which does not know of the restore.
-    @Test func theyGoAlsoWhereNobodyRemembersTheRestore() throws {
+    /// The store was reverted to an older copy, which has no record of the restore.
+    @Test func staleNodesAreDeletedWithoutARestoreRecord() throws {
         var world = try converged()
         let (there, gone) = ("demo-nodes-a-8", "demo-nodes-a-9")
         for name in [there, gone] {

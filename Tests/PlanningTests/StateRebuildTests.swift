@@ -5,7 +5,7 @@ import Testing
 
 @testable import Planning
 
-/// A lost state, from what is left.
+/// Tests rebuilding a lost state from the cloud and the cluster.
 @Suite struct StateRebuildTests {
     private static let cluster = ClusterIdentity(name: "demo", uid: "0011aabb")
 
@@ -36,7 +36,7 @@ import Testing
         Fixtures.machine(.worker, 4), Fixtures.machine(.worker, 7),
     ]
 
-    @Test func tagsGiveTheSameState() throws {
+    @Test func stateIsRebuiltFromTags() throws {
         var expected = Fixtures.state(entries)
         expected.serial = 9
         expected.highWater["nodes"] = 12
@@ -45,7 +45,7 @@ import Testing
         #expect(rebuilt.lost == [] && rebuilt.remarks == [])
     }
 
-    @Test func aCutCreateIsNotRefusedForItsIssuer() throws {
+    @Test func interruptedCreateSkipsTheIssuerCheck() throws {
         var facts = HostFacts(specDigest: "0000", services: [:])
         facts.issuers = ["https://one.example.com/0011aabb", TokenIssuer.inCluster]
         var seen = cloud(entries)
@@ -55,7 +55,7 @@ import Testing
         try StepsBack.checkIssuers(of: "any", facts, state: try rebuild(seen).state)
     }
 
-    @Test func aCutCreateKeepsItsMark() throws {
+    @Test func interruptedCreateKeepsItsEtcdStatus() throws {
         var seen = cloud([])
         seen.network?.tags = [Tag.etcdMark: "initialising t demo-control-plane-a-1"]
         #expect(try rebuild(seen).state.etcd == .initialising(token: "t", members: ["demo-control-plane-a-1"]))
@@ -63,18 +63,18 @@ import Testing
         #expect(try rebuild(seen).state.etcd == .none)
     }
 
-    @Test(arguments: [Tag.pool, Tag.podCIDR]) func nothingIsGuessed(_ tag: String) throws {
+    @Test(arguments: [Tag.pool, Tag.podCIDR]) func machineWithMissingTagIsRefused(_ tag: String) throws {
         var seen = cloud(entries)
         seen.machines[3] = record(entries[3], without: tag)
         do {
             _ = try rebuild(seen)
-            Issue.record("it was guessed")
+            Issue.record("the rebuild was not refused")
         } catch let error as SlipwayError {
             #expect(error.code == .refused && error.address == Address(.machine, entries[3].name))
         }
     }
 
-    @Test func aNodeWithoutMachineIsALostMachine() throws {
+    @Test func nodeWithoutMachineIsRecordedAsLost() throws {
         var rebuilt = try rebuild(cloud(Array(entries.dropLast())))
         let gone = entries[4]
         let labels = [
@@ -96,8 +96,8 @@ import Testing
         #expect(rebuilt.remarks.count == 1 && rebuilt.remarks[0].contains("demo-nodes-a-9"))
     }
 
-    /// The plan after it makes the lost member leave before anybody joins.
-    @Test func aMemberWithoutMachineIsALostControlPlaneNode() throws {
+    /// The next plan removes the lost member before another one joins.
+    @Test func etcdMemberWithoutMachineIsRecordedAsLost() throws {
         var cluster = Fixtures.cluster()
         cluster.spec.controlPlane.count = 3
         var world = World(cluster)
@@ -125,9 +125,9 @@ import Testing
         #expect(left < joined)
     }
 
-    // MARK: What control plane nodes keep
+    // MARK: Recovery bundles
 
-    @Test func everyControlPlaneNodeGetsItsKitAndNoWorkerDoes() throws {
+    @Test func onlyControlPlaneNodesGetARecoveryBundle() throws {
         var cluster = Fixtures.cluster(workers: 2)
         cluster.spec.controlPlane.count = 3
         let steps = try World(cluster).plan().steps
@@ -138,7 +138,7 @@ import Testing
         #expect(kits.allSatisfy { !waitedFor.contains($0.id) }, "nothing waits for it")
     }
 
-    @Test func anotherSpecBringsAnotherKitAndTouchesNothingElse() throws {
+    @Test func outdatedBundleIsUpdatedWithoutOtherChanges() throws {
         var world = World()
         try world.converge()
         world.change("demo-control-plane-a-1") { $0.recoveryKit = "old" }
@@ -148,7 +148,7 @@ import Testing
         #expect(try Planner.repair(world.input).isEmpty && Planner.converge(world.input, intent: .start).isEmpty)
     }
 
-    @Test func aControlPlaneNodeThatTakesAnothersPlaceHasItsKitBeforeThatOneGoes() throws {
+    @Test func replacementControlPlaneNodesGetABundle() throws {
         var cluster = Fixtures.cluster()
         cluster.spec.controlPlane.count = 3
         var world = World(cluster)

@@ -4,7 +4,7 @@ import Testing
 
 @testable import Planning
 
-/// Clusters whose machines all stopped in the middle of a change of etcd's members. Only etcd knows how far that had come.
+/// Tests clusters whose machines all stopped during an etcd membership change. Only etcd knows how far the change got.
 @Suite struct StoppedEtcdTests {
     private func cluster(_ count: Int, type: String = "local.small") -> Cluster {
         var cluster = Fixtures.cluster()
@@ -12,8 +12,8 @@ import Testing
         return cluster
     }
 
-    /// Wherever the power fails, the same command ends in the same members.
-    @Test(arguments: [(1, 3), (3, 1)]) func aPowerFailureWhileMembersComeOrGoLosesNothing(from: Int, to: Int) throws {
+    /// Whenever the power fails, rerunning the command ends with the same members.
+    @Test(arguments: [(1, 3), (3, 1)]) func membershipChangeSurvivesAPowerFailure(from: Int, to: Int) throws {
         var start = World(cluster(from))
         try start.converge()
         start.desired = cluster(to)
@@ -24,13 +24,14 @@ import Testing
             world.reboot()
             try world.converge()
             let controlPlane = world.state.machines.values.filter { $0.role == .controlPlane }.map(\.name).sorted()
-            #expect(controlPlane.count == to && world.etcdMembers.sorted() == controlPlane, "cut after \(cut): \(world.etcdMembers)")
-            #expect(try world.plan().isEmpty, "cut after \(cut)")
+            #expect(
+                controlPlane.count == to && world.etcdMembers.sorted() == controlPlane, "interrupted after \(cut): \(world.etcdMembers)")
+            #expect(try world.plan().isEmpty, "interrupted after \(cut)")
         }
     }
 
-    /// The last one that left was deleted, and that was not noted any more.
-    @Test func oneThatLeftAndIsGoneIsNoLossToTheOneThatIsStopped() throws {
+    /// The last removed member's machine was deleted, but that wasn't recorded.
+    @Test func deletedFormerMemberIsNotALostQuorum() throws {
         var world = World(cluster(3))
         try world.converge()
         world.desired = cluster(1)
@@ -46,7 +47,7 @@ import Testing
         #expect(try world.plan().isEmpty)
     }
 
-    @Test func theOnlyMachineIsTheMember() throws {
+    @Test func singleNodeNeedsNoMembershipCheck() throws {
         var world = World(cluster(1))
         try world.converge()
         world.reboot()

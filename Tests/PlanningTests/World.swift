@@ -4,7 +4,7 @@ import TestSupport
 
 @testable import Planning
 
-/// A cluster without machines: carrying out a step changes what the next planning observes, as real drivers would.
+/// A model of a cluster for planner tests. Performing a step changes the next observation, as the real drivers would.
 struct World {
     var desired: Cluster
     var state: ClusterState
@@ -12,7 +12,7 @@ struct World {
     var hasSecrets = false
     /// Names of etcd's members.
     var etcdMembers: [String] = []
-    /// What is on machines that were stopped.
+    /// The facts of stopped machines, which are restored when they start.
     private var disks: [String: HostFacts] = [:]
     var now = Date(timeIntervalSince1970: 1_800_000_000)
 
@@ -32,7 +32,7 @@ struct World {
 
     func plan() throws -> Plan { try Planner.converge(input, intent: .update) }
 
-    /// Plans and carries everything out, part by part where not all could be looked at.
+    /// Plans and performs all steps, replanning while parts of the plan are deferred.
     mutating func converge() throws {
         for _ in 1...4 {
             let plan = try plan()
@@ -119,7 +119,7 @@ struct World {
             observation.cluster.addons = (observation.cluster.addons ?? [:]).merging([name: digest]) { $1 }
         case .cluster(.removeAddon): observation.cluster.addons?[name] = nil
         case .cluster(.admitNode(let design)):
-            // Who is admitted carries no marks of a roll.
+            // Admission clears the markers of a roll.
             observation.cluster.nodes.removeAll { $0.name == name }
             observation.cluster.nodes.append(
                 NodeObservation(
@@ -176,7 +176,7 @@ struct World {
         observation.hosts[machine] = .reached(facts)
     }
 
-    /// Every member that runs says whom it counts.
+    /// Makes every running member report the current member list.
     mutating func tellMembers() {
         let listed = etcdMembers.enumerated().map { EtcdFacts.Member(id: UInt64($0.offset + 1), name: $0.element) }
         for (name, host) in observation.hosts where host.facts?.services[.etcd] == "active" {
@@ -191,7 +191,7 @@ struct World {
         }
     }
 
-    /// All machines stopped and the network down, as after a reboot of the host.
+    /// Stops all machines and takes the network down, like a reboot of the host.
     mutating func reboot() {
         observation.cloud.network?.isUp = false
         for index in observation.cloud.machines.indices { observation.cloud.machines[index].status = .stopped }

@@ -5,7 +5,7 @@ import Testing
 
 @testable import Planning
 
-/// While a cluster changes its shape, what it can carry never gets less.
+/// Tests that a cluster's capacity never drops while its pools are reshaped.
 @Suite struct CapacityTests {
     private static func converged(_ workers: Int) throws -> World {
         var world = World(Fixtures.cluster(workers: workers))
@@ -15,7 +15,7 @@ import Testing
         return world
     }
 
-    /// What workers carry that take pods: a medium one as much as two small ones.
+    /// Returns the capacity of the schedulable workers, counting a medium machine as two small ones.
     private func capacity(_ world: World) -> Int {
         world.observation.cluster.nodes.filter { $0.isReady && !$0.unschedulable }.map { node in
             guard let entry = world.state.machines[node.name], entry.role == .worker else { return 0 }
@@ -23,7 +23,7 @@ import Testing
         }.reduce(0, +)
     }
 
-    /// Applies the plan in any legal order.
+    /// Applies the plan in a random legal order.
     private func execute(_ plan: Plan, _ world: inout World, seed: UInt64, atLeast least: Int) throws {
         var generator = SeededGenerator(seed: seed)
         var schedule = try Schedule(plan, limits: EngineLimits(parallelism: 256))
@@ -39,7 +39,7 @@ import Testing
         #expect(schedule.isFinished)
     }
 
-    @Test(arguments: 0..<8) func aRenamedPoolServesBeforeTheOldOneGoes(seed: UInt64) throws {
+    @Test(arguments: 0..<8) func renamedPoolIsReadyBeforeTheOldOneIsDeleted(seed: UInt64) throws {
         var world = try Self.converged(4)
         world.desired.spec.pools[0].name = "workers"
         try execute(world.plan(), &world, seed: seed, atLeast: 4)
@@ -47,8 +47,8 @@ import Testing
         #expect(try world.plan().isEmpty)
     }
 
-    /// The new machines were made by a run that was killed, and do not serve yet.
-    @Test(arguments: 0..<8) func theyServeBeforeTheOldOnesGoAlsoAfterAKill(seed: UInt64) throws {
+    /// The new machines were created by a run that was killed, and aren't ready yet.
+    @Test(arguments: 0..<8) func renamedPoolKeepsCapacityAfterAKill(seed: UInt64) throws {
         var world = try Self.converged(4)
         world.desired.spec.pools[0].name = "workers"
         for step in try world.plan().steps where step.action.name == .createMachine { world.perform(step) }
@@ -56,7 +56,7 @@ import Testing
         #expect(world.state.machines.values.count { $0.pool == "workers" } == 4 && world.state.machines.count == 5)
     }
 
-    @Test(arguments: 0..<8) func machinesThatMoveBetweenPoolsServeBeforeTheOldOnesGo(seed: UInt64) throws {
+    @Test(arguments: 0..<8) func movingMachinesBetweenPoolsKeepsCapacity(seed: UInt64) throws {
         var world = try Self.converged(4)
         world.desired.spec.pools.append(PoolSpec(name: "large", zones: ["local-a"], count: 2, instanceType: "local.medium"))
         world.desired.spec.pools[0].count = 0
@@ -64,21 +64,21 @@ import Testing
         #expect(world.state.machines.values.filter { $0.role == .worker }.map(\.pool) == ["large", "large"])
     }
 
-    @Test(arguments: 0..<8) func fewerAndLargerMachinesComeBeforeAnyGoes(seed: UInt64) throws {
+    @Test(arguments: 0..<8) func switchingToFewerLargerMachinesKeepsCapacity(seed: UInt64) throws {
         var world = try Self.converged(6)
         world.desired.spec.pools[0].count = 3
         world.desired.spec.pools[0].instanceType = "local.medium"
         let update = try world.plan()
         #expect(update.isEmpty, "\(update.steps.map(\.id))")
-        #expect(update.warnings.contains { $0.contains("keeps 3 machines more than its count") }, "\(update.warnings)")
+        #expect(update.warnings.contains { $0.contains("keeps 3 surplus machines") }, "\(update.warnings)")
         try execute(Planner.roll(world.input, .differing), &world, seed: seed, atLeast: 6)
         let pool = world.state.machines.values.filter { $0.role == .worker }
         #expect(pool.count == 3 && pool.allSatisfy { $0.instanceType == "local.medium" })
         #expect(try Planner.roll(world.input, .differing).isEmpty)
     }
 
-    /// Not even where the machines are stopped: what is on them shows once they run.
-    @Test func whatIsStoppedIsStartedBeforeItIsRemoved() throws {
+    /// A stopped machine is drained too, and its pods are only known once it runs.
+    @Test func stoppedMachinesAreStartedBeforeRemoval() throws {
         var world = try Self.converged(3)
         world.reboot()
         world.desired.spec.pools[0].count = 1
@@ -91,8 +91,8 @@ import Testing
         #expect(rest.steps.count { $0.action.name == .drainNode } == 2 && rest.steps.count { $0.action.name == .deleteMachine } == 2)
     }
 
-    /// One step for each machine after each other one would be a million for a thousand.
-    @Test func aPlanGrowsWithTheMachinesAndNotWithTheirSquare() throws {
+    /// If each machine's steps depended on every other machine's, a thousand machines would need a million edges.
+    @Test func planSizeIsLinearInMachineCount() throws {
         var world = try Self.converged(300)
         world.desired.spec.pools[0].name = "workers"
         let plan = try world.plan()
@@ -101,7 +101,7 @@ import Testing
 
     // MARK: Start
 
-    @Test func aStartMakesAndRemovesNothingWhateverTheSpecSays() throws {
+    @Test func startNeverCreatesOrRemovesAnything() throws {
         var world = try Self.converged(2)
         world.reboot()
         world.desired.spec.pools[0].name = "workers"
@@ -114,7 +114,7 @@ import Testing
             ])
         let changes: Set<Action.Name> = [.createMachine, .deleteMachine, .deleteNode, .deleteRoute, .removeAddon, .drainNode]
         #expect(!plan.steps.contains { changes.contains($0.action.name) }, "\(plan.steps.map(\.id))")
-        #expect(!plan.steps.contains { $0.id == "node/demo-nodes-a-1#admit-node" }, "its labels are those of a pool that is no more")
+        #expect(!plan.steps.contains { $0.id == "node/demo-nodes-a-1#admit-node" }, "the node's pool is no longer in the spec")
         #expect(plan.warnings.contains { $0.contains("gone from the cloud: demo-nodes-a-2") })
     }
 
@@ -128,8 +128,8 @@ import Testing
         return world
     }
 
-    @Test func aMachineWithAVolumeOnItsDiskIsChosenLast() throws {
-        // The youngest would be the first.
+    @Test func machineWithALocalVolumeIsRemovedLast() throws {
+        // The newest machine would normally be removed first.
         var world = try withVolume(on: "demo-nodes-a-3")
         world.desired.spec.pools[0].count = 1
         let plan = try world.plan()
@@ -138,12 +138,12 @@ import Testing
         #expect(Planner.refusedVolumes(plan, seen: world.observation).isEmpty)
     }
 
-    @Test func aVolumeOnAMachinesDiskGoesOnlyWhenAllowed() throws {
+    @Test func localVolumeIsDeletedOnlyWhenAllowed() throws {
         var world = try withVolume(on: "demo-nodes-a-3")
         world.desired.spec.pools[0].count = 0
         var plan = try world.plan()
         #expect(Planner.refusedVolumes(plan, seen: world.observation).map(\.claim) == ["data-db-0"])
-        // What is gone is gone.
+        // The volume of a lost machine no longer needs protecting.
         var lost = world.observation
         lost.cloud.machines.removeAll { $0.name == "demo-nodes-a-3" }
         #expect(Planner.refusedVolumes(plan, seen: lost).isEmpty)

@@ -17,23 +17,23 @@ import Testing
 
     private func drain(_ options: DrainOptions = DrainOptions(timeout: Seconds(60))) -> Drain { Drain(options: options, start: start) }
 
-    @Test func everyPodIsToldToGoAtOnceAndTheDrainIsDoneWhenAllAreGone() {
+    @Test func drainEvictsAllPodsAtOnceAndWaitsForThem() {
         var drain = drain()
         let pods = [pod("a"), pod("b")]
         #expect(drain.next(pods: pods, now: start) == .evict(pods))
         for pod in pods { drain.answered(pod, .accepted, now: start) }
-        #expect(drain.next(pods: pods, now: start + 1) == .wait, "none is asked twice")
-        // The name lives on under another uid, on another node: that is another pod.
+        #expect(drain.next(pods: pods, now: start + 1) == .wait, "no pod is evicted twice")
+        // A pod with the same name but a new UID, on another node, is a different pod.
         #expect(drain.next(pods: [], now: start + 2) == .done)
     }
 
-    @Test func theProgressNamesThePodThatItWaitsFor() {
-        #expect(drain().progress([pod("a") { $0.isEnding = true }]) == "1 pod left to move; waiting for shop/a to end")
+    @Test func progressNamesTheAwaitedPod() {
+        #expect(drain().progress([pod("a") { $0.isEnding = true }]) == "1 pod left to move; waiting for shop/a to terminate")
         let held = pod("a") { $0.finalizers = ["example.com/hold"] }
         #expect(drain().progress([pod("b"), held]) == "2 pods left to move; waiting for shop/a and its finalizer example.com/hold")
     }
 
-    @Test func aPodLongPastItsGracePeriodIsDeletedUnlessThatIsUnsafe() {
+    @Test func overduePodIsForceDeletedUnlessUnsafe() {
         var drain = drain(DrainOptions(timeout: Seconds(900)))
         let safe = [pod("a"), pod("b", kind: "StatefulSet") { $0.isStopped = true }]
         let unsafe = [
@@ -50,14 +50,14 @@ import Testing
         #expect(drain.next(pods: ending, now: start + 91) == .forceDelete(Array(ending.prefix(safe.count))))
     }
 
-    @Test func whatStaysWithItsNodeIsLeft() {
+    @Test func mirrorAndDaemonSetPodsAreNotEvicted() {
         var drain = drain()
         let mirror = pod("mirror", kind: "Node") { $0.isMirror = true }
         let daemon = pod("daemon", kind: "DaemonSet") { $0.usesEmptyDir = true }
         #expect(drain.next(pods: [mirror, daemon], now: start) == .done)
     }
 
-    @Test func whatWouldBeLostIsRefusedAndNamedUnlessAFlagAllowsIt() {
+    @Test func unmanagedAndEmptyDirPodsNeedAFlag() {
         let bare = pod("bare", kind: nil)
         let orphan = pod("orphan", kind: "DaemonSet")
         let scratch = pod("scratch") { $0.usesEmptyDir = true }
@@ -75,7 +75,7 @@ import Testing
         #expect(lenient.next(pods: [bare, orphan, scratch], orphans: [orphan.uid], now: start) == .evict([bare, orphan, scratch]))
     }
 
-    @Test func aFinishedPodIsNoLoss() {
+    @Test func finishedPodNeedsNoFlag() {
         var drain = drain()
         let job = pod("job", kind: nil) {
             $0.phase = "Succeeded"
@@ -84,7 +84,7 @@ import Testing
         #expect(drain.next(pods: [job], now: start) == .evict([job]))
     }
 
-    @Test func aBlockedPodIsAskedAgainAfterFiveSecondsUntilTheTimeIsOver() {
+    @Test func blockedEvictionIsRetriedEveryFiveSecondsUntilTimeout() {
         var drain = drain()
         let pods = [pod("a")]
         for attempt in 0..<12 {
@@ -96,7 +96,7 @@ import Testing
         #expect(drain.next(pods: pods, now: start + 60) == .giveUp([.init(pod: pods[0], reason: "budget")]))
     }
 
-    @Test func aPodThatDoesNotEndIsNamedWithoutABudget() {
+    @Test func podThatNeverTerminatesIsReportedWithoutABudget() {
         var drain = drain()
         let pods = [pod("slow")]
         _ = drain.next(pods: pods, now: start)
@@ -104,26 +104,26 @@ import Testing
         #expect(drain.next(pods: pods, now: start + 61) == .giveUp([.init(pod: pods[0], reason: nil)]))
     }
 
-    @Test func whatCanNeverBeEvictedStopsTheDrainAtOnce() {
+    @Test func impossibleEvictionStopsTheDrainImmediately() {
         var drain = drain()
         let pods = [pod("a"), pod("b")]
         drain.answered(pods[0], .impossible(reason: "two budgets"), now: start)
         #expect(drain.next(pods: pods, now: start) == .stop(pod: pods[0], reason: "two budgets"))
     }
 
-    @Test func podsOfADeadKubeletAreGoneWhenTheirGraceIsOver() {
+    @Test func podsOnADeadKubeletCountAsGoneAfterTheirGracePeriod() {
         var drain = drain()
         let pods = [pod("a") { $0.gracePeriod = Seconds(10) }]
         drain.answered(pods[0], .accepted, now: start)
         #expect(drain.next(pods: pods, nodeIsReady: false, now: start + 1) == .wait)
         #expect(drain.next(pods: pods, nodeIsReady: true, now: start + 16) == .wait)
-        #expect(drain.next(pods: pods, nodeIsReady: false, now: start + 17) == .wait, "a kubelet that only starts again is not dead")
+        #expect(drain.next(pods: pods, nodeIsReady: false, now: start + 17) == .wait, "a restarting kubelet is not dead")
         #expect(drain.next(pods: pods, nodeIsReady: false, now: start + 33) == .done)
     }
 
-    /// To a budget they are lost already; it would hold up the replacement of their machine for good.
+    /// The budget already counts these pods as unavailable, and would block the machine's replacement forever.
     @Test(arguments: [EvictionAnswer.blocked(reason: "budget"), .impossible(reason: "two budgets")])
-    func budgetsHoldNoPodOnADeadKubelet(_ answer: EvictionAnswer) {
+    func budgetsDoNotBlockPodsOnADeadKubelet(_ answer: EvictionAnswer) {
         var drain = drain()
         let pods = [pod("a") { $0.gracePeriod = Seconds(10) }]
         #expect(drain.next(pods: pods, nodeIsReady: false, now: start) == .evict(pods))
@@ -132,7 +132,7 @@ import Testing
         #expect(drain.next(pods: pods, nodeIsReady: false, now: start + 16) == .done)
     }
 
-    @Test func aLongGraceKeepsNoDeadMachine() {
+    @Test func gracePeriodIsCappedOnADeadKubelet() {
         var drain = drain()
         let pods = [pod("a") { $0.gracePeriod = Seconds(3600) }]
         _ = drain.next(pods: pods, nodeIsReady: false, now: start)
@@ -141,7 +141,7 @@ import Testing
         #expect(drain.next(pods: pods, nodeIsReady: false, now: start + 60) == .done)
     }
 
-    @Test func aPodThatArrivesLateIsEvictedToo() {
+    @Test func podThatArrivesLateIsEvictedToo() {
         var drain = drain()
         let first = pod("a")
         _ = drain.next(pods: [first], now: start)

@@ -5,9 +5,9 @@ import Testing
 
 @testable import Planning
 
-/// Clusters that fill their pod range, which cannot be changed.
+/// Tests clusters that use up their pod range, which can't be changed.
 @Suite struct PodRangeTests {
-    /// A converged cluster with room for eight machines.
+    /// Returns a converged cluster with room for eight machines.
     private static func converged(workers: Int, controlPlane: Int = 1) throws -> World {
         var cluster = Fixtures.cluster(workers: workers)
         cluster.spec.network.podCIDR = Fixtures.cidr("10.244.0.0/21")
@@ -22,7 +22,7 @@ import Testing
         UpdateSpec(maxSurge: .count(0), maxUnavailable: .count(2)),
     ]
 
-    /// Applies as many steps in any legal order as there are before the run is killed.
+    /// Applies up to `steps` steps in a random legal order, as if the run were then killed.
     private func execute(_ plan: Plan, _ world: inout World, steps: Int, _ generator: inout SeededGenerator) throws {
         var schedule = try Schedule(plan, limits: EngineLimits(parallelism: 256))
         var running: [Step] = []
@@ -43,8 +43,8 @@ import Testing
         }
     }
 
-    /// However often the run is killed, the same command ends with all machines new.
-    @Test(arguments: 0..<16) func aNewMachineGetsTheRangeOfOneThatWentBefore(seed: UInt64) throws {
+    /// However often the run is killed, repeating the command replaces all machines.
+    @Test(arguments: 0..<16) func newMachineReusesTheRangeOfADeletedOne(seed: UInt64) throws {
         var generator = SeededGenerator(seed: seed)
         let update = Self.updates[Int(seed) % Self.updates.count]
         var world = try Self.converged(workers: update.maxSurge == .count(0) ? 7 : 6)
@@ -61,7 +61,7 @@ import Testing
         #expect(world.observation.cloud.routes.count == world.state.machines.count)
     }
 
-    @Test func theControlPlaneIsReplacedThereToo() throws {
+    @Test func controlPlaneIsRolledWithOneFreeRange() throws {
         var world = try Self.converged(workers: 4, controlPlane: 3)
         world.desired.spec.controlPlane.instanceType = "local.medium"
         world.desired.spec.pools[0].instanceType = "local.medium"
@@ -70,8 +70,8 @@ import Testing
         #expect(world.state.machines.count == 7 && world.state.machines.values.allSatisfy { $0.instanceType == "local.medium" })
     }
 
-    /// Its own range is all that there is for the one in its place.
-    @Test func aLostMachineIsReplacedWhereNothingIsFree() throws {
+    /// The lost machine's own range is the only one available for its replacement.
+    @Test func lostMachineIsReplacedWithoutAFreeRange() throws {
         var world = try Self.converged(workers: 7)
         let lost = try #require(world.state.machines["demo-nodes-a-3"])
         lose(lost.name, in: &world)
@@ -90,7 +90,7 @@ import Testing
         world.observation.hosts[name] = nil
     }
 
-    @Test func replacementsLeaveARangeToAMachineThatIsMissing() throws {
+    @Test func replacementsLeaveARangeForALostMachine() throws {
         var world = try Self.converged(workers: 3, controlPlane: 3)
         lose("demo-nodes-a-3", in: &world)
         let before = Set(world.state.machines.keys)
@@ -99,7 +99,7 @@ import Testing
         #expect(world.state.machines.count == 6 && before.isDisjoint(with: world.state.machines.keys))
     }
 
-    @Test func aControlPlaneNodeGetsTheRangeOfALostWorker() throws {
+    @Test func controlPlaneNodeReusesTheRangeOfALostWorker() throws {
         var world = try Self.converged(workers: 6)
         lose("demo-nodes-a-3", in: &world)
         world.desired.spec.controlPlane.count = 3
@@ -109,7 +109,7 @@ import Testing
         #expect(try world.plan().isEmpty && world.state.machines.count == 7)
     }
 
-    // MARK: Where nothing helps
+    // MARK: Refusals
 
     private func refusal(_ body: () throws -> Plan) throws -> SlipwayError {
         do {
@@ -118,11 +118,11 @@ import Testing
             #expect(error.code == .invalidSpec)
             return error
         }
-        Issue.record("it was planned")
+        Issue.record("planning was not refused")
         throw CancellationError()
     }
 
-    @Test func aRollWithoutASingleFreeRangeIsRefusedAndOldMachinesCanGoFirst() throws {
+    @Test func rollWithoutAFreeRangeNeedsZeroSurge() throws {
         var world = try Self.converged(workers: 7)
         world.desired.spec.pools[0].instanceType = "local.medium"
         let error = try refusal { try Planner.roll(world.input, .differing) }
@@ -132,22 +132,22 @@ import Testing
         #expect(try Planner.roll(world.input, .differing).newMachines.count == 7)
     }
 
-    @Test func aWorkerLessMakesRoomForTheControlPlane() throws {
+    @Test func removingAWorkerFreesARangeForTheControlPlane() throws {
         var world = try Self.converged(workers: 5, controlPlane: 3)
         world.desired.spec.controlPlane.instanceType = "local.medium"
         let error = try refusal { try Planner.roll(world.input, .differing) }
-        #expect(error.hint?.hasPrefix("make room for one first: a smaller spec.pools[].count") == true)
+        #expect(error.hint?.hasPrefix("free a pod range first: lower spec.pools[].count") == true)
         world.desired.spec.pools[0].count = 4
         try world.converge()
         #expect(try Planner.roll(world.input, .differing).newMachines.count == 3)
     }
 
-    @Test func moreNewMachinesThanFitAreRefusedAndComeInSteps() throws {
+    @Test func tooManyNewMachinesMustBeAddedInSteps() throws {
         var world = try Self.converged(workers: 4)
         world.desired.spec.pools.append(PoolSpec(name: "large", zones: ["local-a"], count: 4, instanceType: "local.medium"))
         world.desired.spec.pools[0].count = 0
         let error = try refusal { try world.plan() }
-        #expect(error.cause == "10.244.0.0/21 has a free /24 for 3 of the new machines only")
+        #expect(error.cause == "10.244.0.0/21 has a free /24 for only 3 of the new machines")
         #expect(error.hint?.hasSuffix("change spec.pools[].count in several steps") == true)
         world.desired.spec.pools[0].count = 1
         world.desired.spec.pools[1].count = 3
@@ -158,7 +158,7 @@ import Testing
         #expect(world.state.machines.values.filter { $0.role == .worker }.map(\.pool) == ["large", "large", "large", "large"])
     }
 
-    @Test func workersThatWaitForARollMakeRoomInTheirOldSize() throws {
+    @Test func outdatedPoolMustShrinkAtItsOldSizeToFreeRanges() throws {
         var world = try Self.converged(workers: 5, controlPlane: 3)
         world.desired.spec.controlPlane.instanceType = "local.medium"
         world.desired.spec.pools[0].instanceType = "local.medium"

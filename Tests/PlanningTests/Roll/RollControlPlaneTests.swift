@@ -4,12 +4,12 @@ import Testing
 
 @testable import Planning
 
-/// Control plane machines that are replaced.
+/// Tests replacing control plane machines.
 @Suite struct RollControlPlaneTests {
     private static let controlPlane = ["demo-control-plane-a-1", "demo-control-plane-b-2", "demo-control-plane-c-3"]
     private static let replacements = ["demo-control-plane-a-4", "demo-control-plane-b-5", "demo-control-plane-c-6"]
 
-    /// A converged cluster whose control plane then wants another size.
+    /// Returns a converged cluster whose spec then changes the control plane's instance type.
     private func outdated(workers: Int = 1) throws -> World {
         var cluster = Fixtures.cluster(workers: workers)
         cluster.spec.controlPlane.count = 3
@@ -24,14 +24,14 @@ import Testing
         world.state.machines.values.filter { $0.role == .controlPlane }.map(\.name).sorted()
     }
 
-    @Test func updateLeavesThemAndSaysWhatHasToBeRolled() throws {
+    @Test func updateOnlyWarnsThatARollIsNeeded() throws {
         let plan = try outdated().plan()
         #expect(plan.isEmpty)
         #expect(plan.warnings.count == 1)
         #expect(plan.warnings[0].contains("\(Self.controlPlane.joined(separator: ", ")): instanceType: local.small -> local.medium"))
     }
 
-    @Test func oneAfterTheOtherTheNewOneServingBeforeTheOldOneGoes() throws {
+    @Test func nodesAreReplacedOneAtATimeNewBeforeOld() throws {
         let plan = try Planner.roll(outdated().input, .differing)
         var chain: [String] = []
         for (old, new) in zip(Self.controlPlane, Self.replacements) {
@@ -54,8 +54,8 @@ import Testing
         #expect(!plan.steps.contains { $0.address.name.contains("nodes") }, "the workers are left alone")
     }
 
-    /// Cut anywhere, the same command ends in the same control plane: never fewer members than there should be, never more than
-    /// one beyond them, and no name given twice.
+    /// Wherever the roll is interrupted, rerunning it ends with the same control plane. Etcd never has too few members or more than one
+    /// extra, and no name is used twice.
     @Test func everyPrefixConvergesAndEtcdNeverHasFewerMembers() throws {
         let start = try outdated()
         let count = try Planner.roll(start.input, .differing).steps.count
@@ -64,10 +64,10 @@ import Testing
             for step in try Planner.roll(world.input, .differing).steps.prefix(cut) { world.perform(step) }
             for step in try Planner.roll(world.input, .differing).steps {
                 world.perform(step)
-                #expect((3...4).contains(world.etcdMembers.count), "cut after \(cut), at \(step.id): \(world.etcdMembers)")
+                #expect((3...4).contains(world.etcdMembers.count), "interrupted after \(cut), at \(step.id): \(world.etcdMembers)")
             }
-            #expect(controlPlane(world) == Self.replacements, "cut after \(cut) steps")
-            #expect(world.etcdMembers.sorted() == Self.replacements, "cut after \(cut) steps")
+            #expect(controlPlane(world) == Self.replacements, "interrupted after \(cut) steps")
+            #expect(world.etcdMembers.sorted() == Self.replacements, "interrupted after \(cut) steps")
             #expect(try Planner.roll(world.input, .differing).isEmpty)
             let update = try world.plan()
             #expect(update.isEmpty && update.warnings.isEmpty)
@@ -75,8 +75,8 @@ import Testing
         }
     }
 
-    /// Cut anywhere, the machine that was asked for is replaced by one machine.
-    @Test func aControlPlaneNodeThatWasAskedForIsReplacedOnce() throws {
+    /// Wherever the roll is interrupted, the selected machine gets exactly one replacement.
+    @Test func selectedNodeIsReplacedOnlyOnce() throws {
         var start = try outdated()
         start.desired.spec.controlPlane.instanceType = "local.small"
         let asked = RollSelection.machine(Self.controlPlane[1])
@@ -84,31 +84,32 @@ import Testing
         for cut in 0..<count {
             var world = start
             for step in try Planner.roll(world.input, asked).steps.prefix(cut) { world.perform(step) }
-            // Gone already: all that is left is what an update does.
+            // If the machine is already deleted, an update does the rest.
             guard world.state.machines[Self.controlPlane[1]] != nil else { continue }
             for step in try Planner.roll(world.input, asked).steps { world.perform(step) }
             let left = controlPlane(world)
             #expect(
-                left.count == 3 && left.contains(Self.controlPlane[0]) && left.contains(Self.controlPlane[2]), "cut after \(cut): \(left)")
-            #expect(world.state.highWater[MachineRole.controlPlanePool] == 4, "cut after \(cut)")
+                left.count == 3 && left.contains(Self.controlPlane[0]) && left.contains(Self.controlPlane[2]),
+                "interrupted after \(cut): \(left)")
+            #expect(world.state.highWater[MachineRole.controlPlanePool] == 4, "interrupted after \(cut)")
         }
     }
 
-    /// A roll was cut off and somebody thinks better of it: an update ends with three control plane nodes, whichever.
-    @Test func anUpdateAfterARollThatWasCutOffLeavesNoMachineBeyondTheCount() throws {
+    /// The user abandons an interrupted roll. An update ends with three control plane nodes, old or new.
+    @Test func updateAfterInterruptedRollRemovesSurplusMachines() throws {
         let start = try outdated()
         let count = try Planner.roll(start.input, .differing).steps.count
         for cut in 0...count {
             var world = start
             for step in try Planner.roll(world.input, .differing).steps.prefix(cut) { world.perform(step) }
             try world.converge()
-            #expect(controlPlane(world).count == 3 && world.etcdMembers.sorted() == controlPlane(world), "cut after \(cut) steps")
-            #expect(try world.plan().isEmpty, "cut after \(cut) steps")
+            #expect(controlPlane(world).count == 3 && world.etcdMembers.sorted() == controlPlane(world), "interrupted after \(cut) steps")
+            #expect(try world.plan().isEmpty, "interrupted after \(cut) steps")
             #expect(world.observation.cluster.nodes.allSatisfy { !$0.isMarkedByRoll })
         }
     }
 
-    @Test func oneCanBeChosenWhetherItDiffersOrNot() throws {
+    @Test func upToDateNodeCanBeSelected() throws {
         var world = try outdated()
         world.desired.spec.controlPlane.instanceType = "local.small"
         let plan = try Planner.roll(world.input, .machine(Self.controlPlane[1]))
@@ -128,7 +129,7 @@ import Testing
         #expect(!onlyWorkers.steps.contains { $0.address.name.contains("control-plane") })
     }
 
-    @Test func aLostControlPlaneNodeIsReplacedBeforeAnyIsRolled() throws {
+    @Test func lostNodeIsReplacedBeforeAnyIsRolled() throws {
         var world = try outdated()
         world.observation.cloud.machines.removeAll { $0.name == Self.controlPlane[0] }
         world.observation.hosts[Self.controlPlane[0]] = nil
@@ -137,7 +138,7 @@ import Testing
         #expect(plan.newMachines.map(\.name) == [Self.replacements[0]])
     }
 
-    @Test func oneThatDoesNotAnswerIsStoppedFromOutsideAndLeaves() throws {
+    @Test func unreachableNodeLeavesEtcdAndIsStoppedThroughTheCloud() throws {
         var world = try outdated()
         world.observation.hosts[Self.controlPlane[0]] = .unreachable(reason: "no answer")
         world.node(Self.controlPlane[0]) { $0.conditions = [.init(type: "Ready", status: "Unknown")] }
@@ -148,8 +149,8 @@ import Testing
         #expect(leave < stop, "a member that is only stopped still counts")
     }
 
-    /// A login fails, and so does the look at the API, that would have said that the node is well.
-    @Test(arguments: 1...2) func whoDidNotAnswerIsNotTakenForDeadWhileTheAPIIsUnread(silent: Int) throws {
+    /// Both SSH and the API check fail. The API would have shown that the node is healthy.
+    @Test(arguments: 1...2) func unreachableNodeIsNotPresumedDeadWhileAPIIsDown(silent: Int) throws {
         var world = try outdated()
         world.desired.spec.controlPlane.instanceType = "local.small"
         world.desired.spec.controlPlane.count = 3 - silent
@@ -162,11 +163,11 @@ import Testing
         for step in first.steps { blind.perform(step) }
         blind.observation = world.observation
         try blind.converge()
-        #expect(controlPlane(blind) == Self.controlPlane.suffix(3 - silent), "the oldest go")
+        #expect(controlPlane(blind) == Self.controlPlane.suffix(3 - silent), "the oldest are removed")
     }
 
-    /// As after a run that was cut off between the stop of a machine and its leaving: nobody can leave without a quorum.
-    @Test func oneThatIsStoppedAndThatTheQuorumLacksIsStartedBeforeItLeaves() throws {
+    /// Happens when a run is interrupted between stopping a machine and removing its member. Removing a member needs a quorum.
+    @Test func stoppedMemberNeededForQuorumIsStartedBeforeItLeaves() throws {
         var world = try outdated()
         world.desired.spec.controlPlane.instanceType = "local.small"
         world.desired.spec.controlPlane.count = 1
@@ -181,8 +182,8 @@ import Testing
         #expect(!plan.steps.contains { $0.action.name == .leaveEtcd })
     }
 
-    /// A new one that never served leaves etcd before it is taken away: stopped, it would count against the quorum.
-    @Test func whatNeverServedLeavesEtcdFirst() throws {
+    /// A new node that never became ready leaves etcd before it's deleted, because a stopped member counts against the quorum.
+    @Test func abandonedNewNodeLeavesEtcdFirst() throws {
         var world = try outdated()
         for step in try Planner.roll(world.input, .differing).steps.prefix(6) { world.perform(step) }
         let plan = Planner.giveUp(world.input, made: [Self.replacements[0]])

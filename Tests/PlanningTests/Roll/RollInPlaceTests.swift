@@ -5,7 +5,7 @@ import Testing
 
 @testable import Planning
 
-/// Machines that are changed where they are.
+/// Tests changing machines in place.
 @Suite struct RollInPlaceTests {
     private static let first = "demo-control-plane-a-1"
 
@@ -28,7 +28,7 @@ import Testing
         plan.steps.filter { $0.address.name == name || $0.address.name.hasPrefix("\(name)/") }.map(\.action.name.rawValue)
     }
 
-    @Test func aWorkerIsDrainedStoppedChangedAndTakesPodsAgain() throws {
+    @Test func workerIsDrainedStoppedResizedAndUncordoned() throws {
         let plan = try Planner.roll(pool(2).input, .differing)
         #expect(plan.newMachines.isEmpty)
         #expect(
@@ -41,7 +41,7 @@ import Testing
     }
 
     @Test(arguments: [(CountOrPercent.count(0), 1), (.count(2), 2), (.percent(50), 3)])
-    func noMoreThanMayBeMissingAreChangedAtOnce(unavailable: CountOrPercent, most: Int) throws {
+    func concurrencyIsLimitedByMaxUnavailable(unavailable: CountOrPercent, most: Int) throws {
         let plan = try Planner.roll(pool(6, unavailable: unavailable).input, .differing)
         var schedule = try Schedule(plan, limits: .standard)
         var missing: Set<String> = []
@@ -57,7 +57,7 @@ import Testing
         #expect(schedule.isFinished && longest == most, "\(longest)")
     }
 
-    @Test func theOnlyControlPlaneNodeIsChangedInPlaceAndTheDowntimeAnnounced() throws {
+    @Test func singleControlPlaneNodeIsChangedInPlaceWithDowntimeWarning() throws {
         let world = try controlPlane(1)
         let update = try world.plan()
         #expect(update.isEmpty && update.warnings.count == 1 && update.needsRoll == true)
@@ -68,7 +68,7 @@ import Testing
         #expect(!plan.steps.contains { $0.action.name == .handOverEtcd })
     }
 
-    @Test func theOnlyControlPlaneNodeIsNotReplacedUnlessThatWasChosen() throws {
+    @Test func singleControlPlaneNodeIsReplacedOnlyWithReplaceStrategy() throws {
         var world = try controlPlane(1)
         world.desired.spec.controlPlane.instanceType = "local.small"
         let error = #expect(throws: SlipwayError.self) { try Planner.roll(world.input, .machine(Self.first)) }
@@ -80,7 +80,7 @@ import Testing
         #expect(plan.newMachines.map(\.replaces) == [Self.first])
     }
 
-    @Test func controlPlaneNodesLeaveTheirLeadershipAndGoOneAfterTheOther() throws {
+    @Test func controlPlaneNodesHandOverLeadershipAndStopOneAtATime() throws {
         let plan = try Planner.roll(controlPlane(3).input, .differing)
         #expect(plan.newMachines.isEmpty)
         let stops = plan.steps.filter { $0.action.name == .stopMachine }
@@ -93,14 +93,14 @@ import Testing
         for (one, next) in zip(back, stops.dropFirst()) { #expect(precedes(one.id, next.id)) }
     }
 
-    @Test func aMachineOfAnotherZoneIsReplacedAllTheSame() throws {
+    @Test func zoneChangeStillReplacesMachines() throws {
         var world = try pool(2)
         world.desired.spec.pools[0].zones = ["local-b"]
         let plan = try Planner.roll(world.input, .differing)
         #expect(plan.newMachines.count == 2)
     }
 
-    /// Cut anywhere, the same command ends with the same machines, changed, and none of them marked.
+    /// Wherever the roll is interrupted, rerunning it ends with the same machines, all resized and without roll markers.
     @Test(arguments: [0, 1, 3]) func everyPrefixConverges(changed: Int) throws {
         let start = changed == 0 ? try pool(3) : try controlPlane(changed)
         let names = start.state.machines.keys.sorted()
@@ -110,11 +110,12 @@ import Testing
             for step in try Planner.roll(world.input, .differing).steps.prefix(cut) { world.perform(step) }
             for step in try Planner.roll(world.input, .differing).steps { world.perform(step) }
             let left = try Planner.roll(world.input, .differing)
-            #expect(left.isEmpty && left.warnings.isEmpty, "cut after \(cut) steps: \(left.steps.map(\.id)) \(left.warnings)")
-            #expect(try world.plan().isEmpty, "cut after \(cut) steps")
+            #expect(left.isEmpty && left.warnings.isEmpty, "interrupted after \(cut) steps: \(left.steps.map(\.id)) \(left.warnings)")
+            #expect(try world.plan().isEmpty, "interrupted after \(cut) steps")
             #expect(world.state.machines.keys.sorted() == names)
             let role = changed == 0 ? MachineRole.worker : .controlPlane
-            #expect(world.state.machines.values.allSatisfy { $0.role != role || $0.instanceType == "local.medium" }, "cut after \(cut)")
+            #expect(
+                world.state.machines.values.allSatisfy { $0.role != role || $0.instanceType == "local.medium" }, "interrupted after \(cut)")
             #expect(world.observation.cloud.machines.allSatisfy { $0.status == .running })
             #expect(world.observation.cluster.nodes.allSatisfy { !$0.isMarkedByRoll && !$0.unschedulable })
         }

@@ -6,8 +6,8 @@ import Testing
 
 @testable import Planning
 
-/// Any legal schedule of a roll, with nodes that fail at random moments: never more machines than the surge allows, never
-/// fewer that serve than the budget allows, and in the end all are new.
+/// Replays a roll in random legal orders, with nodes that fail at random. The surge and availability budgets must always hold, and all
+/// machines must end up replaced.
 @Suite struct RollScheduleTests {
     private struct Replay {
         var world: World
@@ -31,7 +31,7 @@ import Testing
             return world.observation.cluster.nodes.count { !$0.unschedulable && machines[$0.name]?.design.pool == name && $0.isReady }
         }
 
-        /// Stands in for the driver's check just before it cordons, which `CordonTests` tests. Here only the plan's guards are on trial.
+        /// Stands in for the driver's check before a cordon, which `CordonTests` covers. This suite only tests the plan's guards.
         func mayCordon(_ step: Step) -> Bool {
             let nodes = world.observation.cluster.nodes
             guard let node = nodes.first(where: { $0.name == step.address.name }), node.isReady, !node.unschedulable else { return true }
@@ -44,7 +44,7 @@ import Testing
             return true
         }
 
-        /// - Returns: whether every step was done.
+        /// Applies the plan in a random legal order, and returns whether every step succeeded.
         mutating func run(_ plan: Plan, failing: Bool) throws -> Bool {
             var schedule = try Schedule(plan, limits: EngineLimits(parallelism: 256))
             var running: [Step] = []
@@ -105,12 +105,12 @@ import Testing
     private func expectAllNew(_ world: World, zones: [String: Int]) {
         let machines = world.state.machines.values.filter { $0.pool == "nodes" }
         #expect(machines.allSatisfy { $0.instanceType == "local.medium" })
-        #expect(Dictionary(grouping: machines, by: \.zone).mapValues(\.count) == zones, "zones stay as full as they were")
+        #expect(Dictionary(grouping: machines, by: \.zone).mapValues(\.count) == zones, "each zone keeps its machine count")
         #expect(!world.observation.cluster.nodes.contains { $0.unschedulable || $0.isMarkedByRoll })
         #expect(world.observation.cloud.routes.count == world.state.machines.count)
     }
 
-    @Test(arguments: 0..<60) func noLegalScheduleLeavesTheBudget(seed: UInt64) throws {
+    @Test(arguments: 0..<60) func noLegalScheduleExceedsTheBudget(seed: UInt64) throws {
         var generator = SeededGenerator(seed: seed)
         let count = Self.sizes[Int(seed) % Self.sizes.count]
         let world = try RollTests.outdated(count, zones: ["local-a", "local-b", "local-c"], update(&generator))
@@ -121,13 +121,13 @@ import Testing
         #expect(try Planner.roll(replay.world.input, .differing).isEmpty)
     }
 
-    @Test(arguments: 0..<60) func nodesThatFailMeanwhileStopTheRollBeforeItTakesMore(seed: UInt64) throws {
+    @Test(arguments: 0..<60) func nodeFailuresStopTheRollWithinTheBudget(seed: UInt64) throws {
         var generator = SeededGenerator(seed: seed &+ 1000)
         let count = Self.sizes[Int(seed) % Self.sizes.count]
         let world = try RollTests.outdated(count, zones: ["local-a", "local-b"], update(&generator))
         var replay = try Replay(world, seed: seed)
         _ = try replay.run(try Planner.roll(world.input, .differing), failing: true)
-        // Fixed, the same command goes on from the facts and ends as an undisturbed one.
+        // Once the nodes are fixed, rerunning the command ends like an undisturbed roll.
         for _ in 0..<3 {
             replay.fix()
             let plan = try Planner.roll(replay.world.input, .differing)
@@ -139,14 +139,14 @@ import Testing
         #expect(replay.world.state.machines.values.allSatisfy { $0.pool != "nodes" || $0.instanceType == "local.medium" })
     }
 
-    @Test func aThousandMachinesAreRolledWithinTheBudget() throws {
+    @Test func thousandMachinesAreRolledWithinTheBudget() throws {
         let world = try RollTests.outdated(1000, zones: ["local-a", "local-b"], UpdateSpec(maxSurge: .percent(10)))
         let plan = try Planner.roll(world.input, .differing)
         #expect(plan.steps.count { $0.action.name == .createMachine } == 1000)
         #expect(plan.tokens.contains(TokenGrant(.surge(pool: "nodes"), count: 100)))
     }
 
-    @Test func poolsAreRolledSideBySide() throws {
+    @Test func poolsAreRolledConcurrently() throws {
         var world = World(Fixtures.cluster(workers: 2))
         world.desired.spec.pools.append(PoolSpec(name: "other", zones: ["local-a"], count: 2, instanceType: "local.small"))
         world.state.desired = world.desired

@@ -4,7 +4,7 @@ import Testing
 
 @testable import Planning
 
-/// Pools of machines that their cloud can take back.
+/// Tests pools of spot instances.
 @Suite struct RollSpotTests {
     private func pool(_ workers: Int, spot: Bool, strategy: UpdateStrategy = .replace) throws -> World {
         var cluster = Fixtures.cluster(workers: workers)
@@ -19,18 +19,18 @@ import Testing
         plan.steps.compactMap { step in if case .cloud(.createMachine(let design)) = step.action { design } else { nil } }
     }
 
-    @Test func theMachinesOfASpotPoolAreAndTheControlPlaneIsNot() throws {
+    @Test func onlyMachinesOfASpotPoolAreSpot() throws {
         let world = try pool(2, spot: true)
         #expect(world.state.machines.values.filter { $0.market == .spot }.map(\.name).sorted() == ["demo-nodes-a-1", "demo-nodes-a-2"])
         #expect(try world.plan().isEmpty)
     }
 
     @Test(arguments: [true, false], [UpdateStrategy.replace, .inPlace])
-    func aPoolThatBecomesSpotOrIsItNoMoreIsReplaced(becomes: Bool, strategy: UpdateStrategy) throws {
+    func togglingSpotReplacesMachines(becomes: Bool, strategy: UpdateStrategy) throws {
         var world = try pool(2, spot: !becomes)
         world.desired.spec.pools[0].spot = becomes
         world.desired.spec.pools[0].update.strategy = strategy
-        // Another size alone could be had in place.
+        // A new instance type alone could be applied in place.
         world.desired.spec.pools[0].instanceType = strategy == .inPlace ? "local.medium" : "local.small"
         let update = try world.plan()
         #expect(update.isEmpty && update.warnings.first?.contains("slipway rolling-update cluster demo") == true)
@@ -44,7 +44,7 @@ import Testing
         }
     }
 
-    @Test func oneThatItsCloudTookBackIsReplacedByAnUpdate() throws {
+    @Test func updateReplacesAReclaimedMachine() throws {
         var world = try pool(2, spot: true)
         let index = try #require(world.observation.cloud.machines.firstIndex { $0.role == .worker })
         world.observation.cloud.machines[index].status = .terminated
@@ -54,7 +54,7 @@ import Testing
         #expect(designs(plan).map(\.replaces) == [gone] && designs(plan).map(\.market) == [.spot])
     }
 
-    @Test func oneThatHasNoticeStaysCordonedAndHandsNothingOn() throws {
+    @Test func nodeWithSpotNoticeStaysCordonedAndPassesOnNoLabels() throws {
         var world = try pool(2, spot: true)
         let name = "demo-nodes-a-1"
         let index = try #require(world.observation.cluster.nodes.firstIndex { $0.name == name })
@@ -64,7 +64,7 @@ import Testing
         #expect(world.input.marksByHand(on: name) == nil)
     }
 
-    @Test func aClusterWithSpotInstancesIsNotStopped() throws {
+    @Test func clusterWithSpotInstancesCannotBeStopped() throws {
         let world = try pool(2, spot: true)
         let refused = #expect(throws: SlipwayError.self) { try Planner.stop(world.state, observation: world.observation) }
         #expect(refused?.code == .refused)
@@ -75,7 +75,7 @@ import Testing
         #expect(try !Planner.stop(pool(1, spot: false).state, observation: pool(1, spot: false).observation).isEmpty)
     }
 
-    @Test func aRebuiltStateKnowsThem() throws {
+    @Test func rebuiltStateKeepsSpotMarket() throws {
         var world = try pool(1, spot: true)
         for index in world.observation.cloud.machines.indices {
             let name = world.observation.cloud.machines[index].name

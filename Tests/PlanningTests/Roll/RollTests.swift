@@ -7,7 +7,7 @@ import Testing
 @testable import Planning
 
 @Suite struct RollTests {
-    /// A converged cluster whose pool then wants another size.
+    /// Returns a converged cluster whose spec then changes the pool's instance type.
     static func outdated(_ workers: Int, zones: [String] = ["local-a"], _ update: UpdateSpec = UpdateSpec()) throws -> World {
         var world = World(Fixtures.cluster(workers: workers, zones: zones))
         world.desired.spec.network.podCIDR = Fixtures.cidr("10.0.0.0/8")
@@ -23,7 +23,7 @@ import Testing
         return try #require(ids.firstIndex(of: first), "\(first)") < #require(ids.firstIndex(of: second), "\(second)")
     }
 
-    @Test func updateLeavesRunningMachinesAndSaysWhatHasToBeRolled() throws {
+    @Test func updateOnlyWarnsThatARollIsNeeded() throws {
         let world = try Self.outdated(2)
         let plan = try world.plan()
         #expect(plan.isEmpty)
@@ -32,8 +32,8 @@ import Testing
         #expect(plan.warnings[0].contains("slipway rolling-update cluster demo"))
     }
 
-    /// A taint that keeps pods off a sick machine would keep them off the one in its place.
-    @Test func labelsThatUsersGaveANodeGoToItsSuccessorAndTaintsDoNot() throws {
+    /// A taint that keeps pods off an unhealthy machine would also keep them off its replacement.
+    @Test func customLabelsCarryOverButTaintsDoNot() throws {
         var world = try Self.outdated(1)
         let taint = Taint(key: "bad-disk", value: "true", effect: .noSchedule)
         world.node("demo-nodes-a-1") { node in
@@ -46,10 +46,10 @@ import Testing
         let kept = plan.steps.compactMap { step in if case .cluster(.admitNode(let design)) = step.action { design.kept } else { nil } }
         #expect(kept == [NodeMarks(labels: ["disk": "ssd"])])
         #expect(plan.notes?.contains("kept from demo-nodes-a-1: label disk=ssd") == true, "\(plan.notes ?? [])")
-        #expect(plan.notes?.contains { $0.hasPrefix("gone with demo-nodes-a-1: taint \(taint)") } == true, "\(plan.notes ?? [])")
+        #expect(plan.notes?.contains { $0.hasPrefix("dropped with demo-nodes-a-1: taint \(taint)") } == true, "\(plan.notes ?? [])")
     }
 
-    @Test func aReplacementHasANewNameInTheSameZoneAndTheOldOneGoesInOrder() throws {
+    @Test func replacementGetsNewNameInSameZoneBeforeOldMachineIsDeleted() throws {
         let plan = try Planner.roll(Self.outdated(2, zones: ["local-a", "local-b"]).input, .differing)
         let designs = plan.steps.compactMap { step in if case .cloud(.createMachine(let design)) = step.action { design } else { nil } }
         #expect(designs.map(\.name) == ["demo-nodes-a-3", "demo-nodes-b-4"])
@@ -66,8 +66,8 @@ import Testing
         #expect(steps[chain[2]]?.reason == Reason("instanceType", old: "local.small", new: "local.medium"))
     }
 
-    /// A type that a machine could be given where it is does not keep one that is made from another image.
-    @Test func whatAMachineIsMadeFromReplacesItAlsoWhereSizesAreChangedInPlace() throws {
+    /// An instance type can be changed in place, but a new image still needs a new machine.
+    @Test func imageOrVolumeChangeReplacesMachinesEvenWithInPlaceStrategy() throws {
         var world = World(Fixtures.cluster(workers: 1))
         world.desired.spec.cloud = CloudSpec(provider: .aws, aws: AWSCloudSpec(region: "eu-central-1"))
         world.state.desired = world.desired
@@ -91,12 +91,12 @@ import Testing
         let larger = try #require(try Planner.roll(world.input, .pool("nodes")).steps.first { $0.action.name == .cordonNode })
         #expect(larger.reason == Reason("volumeSize", old: "20 GiB", new: "40 GiB"))
 
-        // Of a machine that was made before it was noted nothing is known, and nothing is guessed.
+        // A machine with no recorded image and volume size is not assumed to be outdated.
         for name in world.state.machines.keys { world.state.machines[name]?.make = nil }
         #expect(try Planner.roll(world.input, .differing).isEmpty)
     }
 
-    @Test func aPersonIsAskedOnceAMachine() throws {
+    @Test func userIsPromptedOncePerMachine() throws {
         let surge = try Planner.roll(Self.outdated(2).input, .differing).questions
         #expect(
             surge == [
@@ -114,7 +114,7 @@ import Testing
         #expect(try World().plan().questions.isEmpty)
     }
 
-    @Test func theFirstNewMachineGoesAloneUntilItIsHealthy() throws {
+    @Test func canaryIsValidatedBeforeOtherMachinesAreCreated() throws {
         let plan = try Planner.roll(Self.outdated(6, UpdateSpec(maxSurge: .count(3))).input, .differing)
         let canary = "node/demo-nodes-a-7#validate-node"
         let creates = plan.steps.filter { $0.action.name == .createMachine }
@@ -124,9 +124,9 @@ import Testing
         #expect(plan.tokens.contains(TokenGrant(.surge(pool: "nodes"), count: 3)))
     }
 
-    /// As after an interruption: a new machine is there already and healthy, so no other canary is needed; it has taken the
-    /// place of one, and what is too many is the old machine, not the new one.
-    @Test func whatAnInterruptedRollMadeCounts() throws {
+    /// After an interruption, a healthy new machine already exists. No second canary is needed, and the surplus machine is an old one, not
+    /// the new one.
+    @Test func machineFromAnInterruptedRollCounts() throws {
         var world = try Self.outdated(3)
         for step in try Planner.roll(world.input, .differing).steps where step.address.name.contains("demo-nodes-a-4") {
             world.perform(step)
@@ -139,19 +139,19 @@ import Testing
         #expect(update.steps.filter { $0.action.name == .deleteMachine }.map(\.address.name) == ["demo-nodes-a-3"])
     }
 
-    @Test func whatIsNotReadyGoesFirst() throws {
+    @Test func notReadyMachineIsReplacedFirst() throws {
         var world = try Self.outdated(3)
         world.node("demo-nodes-a-3") { $0.conditions = [.init(type: "Ready", status: "Unknown")] }
         let plan = try Planner.roll(world.input, .differing)
         let first = plan.steps.first { $0.action.name == .createMachine }
         guard case .cloud(.createMachine(let design))? = first?.action else {
-            Issue.record("nothing is made")
+            Issue.record("no machine is created")
             return
         }
         #expect(design.replaces == "demo-nodes-a-3")
     }
 
-    @Test func unhealthyMachinesThatStayUseUpTheBudget() throws {
+    @Test func remainingUnhealthyMachinesUseUpTheBudget() throws {
         var world = try Self.outdated(3, UpdateSpec(maxSurge: .count(0), maxUnavailable: .count(1)))
         world.desired.spec.pools[0].zones = ["local-a"]
         let resized = try #require(world.observation.cloud.machines.firstIndex { $0.name == "demo-nodes-a-2" })
@@ -163,7 +163,7 @@ import Testing
         #expect(try !Planner.roll(world.input, .differing).isEmpty)
     }
 
-    @Test func percentagesRoundAsKubernetesDoesAndNeverToNothing() throws {
+    @Test func percentagesRoundLikeKubernetesButNeverToZeroBudget() throws {
         func budget(_ surge: String, _ unavailable: String, _ count: Int) throws -> [Int] {
             let update = UpdateSpec(
                 maxSurge: try #require(CountOrPercent(surge)), maxUnavailable: try #require(CountOrPercent(unavailable)))
@@ -179,13 +179,13 @@ import Testing
         #expect(try budget("9", "0", 4) == [4, 0])
     }
 
-    @Test func thoseWithoutASurgeGoBeforeTheirReplacementsCome() throws {
+    @Test func zeroSurgeDeletesBeforeCreating() throws {
         let plan = try Planner.roll(Self.outdated(2, UpdateSpec(maxSurge: .count(0), maxUnavailable: .count(1))).input, .differing)
         #expect(try order(plan, "machine/demo-nodes-a-1#delete-machine", "machine/demo-nodes-a-3#create-machine"))
         #expect(try order(plan, "node/demo-nodes-a-3#validate-node", "node/demo-nodes-a-2#cordon-node"))
     }
 
-    @Test func oneMachineOrAllCanBeAskedFor() throws {
+    @Test func oneMachineOrAllCanBeSelected() throws {
         var world = World(Fixtures.cluster(workers: 2))
         try world.converge()
         #expect(try Planner.roll(world.input, .differing).isEmpty)
@@ -199,7 +199,7 @@ import Testing
 
     // MARK: Scaling down, repair
 
-    @Test func aSmallerPoolLosesTheMachineWithTheLeastInTheFullestZone() throws {
+    @Test func scaleDownRemovesLeastLoadedMachineOfFullestZone() throws {
         var world = World(Fixtures.cluster(workers: 3, zones: ["local-a", "local-b"]))
         try world.converge()
         // Zone a has 1 and 3; 3 has more pods.
@@ -221,7 +221,7 @@ import Testing
         #expect(try world.plan().isEmpty)
     }
 
-    @Test func aRemovedPoolIsDrainedMachineByMachine() throws {
+    @Test func removedPoolIsDrainedOneMachineAtATime() throws {
         var world = World(Fixtures.cluster(workers: 2))
         try world.converge()
         world.desired.spec.pools = []
@@ -233,7 +233,7 @@ import Testing
         #expect(try world.plan().isEmpty)
     }
 
-    @Test(arguments: [false, true]) func aLostWorkerIsReplacedUnderANewName(_ isTerminated: Bool) throws {
+    @Test(arguments: [false, true]) func lostWorkerIsReplacedUnderANewName(_ isTerminated: Bool) throws {
         var world = World(Fixtures.cluster(workers: 2))
         try world.converge()
         let lost = "demo-nodes-a-1"
@@ -248,7 +248,7 @@ import Testing
             #expect(!plan.steps.contains { $0.action.name == .drainNode })
             let created = plan.steps.first { $0.action.name == .createMachine }
             guard case .cloud(.createMachine(let design))? = created?.action else {
-                Issue.record("nothing is made")
+                Issue.record("no machine is created")
                 continue
             }
             #expect(design.name == "demo-nodes-a-3" && design.replaces == lost)
@@ -258,7 +258,7 @@ import Testing
         #expect(try world.plan().isEmpty)
     }
 
-    @Test func repairChangesNothingInNumber() throws {
+    @Test func repairDoesNotResizePools() throws {
         var world = World(Fixtures.cluster(workers: 2))
         try world.converge()
         for count in [1, 4] {
@@ -267,7 +267,7 @@ import Testing
         }
     }
 
-    @Test func nothingIsReplacedOnUnknown() throws {
+    @Test func rollFailsIfAMachineStatusIsUnknown() throws {
         var world = try Self.outdated(2)
         let index = try #require(world.observation.cloud.machines.firstIndex { $0.name == "demo-nodes-a-1" })
         world.observation.cloud.machines[index].status = .unknown
@@ -275,14 +275,14 @@ import Testing
         #expect(error?.code == .unreachable)
     }
 
-    @Test func whatAnEndedRunLeftOnNodesThatStayIsTakenBack() throws {
+    @Test func leftoverRollMarkersAreRemovedFromRemainingNodes() throws {
         var world = World(Fixtures.cluster(workers: 2))
         try world.converge()
         world.node("demo-nodes-a-1") { node in
             node.unschedulable = true
             node.annotations[NodeDesign.cordonAnnotation] = "run"
         }
-        // A person's own cordon is not ours to take back.
+        // A cordon that the user set must be left alone.
         world.node("demo-nodes-a-2") { $0.unschedulable = true }
         let plan = try world.plan()
         #expect(plan.steps.map(\.id) == ["node/demo-nodes-a-1#uncordon-node"])
@@ -290,7 +290,7 @@ import Testing
         #expect(try world.plan().steps.map(\.id) == ["node/demo-nodes-a-1#uncordon-node", "node/demo-nodes-a-2#uncordon-node"])
     }
 
-    @Test func aForecastNamesWhatMovesWhatBlocksAndWhatWouldBeLost() throws {
+    @Test func forecastListsMovedBlockedAndLostPods() throws {
         var world = try Self.outdated(1)
         func pod(_ name: String, _ controller: String?, emptyDir: Bool = false) -> PodObservation {
             PodObservation(
@@ -315,7 +315,7 @@ import Testing
         #expect(Planner.refusedPods(plan, workload: world.observation.cluster.workload).map(\.pod.name) == ["bare", "cache"])
     }
 
-    @Test func aForecastNamesVolumesThatCannotFollow() throws {
+    @Test func forecastListsVolumesThatCannotMove() throws {
         var world = try Self.outdated(1)
         let database = PodObservation(
             namespace: "shop", name: "db-0", uid: "db", node: "demo-nodes-a-1", phase: "Running", isReady: true, podIP: nil, labels: [:],
@@ -331,7 +331,8 @@ import Testing
                 volume("lost", []),
             ])
         let own =
-            "the volume of claim shop/data is on demo-nodes-a-1 itself, and its data goes with the machine; shop/db-0 cannot start elsewhere"
+            "the volume of claim shop/data is on demo-nodes-a-1 itself, and its data is deleted with the machine; "
+            + "shop/db-0 cannot start elsewhere"
         #expect(try Planner.roll(world.input, .differing).warnings == [own], "the new machine is in the same zone")
         world.desired.spec.pools = []
         #expect(

@@ -4,7 +4,7 @@ import Testing
 
 @testable import Planning
 
-/// A sick machine can always be replaced, and holds up nothing but itself.
+/// Tests that an unhealthy machine can always be replaced, and never blocks other machines.
 @Suite struct SickMachineTests {
     private static let worker = "demo-nodes-a-1"
     private static let controlPlane = ["demo-control-plane-a-1", "demo-control-plane-b-2", "demo-control-plane-c-3"]
@@ -31,7 +31,7 @@ import Testing
         plan.steps.filter { $0.address.name.split(separator: "/").first.map(String.init) == machine }.map(\.action.name)
     }
 
-    /// All that has to be done before a step.
+    /// Returns the IDs of all steps that a step transitively depends on.
     private func ancestors(of id: String, _ plan: Plan) throws -> Set<String> {
         let steps = Dictionary(uniqueKeysWithValues: plan.steps.map { ($0.id, $0) })
         var found: Set<String> = []
@@ -42,8 +42,8 @@ import Testing
         return found
     }
 
-    /// Nobody logs in for it, and its containers end before Kubernetes starts the same pods elsewhere.
-    @Test(arguments: [Sickness.withoutLogin, .deadKubelet]) func aWorkerIsDrainedAndStoppedFromOutside(_ sickness: Sickness) throws {
+    /// Stopping through the cloud needs no login, and terminates the containers before Kubernetes starts the same pods elsewhere.
+    @Test(arguments: [Sickness.withoutLogin, .deadKubelet]) func workerIsDrainedAndStoppedThroughTheCloud(_ sickness: Sickness) throws {
         var world = try converged()
         sickness.strike(Self.worker, &world)
         let plan = try Planner.roll(world.input, .machine(Self.worker))
@@ -55,7 +55,7 @@ import Testing
         for step in plan.steps { world.perform(step) }
         #expect(world.state.machines[Self.worker] == nil)
         #expect(try world.plan().isEmpty)
-        // The same where nothing comes in its place.
+        // The steps are the same when the machine gets no replacement.
         var smaller = try converged()
         sickness.strike(Self.worker, &smaller)
         smaller.desired.spec.pools = []
@@ -65,7 +65,7 @@ import Testing
             ])
     }
 
-    @Test func aControlPlaneNodeWithoutLoginIsReplacedWithoutOne() throws {
+    @Test func controlPlaneNodeIsReplacedWithoutLoggingIn() throws {
         var world = try converged(controlPlane: 3)
         let sick = Self.controlPlane[1]
         Sickness.withoutLogin.strike(sick, &world)
@@ -78,8 +78,8 @@ import Testing
         #expect(try world.plan().isEmpty)
     }
 
-    /// Etcd takes no new member while one of its members is dead, whatever else runs on that machine.
-    @Test func aControlPlaneNodeWhoseEtcdIsBrokenLeavesBeforeItsSuccessorJoins() throws {
+    /// Etcd accepts no new member while an existing one is down, even if the rest of that machine is healthy.
+    @Test func brokenEtcdMemberLeavesBeforeItsSuccessorJoins() throws {
         var world = try converged(controlPlane: 3)
         let sick = Self.controlPlane[1]
         world.change(sick) { facts in
@@ -88,13 +88,13 @@ import Testing
         }
         let plan = try Planner.roll(world.input, .machine(sick))
         #expect(try ancestors(of: "etcd/demo-control-plane-b-4#join-etcd", plan).contains("etcd/\(sick)#leave-etcd"))
-        #expect(!actions(on: sick, plan).contains(.startServices), "nothing is mended on what goes")
+        #expect(!actions(on: sick, plan).contains(.startServices), "a machine that will be deleted is not fixed")
         for step in plan.steps { world.perform(step) }
         #expect(world.etcdMembers.count == 3 && !world.etcdMembers.contains(sick))
         #expect(try world.plan().isEmpty)
     }
 
-    @Test(arguments: Sickness.allCases) func oneThatStaysHoldsUpNoOther(_ sickness: Sickness) throws {
+    @Test(arguments: Sickness.allCases) func unhealthyMachineDoesNotBlockReplacingAnother(_ sickness: Sickness) throws {
         var world = try converged(workers: 3)
         sickness.strike(Self.worker, &world)
         let other = "demo-nodes-a-2"
