@@ -7,12 +7,12 @@ import Testing
 
 @testable import Drivers
 
-/// How the user's manifests come to a cluster, change and go.
+/// Tests how the user's manifests are installed, updated and removed.
 @Suite struct AddonDriverTests {
     private let store = ObjectStore()
 
-    /// Makes the cluster have these entries, and removes those that it had and that are not among them.
-    /// - Parameter loading: an image that is loaded instead of applying the entries.
+    /// Applies the manifests in `entries`, then removes the add-ons named in `removing`.
+    /// - Parameter loading: An image to load instead of applying the entries.
     private func bring(
         _ entries: [(name: String, text: String)], removing: [String] = [], deletes: [String] = [], loading: String? = nil
     ) async throws -> StepBench {
@@ -56,7 +56,7 @@ import Testing
 
     // MARK: Pods that crash
 
-    @Test func theErrorOfACrashingPodHasItsExitCodeAndItsLog() async throws {
+    @Test func crashingPodErrorIncludesExitCodeAndLog() async throws {
         store.pods.withLock { $0 = [pod(of: "web") { $0.crash = .init(container: "app", exitCode: 255) }] }
         store.events.withLock { $0 = ["Normal Started: Started container app"] }
         let error = try await expectError(.failed) { _ = try await bring([("shop", deployment("web"))]) }
@@ -76,10 +76,10 @@ import Testing
         #expect(store.changes.filter { $0.hasPrefix("delete") } == ["delete Pod shop/web-5d9-x"])
     }
 
-    // MARK: What goes
+    // MARK: Deletion
 
     /// A kubelet that restarts can't release a pod whose ConfigMap is gone.
-    @Test(arguments: [false, true]) func podsAreGoneBeforeWhatTheyMount(wasInterrupted: Bool) async throws {
+    @Test(arguments: [false, true]) func podsAreDeletedBeforeTheObjectsTheyMount(wasInterrupted: Bool) async throws {
         store.watch { store, title in if title.hasPrefix("Deployment") { store.setStatus(title, Self.serving) } }
         _ = try await bring([("shop", object("ConfigMap", "settings") + deployment("web"))])
         if wasInterrupted { store["Deployment shop/web"] = nil }
@@ -87,11 +87,11 @@ import Testing
         store.log.clear()
         let bench = try await bring([], removing: ["shop"])
         #expect(store.changes.drop { $0 == "delete Deployment shop/web" } == ["force delete web-5d9-x", "delete ConfigMap shop/settings"])
-        #expect(bench.progress.first == "waiting for shop/web-5d9-x to end")
+        #expect(bench.progress.first == "waiting for shop/web-5d9-x to terminate")
     }
 
-    /// The API drops the namespace that many charts name in them.
-    @Test func anObjectWithoutNamespacesStaysWhateverItsManifestNames() async throws {
+    /// Many charts set a namespace on cluster-scoped objects, and the API ignores it.
+    @Test func clusterScopedObjectSurvivesNamespaceChange() async throws {
         for namespace in ["shop", "prod"] {
             let role = object("ClusterRole", "reader", apiVersion: "rbac.authorization.k8s.io/v1")
             _ = try await bring([("shop", role.replacing("namespace: shop", with: "namespace: \(namespace)"))])
@@ -100,18 +100,18 @@ import Testing
         #expect(!store.changes.contains("delete ClusterRole reader"))
         let note = try #require(
             store["ConfigMap kube-system/slipway-addon-shop"].flatMap { AddonNote($0, cluster: Fixtures.state.identity) })
-        #expect(try await AddonNote.lostObjects(of: [note], in: store.access).isEmpty, "nobody has deleted it")
+        #expect(try await AddonNote.lostObjects(of: [note], in: store.access).isEmpty, "the object was not deleted")
     }
 
-    /// Else the rights that it gives would stay for ever.
-    @Test func anObjectWithABlankInItsNameGoes() async throws {
+    /// Otherwise the permissions that it grants would never be revoked.
+    @Test func objectWithSpaceInItsNameIsDeleted() async throws {
         _ = try await bring([("shop", object("RoleBinding", "Web Team admins", apiVersion: "rbac.authorization.k8s.io/v1"))])
         #expect(store["RoleBinding shop/Web Team admins"] != nil)
         _ = try await bring([], removing: ["shop"])
         #expect(store.titles.isEmpty)
     }
 
-    @Test func objectsOfOtherKindsStayUnlessThePlanNamesThem() async throws {
+    @Test func customObjectsAreKeptUnlessThePlanListsThem() async throws {
         let database = object("Cluster", "orders", apiVersion: "postgresql.cnpg.io/v1")
         let settings = object("ConfigMap", "settings")
         _ = try await bring([("shop", database + settings)])
@@ -122,8 +122,8 @@ import Testing
         #expect(store["Cluster shop/orders"] == nil)
     }
 
-    /// A plan that was made while the API did not answer, as for a stopped cluster, names nothing.
-    @Test func dataGoesOnlyWhereThePlanSaysSo() async throws {
+    /// A plan that was created while the API was down, e.g. for a stopped cluster, lists no deletions.
+    @Test func dataIsDeletedOnlyIfThePlanListsIt() async throws {
         let policy = ", spec: {replicas: 0, persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete}}"
         let database = object("StatefulSet", "db", policy, apiVersion: "apps/v1")
         let settings = object("ConfigMap", "settings")
@@ -134,8 +134,8 @@ import Testing
         #expect(store["StatefulSet shop/db"] == nil)
     }
 
-    /// Its controller tidies up after an object, and goes when that is done.
-    @Test func whoTidiesUpGoesLast() async throws {
+    /// A controller runs the finalizers of its objects, so it has to outlive them.
+    @Test func controllerIsDeletedAfterItsObjects() async throws {
         let text =
             deployment("operator") + object("Service", "web", metadata: ", finalizers: [example.com/cleanup]")
             + object("Bucket", "files", metadata: ", finalizers: [example.com/cleanup]", apiVersion: "example.com/v1")
@@ -143,7 +143,7 @@ import Testing
         _ = try await bring([("shop", text)])
         store.log.clear()
         store.watch { store, title in
-            // The controller gets to it on the second look.
+            // The controller finalizes the object on the second poll.
             guard store[title]?["metadata"]?["deletionTimestamp"] != nil, store["Deployment shop/operator"] != nil else { return }
             if store.log.all.contains("seen \(title)") { store[title] = nil }
             store.log.add("seen \(title)")
@@ -153,8 +153,8 @@ import Testing
         #expect(store.changes.last == "delete Deployment shop/operator", "\(store.changes)")
     }
 
-    /// Without it the object would never go. The next run does not name it any more.
-    @Test func aControllerStaysUntilItHasTidiedUp() async throws {
+    /// Without its controller the object could never be finalized. The second run's plan no longer lists the object.
+    @Test func controllerIsKeptUntilItsObjectsAreFinalized() async throws {
         let bucket = object("Bucket", "files", metadata: ", finalizers: [example.com/cleanup]", apiVersion: "example.com/v1")
         store.watch { store, title in if title.hasPrefix("Deployment") { store.setStatus(title, Self.serving) } }
         _ = try await bring([("shop", deployment("operator") + bucket)])
@@ -166,8 +166,8 @@ import Testing
         #expect(store.titles.isEmpty)
     }
 
-    /// The new pods get the port, the volume or the address of the old ones once these are gone.
-    @Test func aRenamedWorkloadTakesThePlaceOfTheOldOne() async throws {
+    /// The new pods only get the port, volume or address of the old pods once those are deleted.
+    @Test func renamedWorkloadReplacesTheOldOne() async throws {
         store.watch { store, title in
             let rival = title == "Deployment shop/edge" ? "Deployment shop/proxy" : "Deployment shop/edge"
             if title.hasPrefix("Deployment"), store[rival] == nil { store.setStatus(title, Self.serving) }
@@ -177,44 +177,44 @@ import Testing
         #expect(store["Deployment shop/proxy"] == nil && store["Deployment shop/edge"] != nil)
     }
 
-    // MARK: What Kubernetes makes
+    // MARK: Objects that Kubernetes creates
 
-    /// Its own way to give a namespace the password of a registry.
-    @Test func whatKubernetesMakesIsTakenOverAndGivenBack() async throws {
+    /// Editing the default service account is the standard way to give a namespace registry credentials.
+    @Test func defaultServiceAccountIsAdoptedAndReleased() async throws {
         store.put(["apiVersion": "v1", "kind": "ServiceAccount", "metadata": ["name": "default", "namespace": "shop"]])
         let account = object("ServiceAccount", "default", ", imagePullSecrets: [{name: registry}]")
         _ = try await bring([("pull", account)])
         #expect(store["ServiceAccount shop/default"]?["imagePullSecrets"] != nil)
         _ = try await bring([], removing: ["pull"])
-        let left = try #require(store["ServiceAccount shop/default"], "pods hold tokens of it")
+        let left = try #require(store["ServiceAccount shop/default"], "pods still use its tokens")
         #expect(left["imagePullSecrets"] == nil && left["metadata"]?["labels"] == nil)
         store.put(["apiVersion": "v1", "kind": "ServiceAccount", "metadata": ["name": "web", "namespace": "shop"]])
         try await expectError(.refused) { _ = try await bring([("pull", object("ServiceAccount", "web"))]) }
     }
 
-    // MARK: What is waited for
+    // MARK: Waiting
 
-    /// The pods of each may need those of the other.
-    @Test func aNamespaceOfAnotherEntryIsMadeFirst() async throws {
+    /// The pods of either add-on may depend on those of the other.
+    @Test func namespaceFromAnotherAddonIsCreatedFirst() async throws {
         let shop = "{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {tier: front}}}\n---\n"
         _ = try await bring([("db", object("ConfigMap", "db")), ("web", shop)])
         #expect(store.changes == ["apply Namespace shop", "apply ConfigMap shop/db", "apply Namespace shop"])
         #expect(store["Namespace shop"]?["metadata"]?["labels"]?[Addon.label] == "web")
     }
 
-    /// It has no pods, and its status never speaks of any.
-    @Test func aKindThatIsOnlyCalledLikeAWorkloadIsNotWaitedFor() async throws {
+    /// The custom resource has no pods, and its status never reports any.
+    @Test func customKindNamedLikeAWorkloadIsNotAwaited() async throws {
         _ = try await bring([("api", object("Deployment", "stage", apiVersion: "apigateway.aws.upbound.io/v1beta1"))])
         #expect(store.changes == ["apply Deployment shop/stage"])
     }
 
-    /// One node after the other, each within the time in which nothing may stand still.
-    @Test(arguments: [(12, true), (5, false)]) func podsMayTakeAsLongAsTheyGetOn(updates: Int, isDone: Bool) async throws {
+    /// The nodes are updated one by one, each within the progress deadline.
+    @Test(arguments: [(12, true), (5, false)]) func rolloutHasNoTimeoutWhileItProgresses(updates: Int, isDone: Bool) async throws {
         let start = TestClock().now
         let looks = Mutex(0)
         store.watch { store, title in
             guard title == "DaemonSet shop/agent" else { return }
-            // Each is half a second after the one before.
+            // Polls are half a second apart.
             let look = looks.withLock { looks in
                 looks += 1
                 return looks
@@ -229,12 +229,12 @@ import Testing
             return #expect(bench.progress.contains("11 of 12 pods are updated, 12 of 12 are ready"))
         }
         let error = try await expectError(.failed) { _ = try await bring([("agent", text)]) }
-        #expect(error.cause == "nothing has moved for 180.0 seconds: 5 of 12 pods are updated, 12 of 12 are ready")
+        #expect(error.cause == "no progress for 180.0 seconds: 5 of 12 pods are updated, 12 of 12 are ready")
         #expect(error.hint == "kubectl --context demo describe pods --namespace shop")
     }
 
-    /// A DaemonSet on the nodes `a`, `b` and `c`, of which `c` has the status given. Its pod there uses up `maxUnavailable`, so another
-    /// one only becomes new when it is evicted.
+    /// Returns a DaemonSet on the nodes `a`, `b` and `c`, where `c` has the Ready status `lastNode`. The pod on `c` uses up
+    /// `maxUnavailable`, so the other pods are only updated when they are evicted.
     private func stalledSet(lastNode: String, newPodsServe: Bool) -> String {
         let node = NodeObservation(name: "c", conditions: [NodeObservation.Condition(type: "Ready", status: lastNode)])
         store.nodes.withLock { $0 = [node] }
@@ -259,29 +259,29 @@ import Testing
         return object("DaemonSet", "agent", metadata: generation, apiVersion: "apps/v1")
     }
 
-    @Test func aDaemonSetRollsOutPastASilentNode() async throws {
+    @Test func daemonSetRollsOutPastUnresponsiveNode() async throws {
         let bench = try await bring([("agent", stalledSet(lastNode: "Unknown", newPodsServe: true))])
         #expect(store.changes == ["apply DaemonSet shop/agent", "evict agent-a", "evict agent-b"])
-        #expect(bench.progress.contains("not waiting for silent nodes: c"))
+        #expect(bench.progress.contains("not waiting for unresponsive nodes: c"))
     }
 
-    @Test func aPodThatFailsBesideASilentNodeEndsTheRollout() async throws {
+    @Test func failingPodStopsRolloutPastUnresponsiveNode() async throws {
         let text = stalledSet(lastNode: "Unknown", newPodsServe: false)
         let error = try await expectError(.failed) { _ = try await bring([("agent", text)]) }
         #expect(error.cause == "CrashLoopBackOff")
         #expect(store.changes == ["apply DaemonSet shop/agent", "evict agent-a"])
     }
 
-    /// The DaemonSet may be the network that it lacks.
-    @Test func aNodeThatSaysItIsNotReadyIsWaitedFor() async throws {
+    /// The DaemonSet may provide the pod network that the node is missing.
+    @Test func rolloutWaitsForNodeThatReportsNotReady() async throws {
         let text = stalledSet(lastNode: "False", newPodsServe: true)
         try await expectError(.failed) { _ = try await bring([("agent", text)]) }
         #expect(store.changes == ["apply DaemonSet shop/agent"])
     }
 
-    /// Kubernetes writes the highest number where a Deployment is to have no deadline.
+    /// Kubernetes stores `Int32.max` for a Deployment without a deadline.
     @Test(arguments: [("2147483647", 600.0, false), ("60", 150, true), ("60", 200, false)])
-    func aDeploymentsDeadlineIsNeitherEndlessNorTooShort(deadline: String, seconds: Double, isDone: Bool) async throws {
+    func deploymentDeadlineIsClamped(deadline: String, seconds: Double, isDone: Bool) async throws {
         putPod("app-1", phase: "Running", controller: "ReplicaSet")
         let looks = Mutex(0.0)
         store.watch { store, title in
@@ -296,7 +296,7 @@ import Testing
         let app = deployment("app", ", progressDeadlineSeconds: \(deadline)")
         guard !isDone else { return _ = try await bring([("app", app)]) }
         let error = try await expectError(.failed) { _ = try await bring([("app", app)]) }
-        #expect(error.cause.hasPrefix("nothing has moved for \(deadline == "60" ? 180.0 : seconds) seconds"))
+        #expect(error.cause.hasPrefix("no progress for \(deadline == "60" ? 180.0 : seconds) seconds"))
     }
 
     private func putPod(_ name: String, phase: String, controller: String, waiting: String? = nil) {
@@ -306,8 +306,8 @@ import Testing
         store.pods.withLock { $0 = [pod] }
     }
 
-    /// Every time that it fails it is re-created, and gets its image again.
-    @Test func aPodThatPullsAndFailsInTurnsIsNotWaitedForWithoutEnd() async throws {
+    /// After each failure the pod is re-created and pulls its image again.
+    @Test func podAlternatingBetweenPullAndFailureTimesOut() async throws {
         let looks = Mutex(0)
         store.watch { [self] store, title in
             let look = looks.withLock { looks in
@@ -315,11 +315,11 @@ import Testing
                 return looks
             }
             putPod("app-1", phase: look / 360 % 2 == 0 ? "Pending" : "Running", controller: "ReplicaSet")
-            // Each is half a second after the one before: two hours.
+            // Polls are half a second apart, so this is two hours.
             if look > 14_400 { store.setStatus(title, Self.serving) }
         }
         let error = try await expectError(.failed) { _ = try await bring([("app", deployment("app"))]) }
-        #expect(error.cause.hasPrefix("nothing has moved for"))
+        #expect(error.cause.hasPrefix("no progress for"))
     }
 
     // MARK: Charts
@@ -328,7 +328,7 @@ import Testing
         object("Job", name, metadata: ", annotations: {helm.sh/hook: \"\(events)\"\(more)}", apiVersion: "batch/v1")
     }
 
-    @Test func hooksRunWhenHelmRunsThem() async throws {
+    @Test func hooksRunInHelmOrder() async throws {
         store.watch { store, title in
             store.setStatus(title, title.hasPrefix("Job") ? ["conditions": [["type": "Complete", "status": "True"]]] : Self.serving)
         }
@@ -354,7 +354,7 @@ import Testing
             ])
     }
 
-    @Test func nothingIsBuiltOnAHookThatFailed() async throws {
+    @Test func failedHookStopsTheInstallation() async throws {
         store.watch { store, title in
             let isFirst = store.log.all.count { $0 == "apply Job shop/migrate" } < 2
             let condition: JSONValue = ["type": isFirst ? "Failed" : "Complete", "status": "True"]
@@ -364,17 +364,17 @@ import Testing
         let error = try await expectError(.failed) { _ = try await bring([("app", chart)]) }
         #expect(error.cause == "the hook failed" && error.hint == "kubectl --context demo logs --namespace shop job/migrate")
         #expect(store["Deployment shop/app"] == nil)
-        // It runs again: this is still the first installation.
+        // The hook runs again, because this is still the first installation.
         _ = try await bring([("app", chart)])
         #expect(store.log.all.count { $0 == "apply Job shop/migrate" } == 2 && store["Deployment shop/app"] != nil)
     }
 
-    /// Its image comes slowly, or its Job tries again after a while; one that cannot run is not waited for as long.
+    /// A hook gets extra time for a slow image pull or a Job's retries, but not if it can never run.
     @Test(arguments: [
         ("Pending", nil, true), ("Failed", nil, true), ("Running", "CrashLoopBackOff: back-off 2m40s", true),
         ("Pending", "ImagePullBackOff: no such image", false),
     ])
-    func aHookMayTakeItsTimeToRun(phase: String, waiting: String?, isDone: Bool) async throws {
+    func slowHookIsAwaitedUnlessItCannotRun(phase: String, waiting: String?, isDone: Bool) async throws {
         putPod("migrate-1", phase: phase, controller: "Job", waiting: waiting)
         let looks = Mutex(0)
         store.watch { store, title in
@@ -383,7 +383,7 @@ import Testing
                 looks += 1
                 return looks
             }
-            // Each is half a second after the one before.
+            // Polls are half a second apart.
             if look > 1000 { store.setStatus(title, ["conditions": [["type": "Complete", "status": "True"]]]) }
         }
         let chart = deployment("app") + hook("migrate", "pre-install")

@@ -10,7 +10,7 @@ import Testing
     private static let name = "demo-nodes-a-1"
     private static let cluster = ClusterIdentity(name: "demo", uid: "0011aabb")
 
-    /// What the cloud says at each question; the last one for ever.
+    /// The machine statuses that the cloud returns, one per query. The last one repeats, and nil makes the query fail.
     private final class Answers: Sendable {
         private let left: Mutex<[MachineRecord.Status?]>
         let asked = Mutex(0)
@@ -36,7 +36,7 @@ import Testing
         }
     }
 
-    /// After how many seconds it says that the machine has ended, asked five times a second; nil within three minutes.
+    /// Polls five times a second and returns after how many seconds the machine is reported as down, or nil after three minutes.
     private func noticed(_ answers: Answers) async -> Int? {
         let watch = BootWatch(answers.cloud)
         for tick in 0..<900 {
@@ -46,26 +46,26 @@ import Testing
         return nil
     }
 
-    @Test func aMachineThatRanAndStoppedHasEnded() async {
+    @Test func machineThatStopsAfterRunningIsDetected() async {
         #expect(await noticed(Answers([.running, .stopped])) == 4)
         #expect(await noticed(Answers([.running, .running, nil, .terminated])) == 8)
     }
 
-    @Test func oneThatRunsHasNot() async {
+    @Test func runningOrUnknownMachineIsNotReported() async {
         let answers = Answers([.running])
         #expect(await noticed(answers) == nil)
-        #expect(answers.asked.withLock { $0 } == 90, "the cloud is asked every two seconds")
+        #expect(answers.asked.withLock { $0 } == 90, "the cloud is queried every two seconds")
         #expect(await noticed(Answers([.unknown])) == nil)
         #expect(await noticed(Answers([nil])) == nil)
     }
 
-    /// As while a machine starts itself again.
-    @Test func onceIsNotEnough() async {
+    /// A machine can briefly appear stopped while it reboots.
+    @Test func singleStoppedStatusIsIgnored() async {
         #expect(await noticed(Answers([.running, .stopped, .running])) == nil)
     }
 
-    /// A cloud that is behind still says of a machine that was started that it is stopped.
-    @Test func oneThatWasNeverSeenToRunIsDoubted() async {
+    /// An eventually consistent cloud may still report a machine as stopped after it was started.
+    @Test func machineNeverSeenRunningGetsAGracePeriod() async {
         #expect(await noticed(Answers([.stopped])) == 30)
         #expect(await noticed(Answers(Array(repeating: .stopped, count: 10) + [.running])) == nil)
     }

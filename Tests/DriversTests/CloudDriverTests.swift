@@ -24,7 +24,7 @@ import Testing
             store: "file:///store")
     }
 
-    @Test func theIntentIsDurableBeforeTheCloudIsAsked() async throws {
+    @Test func intentIsRecordedBeforeTheCloudIsCalled() async throws {
         let bench = StepBench(Fixtures.state([]))
         let asked = Mutex<MachineRequest?>(nil)
         let cloud = FakeCloud(log: bench.log) { answers in
@@ -61,7 +61,7 @@ import Testing
         #expect(entry.hostKeyFingerprint == request.tags[Tag.hostKey])
     }
 
-    @Test(arguments: [CloudProvider.aws, .hosts]) func nothingIsDownloadedForADiskThatIsElsewhere(provider: CloudProvider) async throws {
+    @Test(arguments: [CloudProvider.aws, .hosts]) func binariesAreNotDownloadedForRemoteMachines(provider: CloudProvider) async throws {
         let bench = StepBench(Fixtures.state([]))
         let cloud = FakeCloud { answers in
             answers.provider = provider
@@ -74,7 +74,7 @@ import Testing
         #expect(source.log.all == [])
     }
 
-    @Test func theUsersKeysAreLetInToo() async throws {
+    @Test func userKeysAreAuthorizedToo() async throws {
         var state = Fixtures.state([])
         state.desired.spec.access.sshPublicKeys = ["ssh-ed25519 AAAA me"]
         let bench = StepBench(state)
@@ -91,9 +91,9 @@ import Testing
         #expect(keys.withLock { $0.count } == 2)
     }
 
-    /// One list of programs: a machine that got what it lacked by the one check passes the other.
+    /// Both use one list of programs, so a machine that was provisioned by the first check passes the second.
     @Test(arguments: MachineRole.ofNodes, [true, false])
-    func whatACloudInstallsByIsWhatAMachineIsCheckedWith(_ role: MachineRole, _ sharesAPIAddress: Bool) async throws {
+    func provisioningAndLoginUseTheSameToolsCheck(_ role: MachineRole, _ sharesAPIAddress: Bool) async throws {
         let machine = Fixtures.machine(role)
         let bench = StepBench(Fixtures.state([machine]))
         let handed = Mutex<String?>(nil)
@@ -121,7 +121,7 @@ import Testing
         #expect(hosts.calls.map(\.script) == [handed.withLock { $0 }])
     }
 
-    @Test func aCloudThatFailsLeavesTheIntent() async throws {
+    @Test func intentStaysRecordedWhenTheCloudFails() async throws {
         let bench = StepBench(Fixtures.state([]))
         let cloud = FakeCloud(log: bench.log) { answers in
             answers.tagNetwork = { _, _ in }
@@ -136,7 +136,7 @@ import Testing
         #expect(bench.state.highWater["nodes"] == 3)
     }
 
-    @Test func withoutSecretsNoMachineIsMade() async throws {
+    @Test func machineIsNotCreatedWithoutSecrets() async throws {
         let bench = StepBench(Fixtures.state([]))
         try await expectError(.failed) {
             _ = try await driver(FakeCloud(log: bench.log), secretsCache: Sample.emptySecrets).perform(
@@ -145,8 +145,8 @@ import Testing
         #expect(bench.log.all.isEmpty)
     }
 
-    /// A kill between two intents must not leave a higher ordinal without the lower ones: the next run counts on from there.
-    @Test func lowerOrdinalsAreIntendedFirst() async throws {
+    /// A kill between two intents must not leave a gap in the ordinals, because the next run continues from the highest one.
+    @Test func lowerOrdinalsAreRecordedFirst() async throws {
         let designs = [3, 4, 5].map { ordinal in
             MachineDesign(
                 name: "demo-nodes-a-\(ordinal)", pool: "nodes", zone: "local-a", role: .worker, ordinal: ordinal,
@@ -165,17 +165,17 @@ import Testing
             _ = try await driver.perform(Sample.step(.machine, design.name, .cloud(.createMachine(design: design))), in: bench.context)
         }
         #expect(
-            bench.log.all("record machineIntended") == designs.map { "record machineIntended \($0.name)" }, "each once, in their order")
+            bench.log.all("record machineIntended") == designs.map { "record machineIntended \($0.name)" }, "each once, in order")
         #expect(bench.state.machines.values.allSatisfy { $0.providerID != nil })
     }
 
-    /// Machines are made at once; the tag must never say less than it said before.
-    @Test func theHighWaterTagNeverSinks() async throws {
+    /// Machines are created concurrently, and the tag must never be overwritten with a lower value.
+    @Test func highWaterTagNeverDecreases() async throws {
         let bench = StepBench(Fixtures.state([]))
         let tagged = Mutex<[Int]>([])
         let cloud = FakeCloud { answers in
             answers.tagNetwork = { _, tags in
-                // A slow cloud: whoever comes later would overtake, were they not in turns.
+                // Simulate a slow cloud, where a later call would overtake this one unless calls are serialized.
                 for _ in 0..<20 { await Task.yield() }
                 tagged.withLock { $0.append(Int(tags[Tag.highWaterPrefix + "nodes"] ?? "") ?? -1) }
             }
@@ -198,7 +198,7 @@ import Testing
         #expect(tags.count == 12 && tags == tags.sorted() && tags.last == 12, "\(tags)")
     }
 
-    @Test func aNetworkIsRecordedOnceAndNotAgainWhenItIsTheSame() async throws {
+    @Test func unchangedNetworkIsRecordedOnlyOnce() async throws {
         let bench = StepBench()
         let cloud = FakeCloud(log: bench.log) { answers in
             answers.ensureNetwork = { request in
@@ -215,14 +215,14 @@ import Testing
         #expect(bench.state.network == Fixtures.network)
     }
 
-    @Test func aStartedMachinesNewAddressIsRecorded() async throws {
+    @Test func newAddressIsRecordedWhenMachineStarts() async throws {
         let bench = StepBench(Fixtures.state([Fixtures.machine(.worker)]))
         let cloud = FakeCloud(log: bench.log) { $0.startMachine = { _, name in record(name) } }
         _ = try await driver(cloud).perform(Sample.step(.machine, Sample.worker, .cloud(.startMachine)), in: bench.context)
         #expect(bench.state.machines[Sample.worker]?.address == Fixtures.address("100.96.8.77"))
     }
 
-    @Test func anotherSizeIsRecordedOnceTheCloudHasIt() async throws {
+    @Test func newInstanceTypeIsRecordedAfterTheResize() async throws {
         let machine = Fixtures.machine(.worker)
         let bench = StepBench(Fixtures.state([machine]))
         let cloud = FakeCloud(log: bench.log) { $0.resizeMachine = { _, _, _ in } }
@@ -234,8 +234,8 @@ import Testing
             ], "\(bench.log.all)")
     }
 
-    /// As after a run that was killed between the cloud's answer and its record.
-    @Test func aSizeThatWasNotRecordedIsAtTheNextStart() async throws {
+    /// Happens when a run is killed after the resize but before recording it.
+    @Test func unrecordedResizeIsRecordedAtTheNextStart() async throws {
         let machine = Fixtures.machine(.worker)
         var started = record(machine.name)
         started.instanceType = "local.large"
@@ -245,7 +245,7 @@ import Testing
         #expect(bench.log.all.contains("record machineResized \(machine.name) local.large"), "\(bench.log.all)")
     }
 
-    @Test func routesGoToTheCloudAsTheyAre() async throws {
+    @Test func routeStepsArePassedToTheCloud() async throws {
         let bench = StepBench(Fixtures.state([Fixtures.machine(.worker)]))
         let cloud = FakeCloud(log: bench.log) { answers in
             answers.setRoute = { _, _, _ in }
@@ -274,7 +274,7 @@ import Testing
         }
     }
 
-    @Test(arguments: [[Tag.clusterUID: "someone"], [:]]) func whatIsNotOursIsLeftAlone(_ tags: [String: String]) async throws {
+    @Test(arguments: [[Tag.clusterUID: "someone"], [:]]) func deleteRefusesForeignResources(_ tags: [String: String]) async throws {
         let bench = StepBench(Fixtures.state([Fixtures.machine(.worker)]))
         let driver = try driver(observing(bench, machineTags: tags, networkTags: tags))
         let machine = try await expectError(.refused) {
@@ -285,10 +285,10 @@ import Testing
         try await expectError(.refused) {
             _ = try await driver.perform(Sample.step(.network, "demo", .cloud(.deleteNetwork), guards: [.ownership]), in: bench.context)
         }
-        #expect(bench.log.all == ["cloud.observe demo", "cloud.observe demo"], "nothing is deleted and nothing forgotten")
+        #expect(bench.log.all == ["cloud.observe demo", "cloud.observe demo"], "nothing is deleted from the cloud or the state")
     }
 
-    @Test func whatIsOursGoes() async throws {
+    @Test func ownedResourcesAreDeleted() async throws {
         let bench = StepBench(Fixtures.state([Fixtures.machine(.worker)]))
         let ours = [Tag.clusterUID: "0011aabb"]
         let driver = try driver(observing(bench, machineTags: ours, networkTags: ours))
@@ -302,7 +302,7 @@ import Testing
         #expect(bench.state.machines.isEmpty && bench.state.network == nil)
     }
 
-    @Test func whatIsGoneAlreadyIsForgotten() async throws {
+    @Test func alreadyDeletedResourcesAreRemovedFromTheState() async throws {
         let bench = StepBench(Fixtures.state([Fixtures.machine(.worker)]))
         let driver = try driver(observing(bench, machineTags: nil, networkTags: nil))
         _ = try await driver.perform(Sample.step(.machine, Sample.worker, .cloud(.deleteMachine), guards: [.ownership]), in: bench.context)
@@ -310,7 +310,7 @@ import Testing
         #expect(bench.state.machines.isEmpty && bench.state.network == nil)
     }
 
-    @Test func anActionOfAnotherDriverIsABug() async throws {
+    @Test func actionForAnotherDriverIsABug() async throws {
         try await expectError(.bug) {
             _ = try await driver(FakeCloud()).perform(Sample.step(.host, Sample.worker, .machine(.connect)), in: StepBench().context)
         }

@@ -14,7 +14,7 @@ import Testing
         taints: [Taint(key: "dedicated", value: "gpu", effect: .noSchedule)])
     private let step = Sample.step(.node, Sample.worker, .cluster(.admitNode(design: design)))
 
-    /// One node in memory, to be patched.
+    /// In-memory nodes that accept patches.
     private final class Nodes: Sendable {
         let all: Mutex<[NodeObservation]>
         init(_ nodes: [NodeObservation]) { all = Mutex(nodes) }
@@ -70,9 +70,9 @@ import Testing
 
     // MARK: Admission
 
-    /// What a kubelet says in the second of its start is news already: it does not repeat it for minutes.
+    /// A heartbeat from the second in which the kubelet started counts as fresh, because the next one is minutes away.
     @Test(arguments: [(1_767_225_610, true), (1_767_225_611, false)])
-    func whatARestartedKubeletSaysCounts(start: Int, isNews: Bool) async throws {
+    func heartbeatFromKubeletStartSecondCounts(start: Int, isNews: Bool) async throws {
         let scene = Scene([ClusterDriverTests.registered()])
         scene.hosts.on("ActiveEnterTimestamp", says: "\(start)\n")
         scene.hosts.on("ping -c 1 -W 2 10.244.21.1 ")
@@ -85,12 +85,12 @@ import Testing
             }
         }
         #expect(try await driver.perform(step, in: scene.bench.context) == .changed)
-        #expect(asked.withLock { $0 } == 0, "a new node has nothing old to show")
+        #expect(asked.withLock { $0 } == 0, "a new node has no stale heartbeat")
         #expect(try await driver.perform(step, in: scene.bench.context) == .unchanged)
         #expect((asked.withLock { $0 } == 2) == isNews)
     }
 
-    @Test func theTaintGoesLast() async throws {
+    @Test func startupTaintIsRemovedLast() async throws {
         let scene = Scene([ClusterDriverTests.registered()])
         scene.hosts.on("ping -c 1 -W 2 10.244.21.1 ")
         let states = Mutex<[NodeObservation]>([])
@@ -116,8 +116,9 @@ import Testing
             ])
     }
 
-    /// With its range it would report that it is not ready, and again only ten seconds later. 124: its journal did not say in time.
-    @Test(arguments: [Int32(0), Int32(124)]) func aKubeletThatStillStartsGetsItsRangeAfterwards(status: Int32) async throws {
+    /// With its pod range, the kubelet would report NotReady and not report again for ten seconds. Status 124 means that waiting for its
+    /// journal timed out.
+    @Test(arguments: [Int32(0), Int32(124)]) func podRangeIsSetAfterKubeletHasStarted(status: Int32) async throws {
         var node = ClusterDriverTests.registered()
         node.conditions[0].message = "[PLEG is not healthy: pleg has yet to be successful, CSINode is not yet initialized]"
         let scene = Scene([node])
@@ -128,9 +129,9 @@ import Testing
         #expect(Array(calls.dropFirst().prefix(2)) == ["demo-nodes-a-1: kubelet main sync loop", "api.patchNode demo-nodes-a-1"])
     }
 
-    /// A cloud's route may come late, and a node whose pods nobody reaches gets none.
+    /// A cloud's route may appear late, and a node must get no pods while they would be unreachable.
     @Test(arguments: [(20, true), (1000, false)])
-    func aNodeIsOpenOnceItsPodsAreReached(unansweredPings: Int, isOpened: Bool) async throws {
+    func nodeIsAdmittedOnceItsPodRangeIsReachable(unansweredPings: Int, isOpened: Bool) async throws {
         let scene = Scene([ClusterDriverTests.registered()])
         scene.hosts.on("ping -c 1", times: unansweredPings, status: 1)
         if isOpened { scene.hosts.on("ping -c 1") }
@@ -143,7 +144,7 @@ import Testing
         #expect(scene.nodes.all.withLock { $0[0].taints.contains(NodeDesign.startupTaint) } == !isOpened)
     }
 
-    @Test func ourTaintGoesAfterKubernetesOwn() async throws {
+    @Test func startupTaintIsRemovedAfterNotReadyTaint() async throws {
         let scene = Scene([ClusterDriverTests.registered()])
         scene.hosts.on("ping -c 1")
         let own = Taint(key: "node.kubernetes.io/not-ready", effect: .noSchedule)
@@ -152,7 +153,7 @@ import Testing
         let driver = try scene.driver { answers in
             answers.nodes = {
                 nodes.all.withLock { nodes in
-                    // The controllers of a new cluster take their time.
+                    // The controllers of a new cluster are slow to start.
                     if clock.now.timeIntervalSince(start) > 20 { nodes[0].taints.removeAll { $0 == own } }
                     return nodes
                 }
@@ -163,7 +164,7 @@ import Testing
         #expect((20...25).contains(scene.bench.clock.now.timeIntervalSince(start)))
     }
 
-    @Test func aTaintThatCameBackIsTakenOffAgain() async throws {
+    @Test func reappearedStartupTaintIsRemovedAgain() async throws {
         let scene = Scene([ClusterDriverTests.registered()])
         let nodes = scene.nodes
         let driver = try scene.driver(problems: { _ in
@@ -173,18 +174,18 @@ import Testing
         #expect(scene.nodes.worker?.taints == [])
     }
 
-    @Test(arguments: [Int32(0), 1]) func anUpgradeEndsWhetherOrNotTheEarlierBinariesGo(status: Int32) async throws {
+    @Test(arguments: [Int32(0), 1]) func upgradeFinishesEvenIfBinaryCleanupFails(status: Int32) async throws {
         let scene = Scene([ClusterDriverTests.registered()])
         scene.hosts.on(NodeBinaries.cleanupScript, status: status)
         try await scene.bench.context.record(.machineUpgrading(name: Sample.worker))
         _ = try await scene.driver().perform(Sample.step(.node, Sample.worker, .cluster(.validateNode)), in: scene.bench.context)
-        let isTold = scene.bench.progress.contains { $0.hasPrefix("the earlier binaries stay") }
+        let isTold = scene.bench.progress.contains { $0.hasPrefix("keeping the old binaries") }
         #expect(scene.hosts.unused.isEmpty)
         #expect(isTold == (status != 0))
         #expect(scene.bench.state.machines[Sample.worker]?.isUpgrading == nil)
     }
 
-    @Test func aNodeWithoutStorageIsWaitedForBrieflyAndThenContinues() async throws {
+    @Test func missingCSINodeDelaysAdmissionOnlyBriefly() async throws {
         let scene = Scene([ClusterDriverTests.registered()])
         scene.hosts.on("ping -c 1")
         let start = scene.bench.clock.now
@@ -193,18 +194,18 @@ import Testing
         #expect((5...6).contains(scene.bench.clock.now.timeIntervalSince(start)))
     }
 
-    @Test func anAdmittedNodeIsVerifiedAndNotChanged() async throws {
+    @Test func admittedNodeIsVerifiedButNotPatched() async throws {
         let scene = Scene([ClusterDriverTests.registered()])
         scene.hosts.on("ping -c 1")
         let driver = try scene.driver()
         _ = try await driver.perform(step, in: scene.bench.context)
         scene.bench.log.clear()
         #expect(try await driver.perform(step, in: scene.bench.context) == .unchanged)
-        #expect(scene.bench.log.all.contains { $0.contains("ping -c 1") }, "its pods' range is reached again")
+        #expect(scene.bench.log.all.contains { $0.contains("ping -c 1") }, "the pod range is checked again")
         #expect(!scene.bench.log.all.contains { $0.contains("patch") })
     }
 
-    @Test func aNodeThatRegistersAndGetsReadyLaterIsWaitedFor() async throws {
+    @Test func admissionWaitsForRegistrationAndReadiness() async throws {
         let scene = Scene([])
         scene.hosts.on("ping -c 1")
         let asked = Mutex(0)
@@ -233,7 +234,7 @@ import Testing
         #expect(scene.nodes.worker?.taints == ClusterDriverTests.design.taints)
     }
 
-    @Test func somebodyElsesChangeIsReadAndPatchedOnTopOf() async throws {
+    @Test func patchIsRetriedAfterAConflict() async throws {
         let scene = Scene([ClusterDriverTests.registered()])
         scene.hosts.on("ping -c 1")
         let conflicts = Mutex(3)
@@ -245,7 +246,7 @@ import Testing
                     return left >= 0
                 }
                 if isConflict {
-                    // The controller manager puts a taint of its own in between.
+                    // The controller manager adds its own taint in the meantime.
                     nodes.all.withLock { nodes in
                         nodes[0].resourceVersion = "\((Int(nodes[0].resourceVersion ?? "") ?? 0) + 1)"
                         nodes[0].taints = [NodeDesign.startupTaint, Taint(key: "node.kubernetes.io/not-ready", effect: .noExecute)]
@@ -258,10 +259,10 @@ import Testing
         #expect(
             Set(scene.nodes.worker?.taints ?? []) == [
                 ClusterDriverTests.design.taints[0], Taint(key: "node.kubernetes.io/not-ready", effect: .noExecute),
-            ], "theirs is kept, ours is there, the startup taint is gone")
+            ], "the foreign taint is kept, ours is added, and the startup taint is removed")
     }
 
-    @Test func aNodeOfAnotherMachineIsRefused() async throws {
+    @Test func nodeWithForeignProviderIDIsRefused() async throws {
         for foreign in ["aws:///i-123", nil] {
             let scene = Scene([ClusterDriverTests.registered(providerID: foreign)])
             let error = try await expectError(.refused) { _ = try await scene.driver().perform(step, in: scene.bench.context) }
@@ -270,14 +271,14 @@ import Testing
         }
     }
 
-    @Test func anUnreachableNodeKeepsItsTaint() async throws {
+    @Test func unreachableNodeKeepsItsStartupTaint() async throws {
         let scene = Scene([ClusterDriverTests.registered()])
         scene.hosts.on("ping -c 1", status: 1)
         try await expectError(.failed) { _ = try await scene.driver().perform(step, in: scene.bench.context) }
         #expect(scene.nodes.worker?.taints.contains(NodeDesign.startupTaint) == true)
     }
 
-    @Test func aNodeThatNeverGetsReadyCarriesItsKubeletsLog() async throws {
+    @Test func notReadyErrorIncludesKubeletLog() async throws {
         let scene = Scene([ClusterDriverTests.registered(ready: "False")])
         scene.hosts.on("journalctl", says: "cni plugin not initialized\n")
         let error = try await expectError(.failed) { _ = try await scene.driver().perform(step, in: scene.bench.context) }
@@ -285,14 +286,14 @@ import Testing
         #expect(scene.nodes.worker?.taints.contains(NodeDesign.startupTaint) == true)
     }
 
-    @Test func whatUsersGaveTheOldNodeStaysTheirs() throws {
+    @Test func customLabelsAndTaintsCarryOverWithoutBecomingManaged() throws {
         let own = Taint(key: "dedicated", value: "web", effect: .noSchedule)
         let kept = NodeMarks(
             labels: ["disk": "ssd", "tier": "old"],
             taints: [Taint(key: "dedicated", value: "db", effect: .noSchedule), Taint(key: "gpu", effect: .noExecute)])
         let design = NodeDesign(podCIDR: Fixtures.podCIDR, labels: ["tier": "new"], taints: [own], kept: kept)
         let patch = try #require(NodePatch.design(design, on: NodeObservation(name: "a", podCIDR: "\(Fixtures.podCIDR)")))
-        #expect(patch["metadata"]?["labels"] == ["tier": "new", "disk": "ssd"], "the spec has the last word")
+        #expect(patch["metadata"]?["labels"] == ["tier": "new", "disk": "ssd"], "the spec takes precedence")
         #expect(patch["metadata"]?["annotations"]?[NodeDesign.labelsAnnotation] == "tier")
         #expect(
             patch["spec"]?["taints"] == [
@@ -300,8 +301,8 @@ import Testing
             ])
     }
 
-    /// Kubelet registers once, when it starts.
-    @Test func aNodeObjectThatSomebodyDeletedComesBackWithItsKubelet() async throws {
+    /// The kubelet only registers when it starts.
+    @Test func deletedNodeIsRestoredByRestartingKubelet() async throws {
         let scene = Scene([])
         scene.hosts.on("ping -c 1")
         scene.hosts.on("systemctl restart kubelet") { [nodes = scene.nodes] _ in
@@ -309,12 +310,12 @@ import Testing
             return HostResult(exitStatus: 0, output: [], errorOutput: [])
         }
         _ = try await scene.driver().perform(step, in: scene.bench.context)
-        #expect(scene.bench.progress.contains("no node of that name: starting kubelet again"))
+        #expect(scene.bench.progress.contains("the node is not registered: restarting kubelet"))
     }
 
-    // MARK: The rest
+    // MARK: Other steps
 
-    @Test func theAPIIsWaitedForAndSaysWhatFails() async throws {
+    @Test func waitForAPIReportsFailingChecks() async throws {
         let scene = Scene([])
         let asked = Mutex(0)
         let driver = try scene.driver { answers in
@@ -331,7 +332,7 @@ import Testing
         #expect(scene.bench.progress == ["connection refused", "poststarthook/rbac/bootstrap-roles"])
     }
 
-    @Test func anAPIThatNeverAnswersCarriesTheServersLog() async throws {
+    @Test func apiTimeoutErrorIncludesServerLog() async throws {
         let scene = Scene([])
         scene.hosts.on("journalctl", says: "bind: address already in use\n")
         let driver = try scene.driver { $0.health = { APIHealth(status: .unreachable, details: ["connection refused", "more"]) } }
@@ -342,7 +343,7 @@ import Testing
         #expect(scene.hosts.calls.map(\.machine) == [Sample.controlPlaneNode])
     }
 
-    @Test func manifestsAreAppliedInOrderTheNoteLast() async throws {
+    @Test func manifestsAreAppliedWithTheRecordLast() async throws {
         let scene = Scene([])
         let driver = try scene.driver { $0.apply = { _ in } }
         _ = try await driver.perform(Sample.step(.manifests, "demo", .cluster(.applyManifests(digest: "d"))), in: scene.bench.context)
@@ -350,7 +351,7 @@ import Testing
         #expect(applied.last == "api.apply ConfigMap/slipway" && applied.count >= 3)
     }
 
-    @Test func aNoteIsNotWrittenWhenSomethingBeforeItFails() async throws {
+    @Test func recordIsNotWrittenAfterAFailedApply() async throws {
         let scene = Scene([])
         let driver = try scene.driver { $0.apply = { _ in throw Sample.transient("no answer") } }
         try await expectError(.unreachable) {
@@ -359,8 +360,8 @@ import Testing
         #expect(scene.bench.log.all("api.apply").count == 1)
     }
 
-    /// Services would lead to its pods until Kubernetes misses it.
-    @Test func aNodeIsDeletedWithItsPods() async throws {
+    /// Otherwise Services would route to the pods until Kubernetes notices that the node is gone.
+    @Test func nodeIsDeletedWithItsPods() async throws {
         let scene = Scene([])
         let pod = PodObservation(
             namespace: "shop", name: "web-1", uid: "u", node: "demo-nodes-a-9", phase: "Running", isReady: true, podIP: nil, labels: [:])
@@ -378,7 +379,7 @@ import Testing
     private let design = NodeDesign(
         podCIDR: Fixtures.cidr("10.244.3.0/24"), labels: ["a": "1", "b": "2"], taints: [Taint(key: "k", value: "v", effect: .noExecute)])
 
-    @Test func onlyWhatDiffersIsPatched() {
+    @Test func onlyDifferencesArePatched() {
         var node = NodeObservation(name: "n", labels: ["a": "1", "b": "other", "theirs": "x"], resourceVersion: "5")
         let noted: JSONValue = ["slipway.dev/labels": "a,b", "slipway.dev/taints": "k=v:NoExecute"]
         #expect(
@@ -397,15 +398,15 @@ import Testing
         #expect(NodePatch.design(design, on: node) == nil)
     }
 
-    /// The field cannot be changed once it is set; trying would fail for ever and hide the true cause.
-    @Test func aPodRangeThatIsSetIsNeverPatched() {
+    /// The field is immutable once set. Patching it would fail forever and hide the real cause.
+    @Test func existingPodRangeIsNeverPatched() {
         let node = NodeObservation(
             name: "n", podCIDR: "10.244.9.0/24", labels: design.labels, annotations: design.annotations, taints: design.taints)
         #expect(NodePatch.design(design, on: node) == nil)
     }
 
-    /// What left the spec leaves the node; the same label or taint of somebody else stays.
-    @Test func whatSlipwayPutThereAndNobodyWantsAnyMoreIsTakenOff() {
+    /// Labels and taints that were removed from the spec are removed from the node, unless Slipway didn't set them.
+    @Test func staleManagedLabelsAndTaintsAreRemoved() {
         let old = NodeDesign(
             podCIDR: design.podCIDR, labels: ["a": "1", "b": "2", "old": "x"],
             taints: design.taints + [Taint(key: "old", effect: .noSchedule)])
@@ -421,11 +422,11 @@ import Testing
                 ["key": "k", "effect": "NoExecute", "value": "v"], ["key": "theirs", "effect": "NoSchedule"],
             ])
         node.annotations = [:]
-        #expect(NodePatch.design(design, on: node)?["spec"] == nil, "nobody knows whose they are")
+        #expect(NodePatch.design(design, on: node)?["spec"] == nil, "without the annotations their owner is unknown")
     }
 
-    /// An API server that was down hides from the plan what a roll left; who is admitted takes pods all the same.
-    @Test func whoIsAdmittedIsFreeOfWhatARollLeft() {
+    /// If the API server was down, the plan can't see what a roll left behind. An admitted node must accept pods anyway.
+    @Test func admissionRemovesCordonAndTaintLeftByARoll() {
         let node = NodeObservation(
             name: "n", annotations: [NodeDesign.cordonAnnotation: "run"], taints: [NodeDesign.startupTaint, NodeDesign.leavingTaint],
             unschedulable: true, resourceVersion: "5")
@@ -437,26 +438,26 @@ import Testing
         var theirs = node
         theirs.annotations = [:]
         theirs.taints = []
-        #expect(NodePatch.open(theirs) == nil, "somebody else's cordon stays")
+        #expect(NodePatch.open(theirs) == nil, "a foreign cordon is kept")
     }
 
-    /// Load balancers lead to cordoned nodes, too.
-    @Test func whoStaysIsLedToAgain() {
+    /// Load balancers route to cordoned nodes too.
+    @Test func releasedNodeRejoinsLoadBalancers() {
         let label = NodeDesign.unbalancedLabel
         var node = NodeObservation(name: "n", unschedulable: true, resourceVersion: "5")
         #expect(
             NodePatch.cordoned(node, run: "r", isUnbalanced: true) == [
                 "metadata": ["labels": [label: "leaving"], "resourceVersion": "5"]
-            ], "somebody else's cordon stays theirs")
+            ], "a foreign cordon is not taken over")
         #expect(NodePatch.cordoned(node, run: "r", isUnbalanced: false) == nil)
         node.labels[label] = "leaving"
         #expect(NodePatch.released(node) == ["metadata": ["labels": [label: .null], "resourceVersion": "5"]])
         node.labels[label] = ""
-        #expect(NodePatch.released(node) == nil, "that one was there before")
+        #expect(NodePatch.released(node) == nil, "Slipway didn't set this label")
         #expect(NodePatch.cordoned(node, run: "r", isUnbalanced: true) == nil)
     }
 
-    @Test func taintsOfOthersAreKept() {
+    @Test func foreignTaintsAreKept() {
         let theirs = Taint(key: "theirs", effect: .preferNoSchedule)
         let node = NodeObservation(
             name: "n", podCIDR: "10.244.3.0/24", labels: design.labels, taints: [theirs, NodeDesign.startupTaint], resourceVersion: "5")
@@ -487,7 +488,7 @@ import Testing
         var all: [String] { list.withLock { $0 } }
     }
 
-    @Test func itIsMadeOnceAndAgainForAnotherAddress() async throws {
+    @Test func clientIsReusedUntilTheAddressChanges() async throws {
         let urls = Urls()
         let log = CallLog()
         let connection = try connection(urls, log: log)
@@ -498,15 +499,15 @@ import Testing
         state.network?.apiAddress = "100.96.8.3"
         _ = try await connection.access(state)
         #expect(urls.all == ["https://100.96.8.2:6443", "https://100.96.8.3:6443"])
-        #expect(log.all == [], "steps that began with the old one still use it")
+        #expect(log.all == [], "running steps still use the old client")
         await connection.close()
         #expect(log.all == ["api.close", "api.close"])
         _ = try await connection.access(state)
-        #expect(urls.all.count == 3, "after a close it is made anew")
+        #expect(urls.all.count == 3, "a new client is created after a close")
     }
 
-    /// A run of many machines takes longer than a certificate lives.
-    @Test func itIsMadeAgainBeforeItsCertificateEnds() async throws {
+    /// A run with many machines can outlast the client certificate.
+    @Test func clientIsRecreatedBeforeItsCertificateExpires() async throws {
         let (urls, log, clock) = (Urls(), CallLog(), TestClock(start: Sample.start))
         let connection = try connection(urls, log: log, clock: clock)
         let state = Fixtures.state([])
@@ -517,26 +518,26 @@ import Testing
         try await clock.context.sleep(.seconds(2))
         _ = try await connection.access(state)
         _ = try await connection.access(state)
-        #expect(urls.all.count == 2 && log.all.isEmpty, "steps that began with the old one still use it")
+        #expect(urls.all.count == 2 && log.all.isEmpty, "running steps still use the old client")
         await connection.close()
         #expect(log.all == ["api.close", "api.close"])
     }
 
-    @Test func withoutANetworkThereIsNone() async throws {
+    @Test func accessFailsWithoutANetwork() async throws {
         let urls = Urls()
         let connection = try connection(urls)
         try await expectError(.failed) { _ = try await connection.access(Fixtures.state) }
         #expect(urls.all.isEmpty)
     }
 
-    @Test func withoutSecretsThereIsNone() async throws {
+    @Test func accessFailsWithoutSecrets() async throws {
         let connection = APIConnection(secretsCache: Sample.emptySecrets, run: TestClock().context) { _ in throw UnexpectedCall("connect") }
         try await expectError(.failed) { _ = try await connection.access(Fixtures.state([])) }
     }
 }
 
 @Suite struct ProgressTests {
-    @Test func aLineIsSaidOnlyWhenItDiffersFromTheOneBefore() {
+    @Test func repeatedLinesAreReportedOnce() {
         let said = Mutex<[String]>([])
         let progress = ProgressOnChange { line in said.withLock { $0.append(line) } }
         for line in ["a", "a", "b", "a", "a"] { progress.say(line) }

@@ -6,17 +6,17 @@ import Testing
 
 @testable import Drivers
 
-/// When a control plane node may be changed.
+/// Tests the conditions under which a control plane node may be changed.
 @Suite struct ControlPlaneTurnTests {
     private static let names = (1...3).map { "demo-control-plane-a-\($0)" }
 
-    /// Three members of which some services are not healthy.
+    /// Three control plane nodes, some with unhealthy services.
     private struct Scene {
         let bench = StepBench(Fixtures.state((1...3).map { Fixtures.machine(.controlPlane, $0) }, etcd: .initialised(token: "t")))
         let hosts: FakeHosts
         let turn: ControlPlaneTurn
 
-        /// - Parameter stopped: they are not healthy either, but for whoever asks for those that run.
+        /// - Parameter stopped: Stopped services. They count as unhealthy unless the check covers only running services.
         init(sick: [String: [NodeService]] = [:], stopped: [String: [NodeService]] = [:], hasQuorum: Bool = true) throws {
             hosts = FakeHosts(log: bench.log)
             turn = ControlPlaneTurn(
@@ -31,20 +31,20 @@ import Testing
         }
     }
 
-    @Test func itBeginsWhenTheOthersServe() async throws {
+    @Test func changeIsAllowedWhenOtherNodesAreHealthy() async throws {
         let scene = try Scene()
         try await scene.turn.begin(scene.bench.context)
         #expect(Set(scene.hosts.calls.map(\.machine)) == Set(Self.names))
     }
 
-    @Test func itNeverBeginsWhileAnotherOneIsBroken() async throws {
+    @Test func changeIsRefusedWhileAnotherNodeIsUnhealthy() async throws {
         let scene = try Scene(sick: [Self.names[2]: [.apiserver]])
         let error = try await expectError(.refused) { try await scene.turn.begin(scene.bench.context) }
         #expect(error.cause.contains("kube-apiserver on \(Self.names[2]) is not healthy"), "\(error)")
     }
 
-    /// What it is given may fix it, as long as etcd keeps its quorum.
-    @Test func oneThatIsBrokenItselfOnlyNeedsTheQuorum() async throws {
+    /// The change may fix the node, so it's allowed as long as etcd keeps its quorum.
+    @Test func unhealthyNodeOnlyNeedsQuorumToBeChanged() async throws {
         let others = try Scene(sick: [Self.names[0]: [.apiserver], Self.names[2]: [.apiserver]])
         try await others.turn.begin(others.bench.context)
         let quorum = try Scene(sick: [Self.names[0]: [.apiserver], Self.names[2]: [.etcd]])
@@ -53,18 +53,18 @@ import Testing
         try await etcd.turn.begin(etcd.bench.context)
     }
 
-    /// As after a kill between their joining of etcd and the start of their API servers.
-    @Test func twoThatNeverServedDoNotWaitForEachOther() async throws {
+    /// Happens after a kill between joining etcd and starting the API servers.
+    @Test func nodesThatNeverStartedDoNotBlockEachOther() async throws {
         let scene = try Scene(stopped: [Self.names[0]: [.apiserver], Self.names[1]: [.apiserver]])
         try await scene.turn.begin(scene.bench.context)
     }
 
-    @Test func withoutAQuorumThereIsNoneToLose() async throws {
+    @Test func changeIsAllowedWhenQuorumIsAlreadyLost() async throws {
         let scene = try Scene(sick: [Self.names[1]: [.apiserver]], hasQuorum: false)
         try await scene.turn.begin(scene.bench.context)
     }
 
-    @Test func nobodyStopsServingWhomTheRestNeeds() async throws {
+    @Test func nodeNeededForQuorumIsNotStopped() async throws {
         let scene = try Scene(sick: [Self.names[1]: [.etcd]])
         let error = try await expectError(.refused) { try await scene.turn.checkRest() }
         #expect(error.cause.contains("etcd on \(Self.names[1]) is not healthy"))

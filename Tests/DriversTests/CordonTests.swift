@@ -7,7 +7,7 @@ import Testing
 
 @testable import Drivers
 
-/// A pool of three, of which two must serve. The control plane node is ready, too, and doesn't count.
+/// Uses a pool of three nodes, two of which must stay available. The control plane node is ready too, but doesn't count.
 @Suite struct CordonTests {
     private static let machines = [Fixtures.machine(.controlPlane)] + [1, 2, 3].map { Fixtures.machine(.worker, $0) }
     private static let second = "demo-nodes-a-2"
@@ -29,7 +29,7 @@ import Testing
         }
     }
 
-    /// Why a node takes no pods.
+    /// A reason why a node can't accept pods.
     enum Absence: CaseIterable, Sendable {
         case notReady, cordoned, starting
     }
@@ -42,7 +42,7 @@ import Testing
         let access = FakeClusterAccess(log: bench.log) { [nodes] answers in
             answers.nodes = { nodes.all }
             answers.patchNode = { name, patch in
-                // Time for another cordon to count this node, if nothing holds it back.
+                // Give a concurrent cordon time to count this node, in case cordons aren't serialized.
                 try await Task.sleep(for: .milliseconds(20))
                 nodes.change(name) { $0.merge(patch) }
                 return nodes.all.first { $0.name == name }
@@ -58,7 +58,7 @@ import Testing
         _ = try await driver.perform(step, in: bench.context)
     }
 
-    @Test(arguments: Absence.allCases) func aNodeThatThePoolNeedsIsNotCordoned(_ absence: Absence) async throws {
+    @Test(arguments: Absence.allCases) func cordonIsRefusedBelowPoolMinimum(_ absence: Absence) async throws {
         nodes.change(Self.second) { node in
             switch absence {
             case .notReady: node.conditions = [.init(type: "Ready", status: "Unknown")]
@@ -72,7 +72,7 @@ import Testing
         #expect(bench.log.all("api.patchNode").isEmpty)
     }
 
-    @Test func aNodeThatTakesNoPodsIsCordonedHoweverFewServe() async throws {
+    @Test func unavailableNodeCanAlwaysBeCordoned() async throws {
         for name in [Sample.worker, Self.second] {
             nodes.change(name) { $0.conditions = [.init(type: "Ready", status: "Unknown")] }
         }
@@ -80,7 +80,7 @@ import Testing
         #expect(nodes.cordoned == [Sample.worker])
     }
 
-    @Test func twoAtOnceDoNotCountOnEachOther() async throws {
+    @Test func concurrentCordonsRespectPoolMinimum() async throws {
         let driver = try makeDriver()
         _ = try await expectError(.refused) {
             try await withThrowingTaskGroup(of: Void.self) { group in

@@ -6,7 +6,7 @@ import Testing
 
 @testable import Drivers
 
-/// Where the cloud has an endpoint for the API, the address is no unit of a machine.
+/// Tests clouds that provide the API endpoint, where machines have no systemd unit for the API address.
 @Suite struct EndpointTests {
     private let services = Sample.step(
         .service, "\(Sample.controlPlaneNode)/api", .machine(.startServices(services: [.apiAddress, .apiserver])))
@@ -28,7 +28,7 @@ import Testing
 
     private func bench() -> StepBench { StepBench(Fixtures.state([Fixtures.machine(.controlPlane)])) }
 
-    @Test func aControlPlaneNodeJoinsWhileItsAPIServerStartsAndIsWaitedFor() async throws {
+    @Test func controlPlaneNodeJoinsEndpointAndWaitsForRouting() async throws {
         let bench = bench()
         let hosts = FakeHosts(log: bench.log)
         hosts.on("systemctl start --no-block kube-apiserver.service")
@@ -51,7 +51,7 @@ import Testing
         #expect(bench.progress.contains("waiting for the API endpoint to route to the machine"))
     }
 
-    @Test func anEndpointThatNeverLeadsToItIsAnError() async throws {
+    @Test func endpointThatNeverRoutesToTheNodeIsAnError() async throws {
         let bench = bench()
         let hosts = FakeHosts(log: bench.log)
         hosts.on("systemctl start --no-block kube-apiserver.service")
@@ -66,7 +66,7 @@ import Testing
         #expect(error.doing == "joining the API's endpoint" && error.log == ["no etcd"])
     }
 
-    @Test func itLeavesBeforeAnythingStops() async throws {
+    @Test func nodeLeavesEndpointBeforeServicesStop() async throws {
         let bench = bench()
         let hosts = FakeHosts(log: bench.log)
         hosts.on("systemctl stop kube-apiserver.service kube-scheduler.service")
@@ -77,11 +77,11 @@ import Testing
         #expect(hosts.calls.count == 1 && !hosts.calls[0].script.contains("slipway-api-address"))
         let only = Sample.step(.service, "\(Sample.controlPlaneNode)/control-plane", .machine(.stopServices(services: [.apiAddress])))
         try await perform(only, bench, hosts) { $0.leaveEndpoint = { _, _ in } }
-        #expect(hosts.calls.count == 1, "nothing else was asked for")
+        #expect(hosts.calls.count == 1, "no other service had to be stopped")
     }
 
-    /// Balancers learn of it one after the other.
-    @Test func itServesAsLongAsConnectionsCome() async throws {
+    /// Load balancers deregister the node one after another.
+    @Test func apiServerRunsUntilConnectionsAreDrained() async throws {
         let bench = bench()
         let hosts = FakeHosts(log: bench.log)
         hosts.on("systemctl stop kube-apiserver.service")
@@ -95,10 +95,10 @@ import Testing
             }
         }
         #expect((150...155).contains(bench.clock.now.timeIntervalSince(start)))
-        #expect(bench.log.all.suffix(2).first == "cloud.targets demo" && hosts.calls.count == 1, "it stops after the last look")
+        #expect(bench.log.all.suffix(2).first == "cloud.targets demo" && hosts.calls.count == 1, "the server stops after the last poll")
     }
 
-    @Test func whatIsNotAboutTheAddressAsksNoCloud() async throws {
+    @Test func otherServicesStartWithoutCloudCalls() async throws {
         let bench = bench()
         let hosts = FakeHosts(log: bench.log)
         hosts.on("systemctl start --no-block kube-scheduler.service")
@@ -109,7 +109,7 @@ import Testing
         #expect(!bench.log.all.contains { $0.hasPrefix("cloud.") })
     }
 
-    @Test func keepalivedIsNotAskedFor() async throws {
+    @Test func keepalivedIsNotRequired() async throws {
         let bench = bench()
         let hosts = FakeHosts(log: bench.log)
         hosts.on("conntrack")
@@ -137,7 +137,7 @@ import Testing
         return endpoints.withLock { $0 }
     }
 
-    @Test func peopleReachTheAPIAtTheAddressForThem() async throws {
+    @Test func accessAddressIsPreferredForTheAPI() async throws {
         var state = Fixtures.state([])
         state.network?.apiAddress = "api.internal.example"
         #expect(try await asked { _ = try await $0.access(state) }.map(\.url) == ["https://api.internal.example:6443"])
@@ -157,7 +157,7 @@ import Testing
         func close() async {}
     }
 
-    @Test func onHostsEveryControlPlaneMachineIsAServer() async throws {
+    @Test func everyControlPlaneHostIsAnAPIEndpoint() async throws {
         var machines = [1, 2, 3].map { Fixtures.machine(.controlPlane, $0) } + [Fixtures.machine(.worker)]
         for index in machines.indices { machines[index].design.host = HostSpec(address: Fixtures.address("192.0.2.\(index + 1)")) }
         var state = Fixtures.state(machines)
@@ -172,8 +172,8 @@ import Testing
         #expect(addresses == [Fixtures.address("127.0.0.1"), nil])
     }
 
-    /// Its certificate does not change with the address that it has outside.
-    @Test func aControlPlaneNodeIsReachedOutsideAndKnownByItsName() async throws {
+    /// The node is verified by name, because its certificate doesn't change with its external address.
+    @Test func controlPlaneNodeIsReachedAtExternalAddressAndVerifiedByName() async throws {
         var controlPlaneNode = Fixtures.machine(.controlPlane)
         let inside = try await askedForHealth(of: controlPlaneNode)
         #expect(inside.map(\.url) == ["https://100.96.8.11:6443"] && inside.allSatisfy { $0.connectsTo == nil })

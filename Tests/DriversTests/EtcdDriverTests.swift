@@ -32,7 +32,7 @@ import Testing
 
     private static let start = "systemctl start --no-block etcd.service"
 
-    /// As `member list` prints them.
+    /// Returns the output of `member list` for these members.
     private static func listing(_ names: [String]) -> String {
         let entries = names.enumerated().map { #"{"ID":\#($0.offset + 1),"name":"\#($0.element)","peerURLs":[],"isLearner":false}"# }
         return #"{"members":["# + entries.joined(separator: ",") + "]}"
@@ -44,7 +44,7 @@ import Testing
             (forming, "initialising other demo-control-plane-a-1"), (forming, "nonsense"),
             (.initialising(token: "t", members: ["demo-control-plane-a-1"]), forming.tag),
         ] as [(EtcdMark, String?)])
-    func withoutBothMarksNothingIsTouched(_ mark: EtcdMark, _ tag: String?) async throws {
+    func bootstrapIsRefusedUnlessStateAndTagBothAllowIt(_ mark: EtcdMark, _ tag: String?) async throws {
         let bench = bench(mark)
         let hosts = FakeHosts(log: bench.log)
         let error = try await expectError(.refused) { _ = try await driver(bench, hosts, tag: tag).perform(step, in: bench.context) }
@@ -52,8 +52,8 @@ import Testing
         #expect(hosts.calls.isEmpty)
     }
 
-    /// A cloud that says for some seconds what was true before.
-    @Test(arguments: [0.5, 20]) func aTagThatLagsBehindIsWaitedFor(_ lag: Double) async throws {
+    /// Simulates an eventually consistent cloud that returns stale tags for a few seconds.
+    @Test(arguments: [0.5, 20]) func bootstrapWaitsForLaggingTag(_ lag: Double) async throws {
         let (bench, world) = try await lagging(by: lag)
         try await world.tagNetwork(bench.state.identity, tags: [Tag.etcdMark: try #require(Self.forming.tag)])
         let hosts = FakeHosts(log: bench.log)
@@ -64,10 +64,10 @@ import Testing
         let start = bench.clock.now
         #expect(try await driver.perform(step, in: bench.context) == .changed)
         #expect((lag...lag + 1).contains(bench.clock.now.timeIntervalSince(start)))
-        #expect(bench.progress.count == 2, "it says once what it waits for: \(bench.progress)")
+        #expect(bench.progress.count == 2, "the wait is reported once: \(bench.progress)")
     }
 
-    @Test func aTagThatNeverComesOrSaysTheSecondMarkIsRefused() async throws {
+    @Test func bootstrapIsRefusedIfTagIsMissingOrInitialised() async throws {
         let (bench, world) = try await lagging(by: 0.5)
         let hosts = FakeHosts(log: bench.log)
         let driver = EtcdDriver(login: MachineLogin(hosts: hosts, secretsCache: try Sample.secretsCache()), cloud: world)
@@ -80,7 +80,7 @@ import Testing
         let second = bench.clock.now
         let error = try await expectError(.refused) { _ = try await driver.perform(step, in: bench.context) }
         #expect(error.cause.contains("network initialised t"))
-        #expect(bench.clock.now == second, "the second mark is final: nothing is waited for")
+        #expect(bench.clock.now == second, "'initialised' is final, so there is no wait")
         #expect(hosts.calls.isEmpty)
     }
 
@@ -94,7 +94,7 @@ import Testing
         return (bench, world)
     }
 
-    @Test func allMembersAreWipedThenStartedThenSealed() async throws {
+    @Test func membersAreWipedThenStartedThenFinalized() async throws {
         let bench = bench()
         let hosts = FakeHosts(log: bench.log)
         let started = Mutex<Set<String>>([])
@@ -118,7 +118,7 @@ import Testing
         let seals = places("rm -f \(EtcdFormation.path)")
         #expect(wipes.count == 3 && starts.count == 3 && seals.count == 3)
         #expect((wipes.max() ?? 0) < (starts.min() ?? 0), "half-formed members do not mix")
-        #expect((starts.max() ?? 0) < (seals.min() ?? 0), "the formation is over before the step is")
+        #expect((starts.max() ?? 0) < (seals.min() ?? 0), "the bootstrap finishes within the step")
 
         let deliveries = hosts.calls.filter { $0.script.contains(EtcdDriverTests.start) }
         let text = deliveries.map { String(decoding: $0.input, as: UTF8.self) }
@@ -127,7 +127,7 @@ import Testing
         #expect(text[0].contains("demo-control-plane-a-2=https://100.96.8.12:2380") && text[0].contains("ETCD_INITIAL_CLUSTER_TOKEN="))
     }
 
-    @Test func aHealthyEtcdIsNeverWipedAgain() async throws {
+    @Test func healthyEtcdIsNeverWipedAgain() async throws {
         let bench = bench()
         let hosts = FakeHosts(log: bench.log)
         hosts.on("endpoint health")
@@ -138,8 +138,8 @@ import Testing
         #expect(hosts.calls.count == 7)
     }
 
-    /// A create of five was killed before the second mark, and goes on with three.
-    @Test func aHealthyEtcdOfMoreMembersIsFormedAgain() async throws {
+    /// A create with five members was killed before etcd was marked as initialised, and is resumed with three.
+    @Test func healthyEtcdWithExtraMembersIsBootstrappedAgain() async throws {
         let bench = bench()
         let hosts = FakeHosts(log: bench.log)
         hosts.on("endpoint health")
@@ -151,7 +151,7 @@ import Testing
         #expect(hosts.unused.isEmpty)
     }
 
-    @Test func whatNeverBecomesHealthySaysWhyWithItsLog() async throws {
+    @Test func bootstrapTimeoutErrorIncludesEtcdLog() async throws {
         let bench = bench()
         let hosts = FakeHosts(log: bench.log)
         hosts.on("endpoint health", status: 1)
@@ -163,10 +163,10 @@ import Testing
         #expect(error.log == ["member has already been bootstrapped"])
         #expect(error.hint?.contains("run the same command again") == true)
         #expect(bench.clock.now.timeIntervalSince(start) >= 180)
-        #expect(!hosts.calls.contains { $0.script == EtcdFormation.finishScript }, "between the marks the next run may form it anew")
+        #expect(!hosts.calls.contains { $0.script == EtcdFormation.finishScript }, "the next run must be able to bootstrap again")
     }
 
-    @Test func aMachineThatFailsIsNamed() async throws {
+    @Test func errorNamesTheFailingMachine() async throws {
         let bench = bench()
         let hosts = FakeHosts(log: bench.log)
         hosts.on("endpoint health", status: 1)
@@ -177,7 +177,7 @@ import Testing
         #expect(error.address == Address(.host, "demo-control-plane-a-2") && error.log == ["rm: busy"])
     }
 
-    @Test func aMemberWithoutAnAddressIsNamed() async throws {
+    @Test func errorNamesTheMemberWithoutAnAddress() async throws {
         var state = bench().state
         state.machines["demo-control-plane-a-2"]?.address = nil
         let bench = StepBench(state)

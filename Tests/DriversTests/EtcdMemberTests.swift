@@ -7,11 +7,11 @@ import Testing
 
 @testable import Drivers
 
-/// Members that come and go, one at a time.
+/// Tests adding and removing etcd members, one at a time.
 @Suite struct EtcdMemberTests {
     private static let names = (1...3).map { "demo-control-plane-a-\($0)" }
 
-    /// Three machines, and what their etcd lists.
+    /// Three machines and their etcd member list.
     private final class Scene: Sendable {
         struct Member: Encodable {
             var ID: UInt64
@@ -57,11 +57,11 @@ import Testing
 
     private func all() throws -> [Scene.Member] { try (1...3).map { try Scene.member($0) } }
 
-    @Test func aMemberThatGoesIsRemovedByAnotherAndItsDataIsWiped() async throws {
+    @Test func leavingMemberIsRemovedByAPeerAndWiped() async throws {
         let scene = Scene(members: try all(), healthy: Self.names)
         scene.hosts.on("move-leader", status: 1)
         scene.hosts.on("member remove 1") { [scene] call in
-            #expect(call.machine == Self.names[1], "never by itself")
+            #expect(call.machine == Self.names[1], "a member never removes itself")
             scene.members.withLock { $0.removeAll { $0.ID == 1 } }
             return HostResult(exitStatus: 0, output: [], errorOutput: [])
         }
@@ -70,15 +70,15 @@ import Testing
         #expect(scene.hosts.calls.last?.machine == Self.names[0] && scene.ran("systemctl disable"))
     }
 
-    @Test func aMemberThatIsNotListedIsGoneAlready() async throws {
+    @Test func unlistedMemberIsNotRemovedAgain() async throws {
         let scene = Scene(members: Array(try all().dropFirst()), healthy: Self.names)
         scene.hosts.on(EtcdFormation.wipeScript)
         #expect(try await scene.perform(.etcd(.leaveEtcd), on: Self.names[0]) == .unchanged)
         #expect(!scene.ran("member remove"))
     }
 
-    /// Of the two that would be left only one is healthy: that is no quorum of two.
-    @Test func nobodyLeavesAQuorumThatIsNone() async throws {
+    /// Only one of the two remaining members is healthy, which is not a quorum.
+    @Test func removalIsRefusedIfQuorumWouldBeLost() async throws {
         let scene = Scene(members: try all(), healthy: [Self.names[0], Self.names[1]])
         let error = try await expectError(.refused) { _ = try await scene.perform(.etcd(.leaveEtcd), on: Self.names[0]) }
         #expect(error.cause.contains("1 are healthy"))
@@ -87,7 +87,7 @@ import Testing
 
     // MARK: Pausing
 
-    @Test func leadershipIsMovedOffAMemberThatIsAboutToPause() async throws {
+    @Test func leadershipMovesBeforeAMemberPauses() async throws {
         let scene = Scene(members: try all(), healthy: Self.names)
         scene.hosts.on("move-leader 2")
         #expect(try await scene.perform(.etcd(.handOverEtcd), on: Self.names[0]) == .changed)
@@ -95,29 +95,29 @@ import Testing
         #expect(!scene.ran("member remove") && !scene.ran(EtcdFormation.wipeScript))
     }
 
-    /// A member that pauses still counts: of three, both others must be healthy.
-    @Test func noMemberPausesThatTheQuorumNeeds() async throws {
+    /// A paused member still counts toward the quorum, so both other members must be healthy.
+    @Test func pauseIsRefusedIfQuorumWouldBeLost() async throws {
         let scene = Scene(members: try all(), healthy: Array(Self.names.prefix(2)))
         let error = await #expect(throws: SlipwayError.self) { try await scene.perform(.etcd(.handOverEtcd), on: Self.names[0]) }
         #expect(error?.code == .refused && error?.cause.contains("1 are healthy") == true)
         #expect(!scene.ran("move-leader"))
     }
 
-    @Test func theOnlyMemberNeverLeaves() async throws {
+    @Test func lastMemberIsNeverRemoved() async throws {
         let scene = Scene(members: [try Scene.member(1)], healthy: [Self.names[0]])
         _ = try await expectError(.refused) { _ = try await scene.perform(.etcd(.leaveEtcd), on: Self.names[0]) }
         #expect(!scene.ran("member remove"))
     }
 
-    @Test func aMemberWithAVoteIsNotAddedAgain() async throws {
+    @Test func votingMemberIsNotAddedAgain() async throws {
         let scene = Scene(members: try all(), healthy: Self.names)
         scene.hosts.on(EtcdFormation.finishScript)
         #expect(try await scene.perform(.etcd(.joinEtcd), on: Self.names[2]) == .unchanged)
         #expect(!scene.ran("member add"))
     }
 
-    /// An earlier attempt was cut off after the learner had started.
-    @Test func aLearnerThatRunsIsPromotedAndNotAddedAgain() async throws {
+    /// An earlier attempt was interrupted after the learner had started.
+    @Test func runningLearnerIsPromotedWithoutBeingAddedAgain() async throws {
         let scene = Scene(members: try all().prefix(2) + [try Scene.member(3, isLearner: true)], healthy: Array(Self.names.prefix(2)))
         scene.hosts.on("endpoint status")
         scene.hosts.on(EtcdFormation.finishScript)
@@ -130,10 +130,10 @@ import Testing
         }
         #expect(try await scene.perform(.etcd(.joinEtcd), on: Self.names[2]) == .changed)
         #expect(!scene.ran("member add"))
-        #expect(scene.bench.progress.contains { $0.contains("in sync") }, "what holds it up is told")
+        #expect(scene.bench.progress.contains { $0.contains("in sync") }, "the reason for the wait is reported")
     }
 
-    @Test func aNewMemberLearnsWithTheWholeListOfMembers() async throws {
+    @Test func newMemberStartsAsLearnerWithFullMemberList() async throws {
         let scene = Scene(members: Array(try all().prefix(2)), healthy: Array(Self.names.prefix(2)))
         let runs = Mutex(false)
         scene.hosts.on("member add") { [scene] call in

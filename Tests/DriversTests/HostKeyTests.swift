@@ -7,7 +7,7 @@ import Testing
 
 @testable import Drivers
 
-/// The first login to a machine whose host key others may know.
+/// Tests the first login to a machine whose initial host key may be known to others.
 @Suite struct HostKeyTests {
     private static let own = SSHKeyPair()
     private static let key = own.authorizedKey(comment: "")
@@ -33,7 +33,7 @@ import Testing
         _ = try await driver.perform(Sample.step(.host, Sample.worker, .machine(.connect)), in: bench.context)
     }
 
-    /// Each script by a fragment that no other has, in the order in which rules are tried.
+    /// A unique fragment of each script, in the order in which the rules are matched.
     private enum Script {
         static let proof = "sshd -T"
         static let activate = "KEY="
@@ -56,7 +56,7 @@ import Testing
         bench.log.all.map { $0.replacing("\(Sample.worker): ", with: "").replacing(Self.own.fingerprint, with: "OWN") }
     }
 
-    @Test func theNewKeyIsNotedBeforeItIsActivatedAndPinnedOnceProven() async throws {
+    @Test func newKeyIsRecordedBeforeActivationAndPinnedAfterVerification() async throws {
         let bench = try bench()
         let hosts = hosts(bench.log)
         try await connect(bench, hosts)
@@ -69,22 +69,22 @@ import Testing
         #expect(hosts.calls.map(\.endpoint.acceptedFingerprints) == [[seed], [seed], [seed, own], [own], [own]])
         let entry = try #require(bench.state.machines[Sample.worker])
         #expect(entry.hostKeyFingerprint == own && entry.hostKey == Self.key && entry.acceptedFingerprints == [own])
-        #expect(hosts.calls.allSatisfy { $0.input.isEmpty }, "no private key goes over the line")
+        #expect(hosts.calls.allSatisfy { $0.input.isEmpty }, "no private key is transmitted")
     }
 
-    @Test func whereHostKeysAreSecretNothingChanges() async throws {
+    @Test func secretHostKeyIsNotReplaced() async throws {
         let bench = try bench()
         try await connect(bench, hosts(bench.log), seeds: false)
         #expect(called(bench) == [Script.check])
     }
 
-    @Test func aMachineWithAKeyOfItsOwnKeepsIt() async throws {
+    @Test func machineWithItsOwnKeyKeepsIt() async throws {
         let bench = StepBench(Fixtures.state([Fixtures.machine(.worker, hostKey: Self.own.fingerprint)]))
         try await connect(bench, hosts(bench.log))
         #expect(called(bench) == [Script.check])
     }
 
-    @Test func whatWasInterruptedContinuesWithTheKeyThatWasNoted() async throws {
+    @Test func interruptedReplacementResumesWithRecordedKey() async throws {
         let bench = try bench(hostKey: Self.key)
         let hosts = hosts(bench.log)
         try await connect(bench, hosts)
@@ -93,7 +93,7 @@ import Testing
         #expect(bench.state.machines[Sample.worker]?.hostKeyFingerprint == Self.own.fingerprint)
     }
 
-    @Test func aKeyThatIsNoLongerThereIsMadeAgain() async throws {
+    @Test func missingStagedKeyIsGeneratedAgain() async throws {
         let bench = try bench(hostKey: SSHKeyPair().authorizedKey(comment: ""))
         let hosts = FakeHosts(log: bench.log)
         hosts.on(Script.activate, times: 1, status: HostKeyRenewal.isMissing)
@@ -107,7 +107,7 @@ import Testing
         #expect(bench.state.machines[Sample.worker]?.hostKeyFingerprint == Self.own.fingerprint)
     }
 
-    @Test func sshdHasItsTimeToServeTheNewKey() async throws {
+    @Test func verificationWaitsForSSHDToServeTheNewKey() async throws {
         let bench = try bench()
         let hosts = FakeHosts(log: bench.log)
         hosts.on(Script.proof, times: 1) { _ in throw Sample.transient("connection refused") }
@@ -121,9 +121,9 @@ import Testing
         #expect(bench.state.machines[Sample.worker]?.hostKeyFingerprint == Self.own.fingerprint)
     }
 
-    /// What is said by whoever proves it: another key, no key at all, or that the old one is still served.
+    /// Verification fails if the machine reports a different key, has a second key, or still serves the old one.
     @Test(arguments: ["other", "status", "refused"])
-    func whatIsNotProvenIsNotPinned(_ how: String) async throws {
+    func unverifiedKeyIsNotPinned(_ how: String) async throws {
         let bench = try bench()
         let hosts = FakeHosts(log: bench.log)
         let other = SSHKeyPair().authorizedKey(comment: "")
@@ -138,13 +138,13 @@ import Testing
         hosts.on(Script.stage, says: Self.key + "\n")
         hosts.on(Script.login)
         let error = try await expectError(.failed) { try await connect(bench, hosts) }
-        #expect(error.doing == "proving its host key")
+        #expect(error.doing == "verifying its host key")
         #expect(bench.state.machines[Sample.worker]?.hostKeyFingerprint == (try seed()))
         #expect(!bench.log.all.contains { $0.hasPrefix("cloud.tagMachine") })
     }
 
     @Test(arguments: ["", "ssh-rsa AAAA", "ssh-ed25519 AAAA", "ssh-ed25519 \(Data(repeating: 1, count: 51).base64EncodedString())"])
-    func whatIsNoKeyIsNotNoted(_ said: String) async throws {
+    func malformedKeyIsNotRecorded(_ said: String) async throws {
         let bench = try bench()
         let hosts = FakeHosts(log: bench.log)
         hosts.on(Script.stage, says: said)
@@ -153,8 +153,8 @@ import Testing
         #expect(bench.state.machines[Sample.worker]?.hostKey == nil)
     }
 
-    @Test func fingerprintsAreAsOpenSSHPrintsThem() throws {
+    @Test func fingerprintsMatchOpenSSHFormat() throws {
         #expect(HostKeyRenewal.fingerprint(of: Self.key) == Self.own.fingerprint)
-        #expect(HostKeyRenewal.fingerprint(of: Self.own.authorizedKey(comment: "me")) == nil, "a comment is no part of it")
+        #expect(HostKeyRenewal.fingerprint(of: Self.own.authorizedKey(comment: "me")) == nil, "a key with a comment is rejected")
     }
 }

@@ -5,10 +5,10 @@ import Testing
 
 @testable import Drivers
 
-/// Images that no spec names any more do not fill a machine's disk for ever.
+/// Tests that images which are no longer in the spec can be garbage-collected.
 @Suite struct ImageReleaseTests {
-    /// The script by a real shell, and a stand-in for ctr that has one image a line, as `NAME LABEL...`.
-    @Test func kubeletMayRemoveWhatIsWantedNoMore() throws {
+    /// Runs the script in a real shell against a fake `ctr`, which lists one image per line as `NAME LABEL...`.
+    @Test func unwantedImagesAreUnpinned() throws {
         let folder = FileManager.default.temporaryDirectory.appending(path: "slipway-images-\(UUID().uuidString)")
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(at: folder) }
@@ -45,7 +45,7 @@ import Testing
         #expect(released == ["docker.io/library/web:1", "docker.io/library/web:2", "registry.k8s.io/coredns/coredns:v1"])
     }
 
-    @Test func whoeverBringsAnImageReleasesTheOthers() async throws {
+    @Test func importingAnImageUnpinsUnwantedOnes() async throws {
         var state = Fixtures.state([Fixtures.machine(.worker)])
         state.desired.spec.images = [ImageSpec(name: "docker.io/library/web:2", sha256: "c")]
         let hosts = FakeHosts()

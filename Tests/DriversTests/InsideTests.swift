@@ -5,7 +5,7 @@ import Testing
 
 @testable import Drivers
 
-/// `serve --inside`: firewalls let the control plane in at private addresses only.
+/// Tests `serve --inside`, where firewalls only admit the control plane at private addresses.
 @Suite struct InsideTests {
     private var state: ClusterState {
         var machines: [MachineEntry] = [Fixtures.machine(.controlPlane, 1), Fixtures.machine(.controlPlane, 2), Fixtures.machine(.worker)]
@@ -13,7 +13,7 @@ import Testing
         return Fixtures.state(machines)
     }
 
-    @Test(arguments: [false, true]) func loginsAndTheAPIGoByTheSameSide(isInside: Bool) async throws {
+    @Test(arguments: [false, true]) func sshAndAPIBothUsePrivateAddressesFromInside(isInside: Bool) async throws {
         let secretsCache = try Sample.secretsCache()
         let login = MachineLogin(hosts: FakeHosts(), secretsCache: secretsCache, isInside: isInside)
         let endpoint = try await login.endpoint(Sample.worker, state: state)

@@ -6,7 +6,7 @@ import Testing
 @testable import Drivers
 
 @Suite struct IssuerStepsTests {
-    @Test(arguments: [true, false]) func anIssuerIsNotedOnlyByWhoeverMayLookForIt(_ mayLook: Bool) async throws {
+    @Test(arguments: [true, false]) func issuerIsRecordedOnlyIfItCanBeChecked(_ mayLook: Bool) async throws {
         var state = Fixtures.state([Fixtures.machine(.controlPlane)])
         var aws = AWSCloudSpec(region: "us-east-1")
         aws.issuerStore = "s3://tokens"
@@ -14,7 +14,7 @@ import Testing
         let bench = StepBench(state)
         let cloud = FakeCloud { answers in
             answers.lackOfIssuer = { _ in
-                guard mayLook else { throw SlipwayError(.unreachable, doing: "looking", cause: "no right") }
+                guard mayLook else { throw SlipwayError(.unreachable, doing: "checking", cause: "permission denied") }
                 return "nothing is there"
             }
         }

@@ -9,9 +9,9 @@ import Testing
 @testable import Drivers
 
 @Suite struct MachineContentTests {
-    /// A worker, the content it should have, and a machine that answers.
+    /// A worker, its desired content, and a fake host that responds for it.
     private struct Scene {
-        /// In the script that notes what was delivered, and in no other.
+        /// A fragment that only occurs in the script that records the delivered files.
         static let finish = ContentManifest.path + ".new"
 
         let bench = StepBench(Fixtures.state([Fixtures.machine(.controlPlane), Fixtures.machine(.worker)]))
@@ -44,7 +44,7 @@ import Testing
                     """)
         }
 
-        /// What the machine says of the certificates that it has.
+        /// Makes the machine report its certificates as installed, except those in `missing`.
         func present(_ lifetime: Duration = .seconds(365 * 86_400), without missing: Set<String> = []) throws {
             var text = ""
             for certificate in content.certificates where !missing.contains(certificate.name) {
@@ -63,20 +63,20 @@ import Testing
         func run() async throws -> StepOutcome { try await driver.perform(step, in: bench.context) }
 
         var archive: String { String(decoding: hosts.calls.first { $0.script == NodeDelivery.script() }?.input ?? [], as: UTF8.self) }
-        /// Names of the files that were sent.
+        /// Returns true if the file was in the delivered archive.
         func sent(_ path: String) -> Bool { archive.contains(String(path.dropFirst()) + "\0") }
         func call(_ fragment: String) -> FakeHosts.Call? { hosts.calls.first { $0.script.contains(fragment) } }
     }
 
-    @Test func whatIsAsDeliveredIsLeftAlone() async throws {
+    @Test func upToDateContentIsLeftAlone() async throws {
         let scene = try Scene()
         scene.facts(digest: scene.content.specDigest, until: Int(Sample.start.timeIntervalSince1970) + 91 * 86_400)
         #expect(try await scene.run() == .unchanged)
         #expect(scene.hosts.calls.count == 1)
     }
 
-    /// Nobody could look at it when the plan was made.
-    @Test func nothingLaterIsTakenBack() async throws {
+    /// The planner couldn't check this, because the machine was unreachable.
+    @Test func newerContentIsNeverRolledBack() async throws {
         for (secrets, release, cause) in [
             ("1-0abc", "", "they were rotated since"), ("", "99.0.0", "the machine has files from Slipway 99.0.0"),
         ] {
@@ -84,11 +84,11 @@ import Testing
             scene.facts(digest: "0000", secrets: secrets, release: release)
             let error = try await expectError(.refused) { _ = try await scene.run() }
             #expect(error.cause.contains(cause))
-            #expect(scene.hosts.calls.count == 1, "it was looked at, and nothing else")
+            #expect(scene.hosts.calls.count == 1, "the machine was only observed")
         }
     }
 
-    @Test func aNewMachineGetsEverythingAndTheNoteComesLast() async throws {
+    @Test func newMachineGetsAllFilesAndTheManifestLast() async throws {
         let scene = try Scene()
         scene.facts()
         scene.hosts.on("if [ -s ")
@@ -103,7 +103,7 @@ import Testing
         #expect(scripts[4].contains(scene.content.specDigest) && scripts[4].contains("certificatesUntil"))
     }
 
-    @Test func aMachineThatLostItsNoteRestartsWhatRuns() async throws {
+    @Test func lostManifestRestartsRunningServices() async throws {
         let scene = try Scene()
         scene.facts(services: #""kubelet.service":"active""#)
         scene.hosts.on("if [ -s ")
@@ -111,10 +111,10 @@ import Testing
         for fragment in ["systemctl daemon-reload", "for turn in", Scene.finish] { scene.hosts.on(fragment) }
         _ = try await scene.run()
         #expect(scene.call("try-restart")?.script.contains("kubelet.service") == true)
-        #expect(scene.call("for turn in") != nil, "what was restarted is waited for")
+        #expect(scene.call("for turn in") != nil, "restarted services are awaited")
     }
 
-    @Test func secretsTravelOnStandardInputOnly() async throws {
+    @Test func secretsAreSentOnlyOnStandardInput() async throws {
         let scene = try Scene(Sample.controlPlaneNode)
         scene.facts()
         scene.hosts.on("if [ -s ")
@@ -130,7 +130,7 @@ import Testing
             #expect(!call.script.contains("PRIVATE KEY") && !call.script.contains(encryption))
         }
         #expect(!scene.bench.progress.joined().contains("PRIVATE"))
-        // The authority ends with them, and kubelet renews its own.
+        // The certificates expire with their CA, and the kubelet renews its own.
         let request = try #require(scene.content.certificates.first).request
         let end = try scene.secrets.issue(request, now: Sample.start, lifetime: CertificateAuthority.lifetime).notAfter
         #expect(end.timeIntervalSince(Sample.start) > 9 * 365 * 86_400)
@@ -138,14 +138,14 @@ import Testing
         #expect(finish.contains("\"certificatesUntil\":\"\(Int(end.timeIntervalSince1970))\""))
     }
 
-    @Test func certificatesThatServeAreKept() async throws {
+    @Test func validCertificatesAreKept() async throws {
         let scene = try Scene()
         scene.facts(digest: "0000")
         try scene.present()
         scene.delivery(changed: [])
         scene.hosts.on(Scene.finish)
         _ = try await scene.run()
-        #expect(!scene.archive.contains("PRIVATE KEY"), "their keys are nowhere but on the machine")
+        #expect(!scene.archive.contains("PRIVATE KEY"), "their keys exist only on the machine")
         let finish = try #require(scene.call(Scene.finish)).script
         for certificate in scene.content.certificates {
             for path in certificate.paths where scene.content.file(at: path)?.inDigest == true {
@@ -169,7 +169,7 @@ import Testing
         }
     }
 
-    @Test func aDamagedOrMissingCertificateIsIssuedAgainAndOnlyThatOne() async throws {
+    @Test func onlyTheDamagedOrMissingCertificateIsReissued() async throws {
         let whole = try Scene()
         let victim = try #require(whole.content.certificates.first { $0.paths.contains { whole.content.file(at: $0)?.inDigest == true } })
         let others = whole.content.certificates.filter { $0.name != victim.name }
@@ -185,7 +185,7 @@ import Testing
         }
     }
 
-    @Test func onlyWhatChangedTakesEffect() async throws {
+    @Test func onlyServicesWithChangedFilesAreRestarted() async throws {
         let scene = try Scene()
         scene.facts(digest: "0000")
         try scene.present()
@@ -200,7 +200,7 @@ import Testing
         #expect(scene.bench.progress == ["applying: kube-proxy"])
     }
 
-    @Test func anEffectThatFailsIsOwedAgain() async throws {
+    @Test func failedReloadLeavesDeliveryUnrecorded() async throws {
         let scene = try Scene()
         scene.facts()
         scene.hosts.on("if [ -s ")
@@ -208,10 +208,10 @@ import Testing
         scene.hosts.on("systemctl daemon-reload", status: 1, error: "Job for kubelet.service failed.\n")
         let error = try await expectError(.failed) { _ = try await scene.run() }
         #expect(error.doing == "applying what changed" && error.log == ["Job for kubelet.service failed."])
-        #expect(scene.call(Scene.finish) == nil, "the machine is not said to have it all")
+        #expect(scene.call(Scene.finish) == nil, "the delivery is not recorded as complete")
     }
 
-    @Test func aMachineThatWasNotMadeHasNoContent() async throws {
+    @Test func installFailsWithoutANetwork() async throws {
         var state = Fixtures.state([Fixtures.machine(.worker)])
         state.network = nil
         let bench = StepBench(state)
@@ -231,7 +231,7 @@ import Testing
         name: "kubelet", authority: .kubernetes, commonName: "system:node:demo", organizations: ["system:nodes"], dnsNames: ["demo"],
         addresses: [Fixtures.address("100.96.8.21")], usages: [.client, .server])
 
-    @Test func onlyTheSameRequestOfTheSameAuthorityServes() throws {
+    @Test func certificateIsReusedOnlyForSameRequestAndAuthority() throws {
         let secrets = try Sample.secrets.get()
         let now = Sample.start
         let pem = try secrets.issue(request, now: now).certificatePEM
@@ -250,15 +250,15 @@ import Testing
         }
     }
 
-    @Test func itServesUntilNinetyDaysBeforeItsEnd() throws {
+    @Test func certificateIsReusedUntilNinetyDaysBeforeExpiry() throws {
         let secrets = try Sample.secrets.get()
         let pem = try secrets.issue(request, now: Sample.start, lifetime: .seconds(100 * 86_400)).certificatePEM
         #expect(CertificateReuse.serves(pem, for: request, secrets: secrets, now: Sample.start.addingTimeInterval(10 * 86_400 - 1)))
         #expect(!CertificateReuse.serves(pem, for: request, secrets: secrets, now: Sample.start.addingTimeInterval(10 * 86_400)))
     }
 
-    /// Another one would end on the same day, and what uses it would be restarted for nothing.
-    @Test func withItsAuthorityItServesToTheEnd() throws {
+    /// A new certificate would expire on the same day, so its service would be restarted for nothing.
+    @Test func certificateExpiringWithItsAuthorityIsReused() throws {
         let secrets = try Sample.secrets.get()
         let pem = try secrets.issue(request, now: Sample.start, lifetime: CertificateAuthority.lifetime).certificatePEM
         let end = secrets.authority(request.authority).notAfter

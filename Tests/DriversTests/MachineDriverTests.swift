@@ -9,7 +9,7 @@ import Testing
 @testable import Drivers
 
 @Suite struct MachineLoginTests {
-    @Test func theEndpointHasThePinnedKeyAndTheClustersIdentity() async throws {
+    @Test func endpointUsesPinnedHostKeyAndClusterSSHKey() async throws {
         let state = Fixtures.state([Fixtures.machine(.worker)])
         let endpoint = try await MachineLogin(hosts: FakeHosts(), secretsCache: try Sample.secretsCache()).endpoint(
             Sample.worker, state: state)
@@ -18,7 +18,7 @@ import Testing
         #expect(endpoint.user == "root" && endpoint.port == 22)
     }
 
-    @Test func aMachineThatTheStateDoesNotKnowIsNamed() async throws {
+    @Test func errorNamesUnknownMachine() async throws {
         var half = Fixtures.machine(.worker, 2)
         half.address = nil
         let state = Fixtures.state([Fixtures.machine(.worker), half])
@@ -30,7 +30,7 @@ import Testing
         }
     }
 
-    @Test func aScriptThatFailsIsAnErrorWithWhatItSaid() async throws {
+    @Test func failedScriptErrorIncludesItsOutput() async throws {
         let hosts = FakeHosts()
         let lines = (1...20).map { "line \($0)\n" }.joined()
         hosts.on("false", status: 3, says: "out\n", error: lines)
@@ -42,7 +42,7 @@ import Testing
         #expect(error.log.count == 15 && error.log.last == "out" && error.log.first == "line 7")
     }
 
-    @Test func aLogThatCannotBeHadIsEmpty() async throws {
+    @Test func unavailableLogIsEmpty() async throws {
         let login = MachineLogin(hosts: FakeHosts(), secretsCache: try Sample.secretsCache())
         let state = Fixtures.state([Fixtures.machine(.worker)])
         #expect(await login.unitLog(.kubelet, on: Sample.worker, state: state) == [])
@@ -50,7 +50,7 @@ import Testing
         #expect(await login.unitLog(.kubelet, on: "stranger", state: state) == [])
     }
 
-    @Test func reachabilityIsCheckedFromAnotherControlPlaneNodeWhereThereIsOne() async throws {
+    @Test func reachabilityIsCheckedFromAnotherControlPlaneNode() async throws {
         let machines = [Fixtures.machine(.controlPlane, 1), Fixtures.machine(.controlPlane, 2), Fixtures.machine(.worker)]
         let hosts = FakeHosts()
         hosts.on("ping -c 1 -W 2 10.244.11.1 ")
@@ -64,8 +64,8 @@ import Testing
         #expect(hosts.calls.map(\.machine) == ["demo-control-plane-a-2", "demo-control-plane-a-1"])
     }
 
-    /// As after a restore, while the machines that were lost are taken out of the state.
-    @Test func aControlPlaneNodeWhoseFellowsAreGoneIsAskedItself() async throws {
+    /// Happens after a restore, while the lost machines are being removed from the state.
+    @Test func reachabilityIsCheckedLocallyIfPeersAreGone() async throws {
         let machines = [Fixtures.machine(.controlPlane, 1), Fixtures.machine(.controlPlane, 2)]
         let hosts = FakeHosts()
         hosts.on("ping -c 1 -W 2 10.244.12.1 ", times: 1) { _ in throw Sample.transient("no answer") }
@@ -89,7 +89,7 @@ import Testing
 
     // MARK: Connect
 
-    @Test func aMachineThatBootsIsWaitedFor() async throws {
+    @Test func connectWaitsForBootingMachine() async throws {
         let bench = bench()
         let hosts = FakeHosts()
         hosts.on("conntrack", times: 3) { _ in throw Sample.transient("connection refused") }
@@ -100,7 +100,7 @@ import Testing
         #expect(bench.progress == ["connection refused", "no route to host"], "each cause once")
     }
 
-    @Test func aMachineThatNeverAnswersIsUnreachable() async throws {
+    @Test func machineThatNeverRespondsIsUnreachable() async throws {
         let bench = bench()
         let hosts = FakeHosts()
         hosts.on("conntrack") { _ in throw Sample.transient("connection refused") }
@@ -112,7 +112,7 @@ import Testing
         #expect(bench.clock.now.timeIntervalSince(start) >= 180)
     }
 
-    @Test func anotherHostKeyIsFatalAtOnce() async throws {
+    @Test func wrongHostKeyFailsImmediately() async throws {
         let bench = bench()
         let hosts = FakeHosts()
         hosts.on("conntrack") { _ in throw SlipwayError(.refused, doing: "connecting", cause: "it has another host key") }
@@ -133,8 +133,8 @@ import Testing
         #expect(error.log == ["E: Unable to locate package socat"])
     }
 
-    /// As after a first boot without its archive.
-    @Test func whatIsMissingIsInstalledWhereTheMachineHasTheMeans() async throws {
+    /// Happens when the package repository was unreachable during the first boot.
+    @Test func missingPackagesAreInstalled() async throws {
         let bench = bench()
         let hosts = FakeHosts()
         hosts.on("conntrack", times: 1, status: 1, says: "socat socat\nctr containerd\n/usr/bin/containerd containerd\n")
@@ -167,7 +167,7 @@ import Testing
         #expect(hosts.calls.count == 1)
     }
 
-    @Test(arguments: ["", "1.20.1\n", "rubbish"]) func theVersionFileComesLast(_ present: String) async throws {
+    @Test(arguments: ["", "1.20.1\n", "rubbish"]) func versionFileIsWrittenLast(_ present: String) async throws {
         let bench = bench()
         let hosts = FakeHosts(log: bench.log)
         hosts.on("cat /opt/slipway/bin/.version", says: present)
@@ -183,8 +183,8 @@ import Testing
         #expect(bench.progress == ["kube-proxy, 100 MB (1 of 2)", "kubelet, 100 MB (2 of 2)"])
     }
 
-    /// As sha256sum and as openssl print it.
-    @Test(arguments: ["  ", " *"]) func whatIsThereAlreadyIsNotSentAgain(_ mark: String) async throws {
+    /// Covers the output formats of both sha256sum and openssl.
+    @Test(arguments: ["  ", " *"]) func installedBinaryIsNotUploadedAgain(_ mark: String) async throws {
         let hosts = FakeHosts()
         hosts.on("cat /opt/slipway/bin/.version")
         hosts.on("sha256sum", says: "\(FakeAssets.digest("1.20.2/kubelet"))\(mark)/opt/slipway/bin/kubelet\n")
@@ -194,7 +194,7 @@ import Testing
         #expect(hosts.uploads.map(\.path) == ["/opt/slipway/bin/kube-proxy", "/opt/slipway/bin/.version"])
     }
 
-    @Test func controlPlaneNodesGetTheControlPlaneToo() async throws {
+    @Test func controlPlaneNodesAlsoGetControlPlaneBinaries() async throws {
         let hosts = FakeHosts()
         hosts.on("cat /opt/slipway/bin/.version")
         hosts.on("sha256sum")
@@ -205,7 +205,7 @@ import Testing
         #expect(Set(hosts.uploads.map(\.path)).count == 6)
     }
 
-    @Test func aMachineGetsProgramsForItsOwnProcessors() async throws {
+    @Test func binariesMatchTheMachineArchitecture() async throws {
         let other = try #require(Architecture.allCases.first { $0 != .host })
         let hosts = FakeHosts()
         hosts.on("cat /opt/slipway/bin/.version")
@@ -224,7 +224,7 @@ import Testing
         #expect(asked.all == ["\(Fixtures.cluster().spec.assets.source) \(other)"])
     }
 
-    /// A machine on AWS, and a source that it reaches without this host.
+    /// Returns a driver for a machine on AWS that can download from the asset source directly.
     private func fetching(_ hosts: FakeHosts) throws -> MachineDriver {
         let secretsCache = try Sample.secretsCache()
         return MachineDriver(
@@ -233,7 +233,7 @@ import Testing
             cloud: FakeCloud { $0.provider = .aws }, watchesBoots: false)
     }
 
-    @Test func aMachineWithEgressFetchesItsPrograms() async throws {
+    @Test func machineWithEgressDownloadsItsBinaries() async throws {
         let hosts = FakeHosts()
         hosts.on("cat /opt/slipway/bin/.version")
         hosts.on("sha256sum /opt", says: "\(FakeAssets.digest("1.20.2/kubelet")) */opt/slipway/bin/kubelet\n")
@@ -246,7 +246,7 @@ import Testing
         #expect(bench.progress == ["the machine fetches kube-proxy (1 of 1)"])
     }
 
-    @Test func whatItCannotReachIsBroughtToIt() async throws {
+    @Test func binariesAreUploadedIfTheSourceIsUnreachable() async throws {
         let hosts = FakeHosts()
         hosts.on("cat /opt/slipway/bin/.version")
         hosts.on("sha256sum /opt")
@@ -257,7 +257,7 @@ import Testing
         #expect(hosts.uploads.map(\.path) == ["kube-proxy", "kubelet", ".version"].map { "/opt/slipway/bin/\($0)" })
     }
 
-    @Test func anImageComesFromItsRegistryOrFromHere() async throws {
+    @Test func imageIsUploadedIfThePullFails() async throws {
         let image = ContainerImage("coredns/coredns", tag: "v1")
         let state = Fixtures.state([Fixtures.machine(.worker)])
         for pulls in [true, false] {
@@ -271,7 +271,7 @@ import Testing
         }
     }
 
-    @Test func withoutTheAssetNoVersionIsWritten() async throws {
+    @Test func missingAssetLeavesVersionFileUnwritten() async throws {
         let hosts = FakeHosts()
         hosts.on("cat /opt/slipway/bin/.version")
         hosts.on("sha256sum")
@@ -288,7 +288,7 @@ import Testing
         #expect(try await driver(hosts).perform(step, in: bench().context) == .changed)
     }
 
-    @Test func anActionOfAnotherDriverIsABug() async throws {
+    @Test func actionForAnotherDriverIsABug() async throws {
         try await expectError(.bug) {
             _ = try await driver(FakeHosts()).perform(Sample.step(.cluster, "demo", .cluster(.waitForAPI)), in: bench().context)
         }

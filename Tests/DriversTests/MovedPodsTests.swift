@@ -5,10 +5,11 @@ import Testing
 
 @testable import Drivers
 
-/// How long a drain waits for the pods that it has moved.
+/// Tests how long a drain waits for the pods that it has moved.
 @Suite struct MovedPodsTests {
-    /// On a node, with an image that comes over a slow line, a pod has more time than one that no node takes.
-    @Test(arguments: [("demo-nodes-2", true), (nil, false)]) func aPodMayTakeItsTimeToStart(node: String?, isDone: Bool) async throws {
+    /// A scheduled pod may be pulling its image over a slow link, so it gets more time than an unschedulable one.
+    @Test(arguments: [("demo-nodes-2", true), (nil, false)]) func scheduledPodGetsMoreTimeToStart(node: String?, isDone: Bool) async throws
+    {
         let bench = StepBench(Fixtures.state([]))
         let start = bench.clock.now
         let controller = PodObservation.Controller(kind: "ReplicaSet", name: "web")
@@ -36,6 +37,6 @@ import Testing
         let error = try await expectError(.refused) {
             try await driver.waitForPods(moved, state: Fixtures.state, cluster: access, context: bench.context)
         }
-        #expect(error.cause.hasPrefix("of 1 pods of shop/web 0 are ready"))
+        #expect(error.cause.hasPrefix("0 of 1 pods of shop/web are ready"))
     }
 }

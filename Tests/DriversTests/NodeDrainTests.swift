@@ -7,11 +7,11 @@ import Testing
 
 @testable import Drivers
 
-/// The drain of one node against an API in memory.
+/// Tests draining one node against an in-memory API.
 @Suite struct NodeDrainTests {
     private let bench = StepBench(Fixtures.state([Fixtures.machine(.controlPlane), Fixtures.machine(.worker)]))
 
-    /// Those on the node.
+    /// The pods on the node.
     private final class Pods: Sendable {
         private let pods: Mutex<[PodObservation]>
         init(_ pods: [PodObservation]) { self.pods = Mutex(pods) }
@@ -19,7 +19,7 @@ import Testing
         func remove(_ pod: PodObservation) { pods.withLock { $0.removeAll { $0.uid == pod.uid } } }
     }
 
-    /// It outlives a run.
+    /// The Node object, which persists across runs.
     private final class Node: Sendable {
         private let node = Mutex(NodeObservation(name: Sample.worker, conditions: [.init(type: "Ready", status: "True")]))
         var value: NodeObservation { node.withLock { $0 } }
@@ -58,7 +58,7 @@ import Testing
         _ = try await driver.perform(Sample.step(.node, Sample.worker, .cluster(.drainNode(options: options))), in: bench.context)
     }
 
-    @Test func aBrokenWebhookIsNamedAndHoldsNoOtherPod() async throws {
+    @Test func brokenWebhookIsReportedAndDoesNotBlockOtherPods() async throws {
         let pods = Pods([Self.pod("web-1"), Self.pod("web-2")])
         let answer = #"the API answered 500 (InternalError): failed calling webhook "guard.example.com": connection refused"#
         let error = try await expectError(.refused) {
@@ -72,11 +72,11 @@ import Testing
         }
         #expect(error.cause.contains("the pod shop/web-1 cannot be evicted: \(answer)"), "\(error)")
         #expect(pods.all.map(\.name) == ["web-1"])
-        #expect(bench.log.all("api.evict web-1").count <= 13, "it is asked every five seconds")
+        #expect(bench.log.all("api.evict web-1").count <= 13, "the eviction is retried every five seconds")
     }
 
-    /// Those of other nodes do not count, and one that stays holds nothing up for good.
-    @Test(arguments: [3, 1000]) func kubeletIsNotStoppedBeforeVolumesHaveLeft(looks: Int) async throws {
+    /// Volumes of other nodes are ignored, and a volume that never detaches doesn't block the drain forever.
+    @Test(arguments: [3, 1000]) func drainWaitsForVolumesToDetach(looks: Int) async throws {
         let pods = Pods([Self.pod("db-0")])
         let asked = Mutex(0)
         let start = bench.clock.now
@@ -99,8 +99,8 @@ import Testing
         #expect(looks == 3 ? asked.withLock { $0 } == 3 : (120...130).contains(time), "\(time)")
     }
 
-    /// - Parameter ready: how many pods run after the drain.
-    @Test(arguments: [2, 3]) func theNextMachineWaitsUntilThePodsRunAgain(ready: Int) async throws {
+    /// - Parameter ready: The number of ready pods after the drain.
+    @Test(arguments: [2, 3]) func drainWaitsUntilEvictedPodsAreReadyAgain(ready: Int) async throws {
         let pods = Pods([Self.pod("web-1")])
         let options = DrainOptions(timeout: Seconds(60), awaitsPods: true)
         func run() async throws {
@@ -115,11 +115,11 @@ import Testing
         guard ready < 3 else { return try await run() }
         let error = try await expectError(.refused) { try await run() }
         #expect(
-            error.cause == "of 3 pods of shop/web 2 are ready; shop/web-4: FailedScheduling: no node for Pod web-4", "\(error.cause)")
+            error.cause == "2 of 3 pods of shop/web are ready; shop/web-4: FailedScheduling: no node for Pod web-4", "\(error.cause)")
     }
 
-    /// A run was killed once the only pod had been evicted, and before it ran again.
-    @Test(arguments: [2, 3]) func theNextRunWaitsForWhatAnEarlierOneHasMoved(ready: Int) async throws {
+    /// A run was killed after the node's only pod was evicted, but before its replacement was ready.
+    @Test(arguments: [2, 3]) func resumedDrainWaitsForPodsEvictedEarlier(ready: Int) async throws {
         let pods = Pods([Self.pod("web-1")])
         let options = DrainOptions(timeout: Seconds(60), awaitsPods: true)
         let noted = Mutex<NodeObservation?>(nil)
@@ -143,7 +143,7 @@ import Testing
         #expect(pods.all.isEmpty)
         guard ready < 3 else { return try await run(ready: ready) }
         let error = try await expectError(.refused) { try await run(ready: ready) }
-        #expect(error.cause == "of 3 pods of shop/web 2 are ready", "\(error.cause)")
-        #expect(node.value.annotations.isEmpty && node.value.taints.isEmpty, "it stays, and nothing is left of the drain")
+        #expect(error.cause == "2 of 3 pods of shop/web are ready", "\(error.cause)")
+        #expect(node.value.annotations.isEmpty && node.value.taints.isEmpty, "the node keeps no annotation or taint from the drain")
     }
 }

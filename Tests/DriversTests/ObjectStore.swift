@@ -5,7 +5,7 @@ import TestSupport
 
 @testable import Drivers
 
-/// An API that keeps objects as Kubernetes does: by namespace, with a uid, and until their finalizers are taken off.
+/// A fake API that stores objects like Kubernetes: by namespace, with a UID, and until their finalizers are removed.
 final class ObjectStore: Sendable {
     private struct Contents {
         var objects: [String: JSONValue] = [:]
@@ -17,17 +17,17 @@ final class ObjectStore: Sendable {
     ]
 
     let log = CallLog()
-    /// In all namespaces.
+    /// The pods of all namespaces.
     let pods = Mutex<[PodObservation]>([])
     let events = Mutex<[String]>([])
     let nodes = Mutex<[NodeObservation]>([])
     private let contents = Mutex(Contents())
-    /// Is called before an object is read: the world moves on.
+    /// Called before an object is read, so that a test can advance the cluster's state.
     private let hook = Mutex<(@Sendable (ObjectStore, String) -> Void)?>(nil)
 
     func watch(_ hook: @escaping @Sendable (ObjectStore, String) -> Void) { self.hook.withLock { $0 = hook } }
 
-    /// As `Deployment shop/web` or `Namespace shop`.
+    /// Returns the object's key, such as `Deployment shop/web` or `Namespace shop`.
     static func title(_ object: JSONValue) -> String {
         let (kind, metadata) = (object["kind"]?.text ?? "", object["metadata"])
         let place = clusterWide.contains(kind) ? "" : "\(metadata?["namespace"]?.text ?? "default")/"
@@ -40,10 +40,10 @@ final class ObjectStore: Sendable {
     }
 
     var titles: Set<String> { contents.withLock { Set($0.objects.keys) } }
-    /// What was changed, without the notes.
+    /// The logged changes, except those to Slipway's add-on records.
     var changes: [String] { log.all.filter { !$0.contains("slipway-addon-") } }
 
-    /// What somebody else makes.
+    /// Stores an object without logging it, as if another client had created it.
     func put(_ object: JSONValue) {
         contents.withLock { contents in
             let title = Self.title(object)

@@ -19,7 +19,7 @@ import Testing
             })
     }
 
-    @Test func aMarkIsInTheStateFirstAndThenOnTheNetwork() async throws {
+    @Test func etcdStatusIsRecordedBeforeTheNetworkIsTagged() async throws {
         let bench = StepBench(Fixtures.state([], etcd: .none))
         let cloud = FakeCloud(log: bench.log) { $0.tagNetwork = { _, _ in } }
         let driver = driver(cloud)
@@ -35,7 +35,7 @@ import Testing
         #expect(bench.state.etcd == formed)
     }
 
-    @Test func aTagThatWasNotWrittenIsWrittenTheNextTime() async throws {
+    @Test func failedTagIsWrittenOnRetry() async throws {
         let bench = StepBench(Fixtures.state([], etcd: .none))
         let fails = Mutex(true)
         let cloud = FakeCloud(log: bench.log) { answers in
@@ -50,18 +50,18 @@ import Testing
         #expect(bench.log.all == ["cloud.tagNetwork slipway.dev/etcd=initialising t demo-control-plane-a-1"])
     }
 
-    /// A plan that was made before, or by mistake, must not take the second mark back: an etcd could be formed again.
-    @Test func aMarkNeverGoesBack() async throws {
+    /// A stale or wrong plan must not undo `initialised`, or etcd could be bootstrapped again.
+    @Test func etcdStatusNeverGoesBack() async throws {
         let bench = StepBench(Fixtures.state([], etcd: formed))
         let cloud = FakeCloud(log: bench.log) { $0.tagNetwork = { _, _ in } }
         try await expectError(.refused) {
             _ = try await driver(cloud).perform(Sample.step(.state, "etcd", .record(.markEtcd(mark: forming))), in: bench.context)
         }
         #expect(bench.state.etcd == formed)
-        #expect(bench.log.all.isEmpty, "the network's tag stays, too")
+        #expect(bench.log.all.isEmpty, "the network's tag is unchanged too")
     }
 
-    @Test func secretsAreMadeOnceAndSavedBeforeTheyAreUsed() async throws {
+    @Test func secretsAreGeneratedOnceAndSavedBeforeUse() async throws {
         let saved = Mutex<[[String: Secret]]>([])
         let secretsCache = SecretsCache(load: { saved.withLock { $0.last } }, save: { secrets in saved.withLock { $0.append(secrets) } })
         let driver = driver(FakeCloud(), secretsCache: secretsCache)
@@ -82,7 +82,7 @@ import Testing
         }
     }
 
-    @Test func deletingIsRecordedAndForgettingForgets() async throws {
+    @Test func deleteStepsMarkAndForgetTheCluster() async throws {
         let bench = StepBench()
         let driver = driver(FakeCloud(), log: bench.log)
         _ = try await driver.perform(Sample.step(.state, "deleting", .record(.markDeleting)), in: bench.context)
@@ -91,7 +91,7 @@ import Testing
         #expect(bench.state.deleting)
     }
 
-    @Test func anActionOfAnotherDriverIsABug() async throws {
+    @Test func actionForAnotherDriverIsABug() async throws {
         try await expectError(.bug) {
             _ = try await driver(FakeCloud()).perform(Sample.step(.host, "m", .machine(.connect)), in: StepBench().context)
         }
@@ -112,7 +112,7 @@ import Testing
         #expect(reads.withLock { $0 } == 1)
     }
 
-    @Test func aStoreWithoutSecretsIsAskedAgain() async throws {
+    @Test func missingSecretsAreNotCached() async throws {
         let encoded = try Sample.secrets.get().encoded()
         let reads = Mutex(0)
         let secretsCache = SecretsCache(

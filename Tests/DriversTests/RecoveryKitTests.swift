@@ -25,7 +25,7 @@ import Testing
             secretsVersion: try Sample.secrets.get().versionID)
     }
 
-    @Test func specAndSecretsGoOverStandardInputAndInNoScript() async throws {
+    @Test func bundleIsSentOnlyOnStandardInput() async throws {
         hosts.on(RecoveryKit.digestScript, says: "another\n")
         hosts.on(RecoveryKit.checksumPath + ".new")
         #expect(try await run() == .changed)
@@ -40,7 +40,7 @@ import Testing
         }
     }
 
-    @Test func oneThatIsThereIsLeftAlone() async throws {
+    @Test func upToDateBundleIsLeftAlone() async throws {
         hosts.on(RecoveryKit.digestScript, says: try digest() + "\n")
         #expect(try await run() == .unchanged)
         #expect(hosts.calls.count == 1)

@@ -18,7 +18,7 @@ import Testing
 
     private func bench(_ role: MachineRole) -> StepBench { StepBench(Fixtures.state([Fixtures.machine(role)])) }
 
-    @Test func anEtcdThatLostItsDataIsNeverStarted() async throws {
+    @Test func etcdThatLostItsDataIsNeverStarted() async throws {
         let bench = bench(.controlPlane)
         let hosts = FakeHosts(log: bench.log)
         hosts.on("test -d /var/lib/etcd/member", status: 1)
@@ -29,14 +29,14 @@ import Testing
         #expect(hosts.calls.count == 1, "nothing was started")
     }
 
-    /// Whoever never joined is no reason to restore anything.
-    @Test func withoutDataItIsLeftUntilTheMembersAreKnown() async throws {
+    /// A machine that never joined etcd is no reason for a restore.
+    @Test func etcdWithoutDataIsSkippedUntilMembersAreKnown() async throws {
         let (bench, hosts) = try await startingEtcd { hosts in hosts.on("test -d /var/lib/etcd/member", status: 1) }
         #expect(hosts.calls.count == 1 && bench.progress.first?.contains("joins once the members are known") == true)
     }
 
-    /// Alone it never is healthy.
-    @Test func itWaitsUntilAnybodyHasAQuorum() async throws {
+    /// A single member can't become healthy without its peers.
+    @Test func startEtcdWaitsUntilAnyMemberHasQuorum() async throws {
         let (_, hosts) = try await startingEtcd { hosts in
             hosts.on("test -d /var/lib/etcd/member")
             hosts.on("systemctl start --no-block etcd.service")
@@ -60,7 +60,7 @@ import Testing
         return (bench, hosts)
     }
 
-    @Test func anEtcdWithItsDataIsStarted() async throws {
+    @Test func etcdWithDataIsStarted() async throws {
         let bench = bench(.controlPlane)
         let hosts = FakeHosts(log: bench.log)
         hosts.on("test -d /var/lib/etcd/member")
@@ -108,8 +108,8 @@ import Testing
             ])
     }
 
-    /// As after a run that was killed before it sent the image.
-    @Test func whereContainerdRunsAlreadyTheImageIsSentBeforeKubeletStarts() async throws {
+    /// Happens when a run is killed before it uploads the image.
+    @Test func sandboxImageIsUploadedEvenIfContainerdAlreadyRuns() async throws {
         let bench = bench(.worker)
         let hosts = FakeHosts(log: bench.log)
         hosts.on("images ls -q", status: 1)
@@ -126,7 +126,7 @@ import Testing
             ])
     }
 
-    @Test func anImageThatIsThereIsNotSentAgain() async throws {
+    @Test func existingImageIsNotUploadedAgain() async throws {
         let bench = bench(.worker)
         let hosts = FakeHosts(log: bench.log)
         hosts.on("systemctl start --no-block")
@@ -136,7 +136,7 @@ import Testing
         #expect(hosts.uploads.isEmpty)
     }
 
-    @Test func aServiceThatFailsCarriesItsLog() async throws {
+    @Test func failedServiceErrorIncludesItsLog() async throws {
         let bench = bench(.controlPlane)
         let hosts = FakeHosts(log: bench.log)
         hosts.on("systemctl start --no-block")
@@ -153,7 +153,7 @@ import Testing
         #expect(bench.clock.now.timeIntervalSince(start) >= 180)
     }
 
-    @Test func aUnitThatSystemdRefusesFailsAtOnce() async throws {
+    @Test func unitRejectedBySystemdFailsImmediately() async throws {
         let bench = bench(.worker)
         let hosts = FakeHosts(log: bench.log)
         hosts.on("systemctl start --no-block", status: 5, error: "Failed to start kube-proxy.service: Unit not found.\n")
@@ -164,15 +164,15 @@ import Testing
         #expect(hosts.calls.count == 1)
     }
 
-    @Test(arguments: NodeService.allCases) func everyServiceIsAskedForMoreThanItsName(_ service: NodeService) {
+    @Test(arguments: NodeService.allCases) func healthCheckProbesMoreThanTheUnitStatus(_ service: NodeService) {
         let script = ServiceHealth.script(service)
         #expect(script.contains("systemctl is-active --quiet \(service.unit)"))
-        // Those only set something up; there is nobody to ask.
+        // These units only set something up, so they have no endpoint to probe.
         #expect(script.contains("&&") == ![.apiAddress, .podBridge, .etcdBackup].contains(service))
     }
 
-    /// What a shell refuses says nothing, and that would count as healthy.
-    @Test(arguments: NodeService.allCases, [true, false]) func aShellTakesTheQuestion(_ service: NodeService, running: Bool) throws {
+    /// A script with a syntax error prints nothing, which would count as healthy.
+    @Test(arguments: NodeService.allCases, [true, false]) func healthScriptIsValidShell(_ service: NodeService, running: Bool) throws {
         let shell = Process()
         shell.executableURL = URL(fileURLWithPath: "/bin/sh")
         shell.arguments = ["-nc", ServiceHealth.sickScript([service, .apiserver], running: running)]

@@ -6,7 +6,7 @@ import Testing
 
 @testable import Drivers
 
-/// Secrets of a cluster, made once for all tests: keys take their time.
+/// Shared test data. The secrets are generated once, because key generation is slow.
 enum Sample {
     static let start = Date(timeIntervalSince1970: 1_800_000_000)
     static let secrets: Result<ClusterSecrets, any Error> = Result { try ClusterSecrets.generate(clusterName: "demo", now: start) }
@@ -14,13 +14,13 @@ enum Sample {
     static let controlPlaneNode = "demo-control-plane-a-1"
     static let worker = "demo-nodes-a-1"
 
-    /// A cache that has them and saves nothing.
+    /// Returns a cache that holds the sample secrets and fails to save.
     static func secretsCache() throws -> SecretsCache {
         let encoded = try secrets.get().encoded()
         return SecretsCache(load: { encoded }, save: { _ in throw UnexpectedCall("secrets.save") })
     }
 
-    /// A cache that is empty and saves nothing.
+    /// An empty cache that fails to save.
     static var emptySecrets: SecretsCache { SecretsCache(load: { nil }, save: { _ in throw UnexpectedCall("secrets.save") }) }
 
     static func step(_ kind: Address.Kind, _ name: String, _ action: Action, guards: [Guard] = []) -> Step {
@@ -32,7 +32,7 @@ enum Sample {
     }
 }
 
-/// Runs `body`, which must throw a `SlipwayError` of this code, and returns it.
+/// Runs `body`, which must throw a `SlipwayError` with this code, and returns the error.
 @discardableResult
 func expectError(
     _ code: SlipwayError.Code, sourceLocation: SourceLocation = #_sourceLocation, _ body: () async throws -> Void

@@ -6,7 +6,7 @@ import Testing
 
 @testable import Drivers
 
-/// Workers behind load balancers that lead to a machine, and let go of it, minutes after they were told to.
+/// Tests workers behind load balancers that take minutes to register and deregister a machine.
 @Suite struct TargetWaitTests {
     private static let other = "demo-nodes-a-2"
     private let bench = StepBench(
@@ -16,8 +16,8 @@ import Testing
         NodeObservation(name: name, labels: labels, conditions: [.init(type: "Ready", status: "True")])
     }
 
-    /// - Parameter targets: as the cloud has them so many seconds after the start.
-    /// - Returns: how many seconds it took, what was changed about nodes, and when evictions could begin.
+    /// - Parameter targets: Returns the target states at the given number of seconds after the start.
+    /// - Returns: The duration in seconds, the node patches, and the time at which evictions could begin.
     private func perform(
         _ action: ClusterAction, nodes: [NodeObservation], _ targets: @escaping @Sendable (Double) -> [String: TargetState]
     ) async throws -> (seconds: Double, patches: [JSONValue], evicted: Double) {
@@ -47,7 +47,7 @@ import Testing
         return (clock.now.timeIntervalSince(start), patches.withLock { $0 }, evicted.withLock { $0 ?? 0 })
     }
 
-    @Test(arguments: [0.0, 30]) func whoLeavesIsExcludedOnceTheOthersAreLedTo(registeredAfter: Double) async throws {
+    @Test(arguments: [0.0, 30]) func leavingNodeIsExcludedOnceOthersAreRegistered(registeredAfter: Double) async throws {
         let done = try await perform(.cordonNode, nodes: [Self.node(Sample.worker), Self.node(Self.other)]) { time in
             guard time >= registeredAfter else { return [Sample.worker: .registered] }
             return [Sample.worker: .registered, Self.other: time < 60 ? .initial : .registered]
@@ -57,15 +57,15 @@ import Testing
         #expect(bench.progress == ["waiting until load balancers route to demo-nodes-a-2"])
     }
 
-    /// Another one is excluded for good, as a control plane node is.
-    @Test func theOnlyOneIsLedToUntilItsPodsHaveMoved() async throws {
+    /// The only other node is a control plane node, which is permanently excluded.
+    @Test func lastTargetIsNotExcludedWhenCordoned() async throws {
         let nodes = [Self.node(Sample.worker), Self.node(Sample.controlPlaneNode, [NodeDesign.unbalancedLabel: ""])]
         let done = try await perform(.cordonNode, nodes: nodes) { _ in [Sample.worker: .registered] }
         #expect(
             done.patches.count == 1 && done.patches[0]["metadata"]?["labels"] == nil && done.patches[0]["spec"]?["unschedulable"] == true)
     }
 
-    @Test(arguments: [true, false]) func aDrainEndsWhenNobodyIsLedThereAnyMore(runsController: Bool) async throws {
+    @Test(arguments: [true, false]) func drainWaitsForDeregistration(runsController: Bool) async throws {
         let leaving = Self.node(Sample.worker, [NodeDesign.unbalancedLabel: NodeDesign.leavingValue])
         let done = try await perform(.drainNode(options: DrainOptions(timeout: Seconds(60))), nodes: [leaving]) { time in
             guard runsController, time > 10 else { return [Sample.worker: .registered] }
@@ -75,18 +75,19 @@ import Testing
         #expect(done.patches.isEmpty)
         #expect((runsController ? 10...15 : 120...125).contains(done.evicted), "pods stay while the machine is registered")
         let last =
-            runsController ? "waiting until load balancers have let go of it" : "nothing deregisters it from its load balancers: continuing"
+            runsController
+            ? "waiting until load balancers have deregistered it" : "nothing deregisters it from its load balancers: continuing"
         #expect(bench.progress.last == last)
     }
 
-    @Test func whoWasNotExcludedIsNotWaitedFor() async throws {
+    @Test func drainDoesNotWaitIfNodeWasNotExcluded() async throws {
         let done = try await perform(.drainNode(options: DrainOptions(timeout: Seconds(60))), nodes: [Self.node(Sample.worker)]) { _ in
             [Sample.worker: .registered]
         }
         #expect(done.seconds < 5)
     }
 
-    @Test func aControllerThatComesDuringTheEvictionsIsWaitedFor() async throws {
+    @Test func deregistrationStartingDuringEvictionsIsAwaited() async throws {
         let leaving = Self.node(Sample.worker, [NodeDesign.unbalancedLabel: NodeDesign.leavingValue])
         let done = try await perform(.drainNode(options: DrainOptions(timeout: Seconds(60))), nodes: [leaving]) { [bench] time in
             guard bench.progress.contains(where: { $0.hasPrefix("nothing deregisters") }) else { return [Sample.worker: .registered] }
