@@ -6,7 +6,7 @@ import Testing
 
 @testable import Engine
 
-/// Writes down what the engine journals; fails every test that records a change it did not ask for.
+/// A journal that keeps the engine's entries in memory.
 private actor NotedJournal: RunJournal {
     private(set) var lines: [String] = []
 
@@ -42,7 +42,7 @@ private struct ScriptedDriver: Driver {
         SlipwayError(.unreachable, doing: "testing", cause: cause, retry: .transient)
     }
 
-    @Test func journalsTheIntentBeforeAndTheEndAfter() async throws {
+    @Test func stepIsJournaledBeforeAndAfterItRuns() async throws {
         let journal = NotedJournal()
         let report = try await engine(journal: journal) { _, context in
             try await context.record(.deleting)
@@ -53,8 +53,8 @@ private struct ScriptedDriver: Driver {
         #expect(report.outcomes == [id: .changed])
     }
 
-    /// Asked one at a time, and nothing more after the first no; what runs is finished, and the rest is left for the next run.
-    @Test func aNoStopsTheRunAndLeavesTheRest() async throws {
+    /// Steps are confirmed one at a time until the first is declined. Running steps finish, and the rest is left for the next run.
+    @Test func declinedStepStopsTheRun() async throws {
         let journal = NotedJournal()
         let asked = Mutex<[String]>([])
         let engine = Engine(
@@ -71,7 +71,7 @@ private struct ScriptedDriver: Driver {
         #expect(asked.withLock { $0.count } == 2)
     }
 
-    @Test func triesTransientErrorsAgainAndPermanentOnesNever() async throws {
+    @Test func onlyTransientErrorsAreRetried() async throws {
         let attempts = Mutex<[String: Int]>([:])
         let events = Events()
         let clock = TestClock()
@@ -97,7 +97,7 @@ private struct ScriptedDriver: Driver {
         #expect(clock.now.timeIntervalSince(start) == 3, "pauses of one and two seconds")
     }
 
-    @Test func givesUpOnATransientErrorAfterItsAttempts() async throws {
+    @Test func retriesStopAtTheAttemptLimit() async throws {
         let attempts = Mutex(0)
         await #expect(throws: RunFailure.self) {
             try await engine(journal: NotedJournal()) { [transient] _, _ in
@@ -108,7 +108,7 @@ private struct ScriptedDriver: Driver {
         #expect(attempts.withLock { $0 } == RetryPolicy.standard.attempts)
     }
 
-    @Test func finishesWhatRunsAndStartsNothingNewWhenInterrupted() async throws {
+    @Test func interruptFinishesRunningStepsAndStartsNoNewOnes() async throws {
         let interrupt = Interrupt()
         let journal = NotedJournal()
         let error = await #expect(throws: SlipwayError.self) {
@@ -121,9 +121,9 @@ private struct ScriptedDriver: Driver {
         #expect(await journal.lines == ["started \(Plans.id("a"))", "done \(Plans.id("a"))"])
     }
 
-    /// Of both it is not known whether they would have come to a good end.
+    /// A step that is interrupted while polling or awaiting a retry might still have succeeded.
     @Test(.timeLimit(.minutes(20)), arguments: [true, false])
-    func whatOnlyWaitsEndsWithAnInterruptAndHasNotFailed(_ polls: Bool) async throws {
+    func interruptedWaitIsSkippedRatherThanFailed(_ polls: Bool) async throws {
         let interrupt = Interrupt()
         let journal = NotedJournal()
         let events = Events()
@@ -135,7 +135,7 @@ private struct ScriptedDriver: Driver {
                 }
                 _ = try await context.run.poll(every: .seconds(1), for: .seconds(180)) { () async throws -> Bool? in
                     interrupt.request()
-                    // As a call that nobody answers.
+                    // Simulate a call that never returns.
                     while true { try await Task.sleep(for: .seconds(3600)) }
                 }
                 return .changed
@@ -146,8 +146,8 @@ private struct ScriptedDriver: Driver {
         #expect(events.kinds.contains(.stepSkipped) && !events.kinds.contains(.stepFailed))
     }
 
-    /// A try that changes something comes to its end, and is the last one.
-    @Test func anActInAPollComesToItsEnd() async throws {
+    /// An attempt that changes something runs to completion, and no further attempt follows.
+    @Test func interruptLetsMutatingPollAttemptFinish() async throws {
         let interrupt = Interrupt()
         let journal = NotedJournal()
         let tries = Mutex(0)
@@ -171,7 +171,7 @@ private struct ScriptedDriver: Driver {
         let started = Mutex(0)
         try await _ = engine(journal: NotedJournal()) { _, _ in
             started.withLock { $0 += 1 }
-            // Looks are counted, not seconds: on a busy host they take longer, and so may the other step.
+            // Count polls rather than seconds: on a busy host they take longer, and so may the other step.
             for _ in 0..<3000 {
                 if started.withLock({ $0 }) == 2 { return .changed }
                 try await Task.sleep(for: .milliseconds(10))

@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Small plans whose steps do nothing but have a place in the order.
+/// Builds small plans whose steps matter only for their ordering.
 enum Plans {
     static func step(
         _ name: String, after: [String] = [], tokens: [Token] = [], kind: Action.Kind = .machine

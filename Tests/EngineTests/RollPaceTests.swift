@@ -5,7 +5,7 @@ import Testing
 
 @testable import Engine
 
-/// How long a roll will still take.
+/// Tests the estimate of a roll's remaining time.
 @Suite struct RollPaceTests {
     private let start = Date(timeIntervalSince1970: 1_000)
 
@@ -16,24 +16,24 @@ import Testing
         return Plan(intent: intent, cluster: ClusterIdentity(name: "demo", uid: "0011aabb"), steps: steps)
     }
 
-    @Test func isJudgedByTheMachinesThatAreDone() throws {
+    @Test func estimateIsBasedOnFinishedMachines() throws {
         var pace = RollPace(plan(.roll))
         pace.finished(step("a", .cloud(.stopMachine)), at: start)
         #expect(pace.remaining(at: start.addingTimeInterval(5)) == nil, "none is done yet")
         pace.finished(step("a", .cloud(.deleteMachine)), at: start.addingTimeInterval(30))
         let after = try #require(pace.remaining(at: start.addingTimeInterval(30)))
-        #expect(abs(after - 90) < 1, "three more of thirty seconds")
+        #expect(abs(after - 90) < 1, "three more machines at thirty seconds each")
         let later = try #require(pace.remaining(at: start.addingTimeInterval(40)))
         #expect(abs(later - 80) < 1)
         let late = try #require(pace.remaining(at: start.addingTimeInterval(300)))
-        #expect(abs(late - 60) < 1, "one that takes longer does not make the others shorter")
+        #expect(abs(late - 60) < 1, "a slow machine doesn't shorten the estimate for the others")
         for (index, machine) in ["b", "c", "d"].enumerated() {
             pace.finished(step(machine, .cloud(.deleteMachine)), at: start.addingTimeInterval(Double(index + 2) * 30))
         }
         #expect(pace.remaining(at: start.addingTimeInterval(120)) == 0)
     }
 
-    @Test func otherRunsHaveNone() {
+    @Test func onlyRollsHaveAnEstimate() {
         var pace = RollPace(plan(.delete))
         pace.finished(step("a", .cloud(.deleteMachine)), at: start)
         #expect(pace.remaining(at: start) == nil)

@@ -5,7 +5,7 @@ import Testing
 @testable import Engine
 
 @Suite struct ScheduleTests {
-    @Test func startsWhatDependsOnNothingAndThenWhatFollows() throws {
+    @Test func stepsStartInDependencyOrder() throws {
         var schedule = try Schedule(
             Plans.plan([Plans.step("a"), Plans.step("b"), Plans.step("c", after: ["a", "b"])]), limits: .standard)
         #expect(schedule.next().map(\.address.name) == ["a", "b"])
@@ -19,7 +19,7 @@ import Testing
         #expect(schedule.isFinished)
     }
 
-    @Test func aFailureLeavesOutWhatDependsOnItAndNothingElse() throws {
+    @Test func failureSkipsOnlyDependentSteps() throws {
         var schedule = try Schedule(
             Plans.plan([Plans.step("a"), Plans.step("b", after: ["a"]), Plans.step("c", after: ["b"]), Plans.step("d")]),
             limits: EngineLimits(parallelism: 1))
@@ -28,7 +28,7 @@ import Testing
         #expect(schedule.next().map(\.address.name) == ["d"])
     }
 
-    @Test func tokensAreGrantedAsTheyComeFree() throws {
+    @Test func tokensAreGrantedAsTheyAreReleased() throws {
         let token = Token.surge(pool: "nodes")
         var schedule = try Schedule(
             Plans.plan(
@@ -39,7 +39,7 @@ import Testing
         #expect(schedule.next().map(\.address.name) == ["c"])
     }
 
-    @Test func anInterruptionStartsNothingNew() throws {
+    @Test func noStepStartsAfterAnInterrupt() throws {
         var schedule = try Schedule(Plans.plan([Plans.step("a"), Plans.step("b", after: ["a"])]), limits: .standard)
         _ = schedule.next()
         #expect(schedule.interrupt().map(\.address.name) == ["b"])
@@ -60,8 +60,8 @@ import Testing
         }
     }
 
-    /// Any plan, any order of endings, failures at random: no step before its time, never more than the tokens and
-    /// limits allow, and everything ends.
+    /// Uses random plans, completion orders and failures. No step may start before its dependencies, tokens and limits must be respected,
+    /// and the schedule must finish.
     @Test(arguments: 0..<200) func everyLegalScheduleKeepsOrderAndBudgets(seed: UInt64) throws {
         var generator = SeededGenerator(seed: seed)
         let kinds: [Action.Kind] = [.cloud, .machine, .cluster, .etcd]
@@ -84,7 +84,7 @@ import Testing
             let started = schedule.next()
             #expect(!interrupted || started.isEmpty)
             running += started
-            for step in started { #expect(step.after.allSatisfy(done.contains), "\(step.id) started before its time") }
+            for step in started { #expect(step.after.allSatisfy(done.contains), "\(step.id) started before its dependencies") }
             for grant in grants { #expect(running.count { $0.tokens.contains(grant.token) } <= grant.count) }
             for kind in kinds { #expect(running.count { $0.action.kind == kind } <= limits.limit(of: kind)) }
             guard !running.isEmpty else { break }
@@ -102,7 +102,7 @@ import Testing
     }
 }
 
-/// Tokens that are kept from one step to a later one.
+/// Tests tokens that one step takes and a later step releases.
 @Suite struct KeptTokenTests {
     private let token = Token.surge(pool: "nodes")
 
@@ -119,7 +119,7 @@ import Testing
             Plans.plan(pair("a") + pair("b") + pair("c"), tokens: [TokenGrant(token, count: count)]), limits: .standard)
     }
 
-    @Test func theNextBeginsWhenAnotherHasEnded() throws {
+    @Test func nextSequenceStartsWhenTheTokenIsReleased() throws {
         var schedule = try schedule(1)
         #expect(schedule.next().map(\.address.name) == ["a-begin"])
         schedule.finish(Plans.id("a-begin"), .done)
@@ -128,7 +128,7 @@ import Testing
         #expect(schedule.next().map(\.address.name) == ["b-begin"])
     }
 
-    @Test func afterAFailureNothingIsBegunAndWhatRunsIsFinished() throws {
+    @Test func failureLetsStartedSequencesFinishButStartsNoMore() throws {
         var schedule = try schedule(2)
         #expect(schedule.next().map(\.address.name) == ["a-begin", "b-begin"])
         let skipped = schedule.finish(Plans.id("a-begin"), .failed).map(\.address.name)
@@ -140,9 +140,9 @@ import Testing
     }
 }
 
-/// As the mending of a sick machine that stays while others are replaced.
+/// Tests failures that no replacement depends on, such as fixing an unhealthy machine while others are replaced.
 @Suite struct UnrelatedFailureTests {
-    @Test func whatNoReplacementWaitsForStopsNone() throws {
+    @Test func unrelatedFailureDoesNotStopReplacements() throws {
         let token = Token.surge(pool: "nodes")
         var steps = [Plans.step("sick"), Plans.step("sick-too", after: ["sick"])]
         for name in ["a", "b"] {
@@ -163,7 +163,7 @@ import Testing
 }
 
 @Suite struct LowestFirstTests {
-    @Test(arguments: 0..<20) func givesTheLowestFirst(seed: UInt64) {
+    @Test(arguments: 0..<20) func popsInAscendingOrder(seed: UInt64) {
         var generator = SeededGenerator(seed: seed)
         let numbers = (0..<Int.random(in: 0...60, using: &generator)).map { _ in Int.random(in: 0..<40, using: &generator) }
         var queue = LowestFirst()
@@ -174,7 +174,7 @@ import Testing
         #expect(queue.first == nil)
     }
 
-    /// As many machines in work as the pools may have, unless a person said how many.
+    /// The parallelism follows the pools' surge, unless the user specifies it.
     @Test(arguments: [(nil, 3, 16), (nil, 100, 100), (nil, 1_000, 256), (4, 100, 4)] as [(Int?, Int, Int)])
     func parallelismFollowsTheSurge(_ asked: Int?, _ surge: Int, _ limit: Int) {
         let plan = Plans.plan([Plans.step("a")], tokens: [TokenGrant(.surge(pool: "nodes"), count: surge)])
