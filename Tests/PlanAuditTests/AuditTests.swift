@@ -3,7 +3,7 @@ import PlanAudit
 import TestSupport
 import Testing
 
-/// Hand-written plans that no planner should make, on a cluster with three serving workers.
+/// Audits hand-written plans that no planner should produce, on a cluster with three ready workers.
 @Suite struct AuditTests {
     private static let worker = "demo-nodes-a-1"
     private static let next = KubernetesVersion(major: 1, minor: 21, patch: 0)
@@ -45,34 +45,34 @@ import Testing
     private let hastyDrain = Action.cluster(.drainNode(options: DrainOptions()))
     private let delete = Action.cloud(.deleteMachine)
 
-    @Test func aDrainedSurplusMachineMayBeDeleted() throws {
+    @Test func drainedSurplusMachineMayBeDeleted() throws {
         #expect(try audit([drain, delete]).newRelease == nil)
     }
 
     @Test(arguments: [
         Action.cloud(.deleteMachine), .cloud(.stopMachine), .cluster(.deleteNode), .machine(.stopServices(services: [.kubelet])),
     ])
-    func aServingMachineIsDrainedFirst(_ action: Action) {
+    func readyMachineMustBeDrainedFirst(_ action: Action) {
         expectRejected("doesn't wait for a drain") { try audit([action]) }
         expectRejected("doesn't wait for a drain") { try audit([drain, action], chained: false) }
     }
 
-    @Test func evictedPodsAreWaitedForUnlessTheUserSaysOtherwise() throws {
+    @Test func evictedPodsMustBeAwaitedUnlessSkipped() throws {
         expectRejected("nothing waits for the pods") { try audit([hastyDrain, delete]) }
         expectRejected("nothing waits for the pods") { try audit([hastyDrain, .cloud(.stopMachine)]) }
         _ = try audit([hastyDrain, delete], permissions: [.removeMachines, .skipPodWait])
     }
 
-    @Test func aCommandStaysWithinItsPermissions() {
+    @Test func planMustStayWithinItsPermissions() {
         expectRejected("may not delete") { try audit([drain, delete], permissions: []) }
         expectRejected("may not roll") { try audit([drain, .cloud(.stopMachine)], permissions: [.removeMachines]) }
     }
 
-    @Test func smallMachinesStayUntilTheLargeOnesExist() {
+    @Test func oldMachinesMustStayUntilResizedOnesExist() {
         expectRejected("ends with only 0 of the new size") { try audit([drain, delete]) { $0.spec.pools[0].instanceType = "local.large" } }
     }
 
-    @Test func aNewReleaseIsReportedAndNeedsPermission() throws {
+    @Test func newReleaseIsReportedAndNeedsPermission() throws {
         let install = [Action.machine(.installBinaries(version: Self.next))]
         expectRejected("doesn't upgrade them", code: .refused) { try audit(install) { $0.spec.kubernetesVersion = Self.next } }
         #expect(try audit(install, permissions: [.introduceRelease]) { $0.spec.kubernetesVersion = Self.next }.newRelease == Self.next)
