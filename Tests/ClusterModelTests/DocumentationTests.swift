@@ -54,7 +54,7 @@ import Testing
         #expect(count > 100)
     }
 
-    @Test func theIndexLinksToEveryPage() throws {
+    @Test func indexLinksToEveryPage() throws {
         let readme = try String(contentsOf: Self.root.appendingPathComponent("README.md"), encoding: .utf8)
         #expect(readme.contains("](docs/README.md)"))
         #expect(readme.contains("](CONTRIBUTING.md)"))

@@ -12,11 +12,11 @@ struct NetworkDesignTests {
         return spec
     }
 
-    @Test func `A cluster is looked for in its own region`() {
+    @Test func clusterLocationIsItsRegion() {
         #expect(spec([]).cloud.place == CloudPlace(.aws, region: "eu-central-1"))
     }
 
-    @Test func `A zone's subnet depends on its letter alone`() throws {
+    @Test func subnetRangeDependsOnlyOnZoneLetter() throws {
         let one = try AWSNetworkDesign(spec(["eu-central-1c"]))
         let three = try AWSNetworkDesign(spec(["eu-central-1b", "eu-central-1c", "eu-central-1a"]))
         #expect(one.subnets.map { "\($0.zone) \($0.text)" } == ["eu-central-1c 172.20.32.0/20"])
@@ -26,7 +26,7 @@ struct NetworkDesignTests {
             ])
     }
 
-    @Test func `Security groups let in what is listed here and nothing else`() throws {
+    @Test func securityGroupsHaveExactlyTheExpectedRules() throws {
         let rules = try AWSNetworkDesign(spec(["eu-central-1a"])).rules
         #expect(
             rules.map(\.part).sorted() == [
@@ -42,7 +42,7 @@ struct NetworkDesignTests {
     }
 
     /// https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_IpRange.html
-    @Test func `EC2 takes the description of every rule`() throws {
+    @Test func ruleDescriptionsAreValidForEC2() throws {
         var hidden = spec(["eu-central-1a"])
         hidden.cloud.aws?.topology = .private
         hidden.cloud.aws?.bastionType = "t3.micro"
@@ -53,7 +53,7 @@ struct NetworkDesignTests {
         }
     }
 
-    @Test func `A record is a part only where the spec asks for one, and one that it asks for no more is a difference`() throws {
+    @Test func dnsRecordFollowsTheSpec() throws {
         var spec = spec(["eu-central-1a"])
         let without = try AWSNetworkDesign(spec)
         #expect(!without.parts.keys.contains(where: AWSNetworkPart.isRecord) && !without.summary.contains("record"))
@@ -67,12 +67,12 @@ struct NetworkDesignTests {
             ])
     }
 
-    @Test func `Only an API that faces the internet has a second load loadBalancer`() throws {
+    @Test func onlyInternetFacingAPIHasPublicLoadBalancer() throws {
         #expect(try AWSNetworkDesign(spec(["eu-central-1a"])).loadBalancers.map(\.suffix) == ["internal", "public"])
         #expect(try AWSNetworkDesign(spec(["eu-central-1a"], exposure: .internal)).loadBalancers.map(\.suffix) == ["internal"])
     }
 
-    @Test func `Differences name what is missing, what is other and what is too much`() {
+    @Test func differencesListMissingChangedAndSurplusParts() {
         let reasons = NetworkDifference.reasons(
             on: .aws, desired: ["a": "1", "b": "2"], observed: ["b": "3", "rule c": "4", "subnet d": "5"])
         #expect(
@@ -87,7 +87,7 @@ struct NetworkDesignTests {
         #expect(NetworkDifference.summary(reasons)?.old == "differs: a, b, rule c")
     }
 
-    @Test func `Private subnets have public ones before them, a NAT gateway a zone, and SSH through the bastion alone`() throws {
+    @Test func privateTopologyHasEdgeSubnetsNATGatewaysAndBastion() throws {
         var spec = spec(["eu-central-1a", "eu-central-1b"])
         spec.cloud.aws?.topology = .private
         spec.cloud.aws?.bastionType = "t3.micro"

@@ -23,7 +23,7 @@ import Testing
         }
     }
 
-    @Test func theDocumentationHasTheSameTable() throws {
+    @Test func documentationHasTheSameTable() throws {
         let file = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../../../docs/reference/assets.md")
             .standardized
         let lines = try String(contentsOf: file, encoding: .utf8).split(separator: "\n").filter { $0.hasPrefix("| 1.") }
@@ -41,7 +41,7 @@ import Testing
         #expect(SupportedVersions.status(of: version) == nil)
     }
 
-    @Test func aNewerReleaseGetsTheNewestRow() throws {
+    @Test func newerReleaseUsesTheNewestRow() throws {
         #expect(try ReleaseTable.row(for: release("1.99.0")) == ReleaseTable.rows.last)
         #expect(try ["1.36.0", "1.37.9", "1.38.0"].map { try SupportedVersions.status(of: release($0)) } == [.tested, .checked, .unknown])
         #expect(try SupportedVersions.canUpgrade(from: release("1.36.3"), to: release("1.40.0")))
@@ -49,13 +49,13 @@ import Testing
         #expect(try !SupportedVersions.canUpgrade(from: release("1.20.2"), to: release("1.40.0")))
     }
 
-    @Test func aPinWinsOverTheMirrorAndThatOverTheTable() throws {
+    @Test func pinnedVersionOverridesMirrorAndMirrorOverridesTable() throws {
         let version = try release("1.34.3")
         var spec = Fixtures.cluster().spec
         spec.assets.source = AssetsSpec.official
         #expect(try spec.companions(for: version)?.containerd.description == "2.3.7")
         spec.assets.source = "/mirror"
-        #expect(try spec.companions(for: version)?.containerd.description == "2.3.8", "a cluster from before mirrors listed versions")
+        #expect(try spec.companions(for: version)?.containerd.description == "2.3.8", "the mirror lists no versions")
         var listed = MirrorVersions()
         (listed.containerd, listed.runc) = (try release("2.1.9"), try release("1.1.5"))
         spec.assets.record(listed, for: version)

@@ -30,7 +30,7 @@ import Testing
         ]
     }
 
-    @Test func twiceIsTheSameAsOnce() throws {
+    @Test func changesAreIdempotent() throws {
         var once = try state()
         var twice = try state()
         for change in try changes() {
@@ -44,7 +44,7 @@ import Testing
         }
     }
 
-    @Test func eachChangeHasItsSerial() throws {
+    @Test func eachChangeIncrementsTheSerial() throws {
         var state = try state()
         for (index, change) in try changes().enumerated() {
             state.apply(change)
@@ -52,7 +52,7 @@ import Testing
         }
     }
 
-    @Test func marksOnlyMoveForward() throws {
+    @Test func etcdStatusOnlyMovesForward() throws {
         let marks: [EtcdMark] = [.none, .initialising(token: "t", members: ["m"]), .initialised(token: "t")]
         for (rank, mark) in marks.enumerated() {
             for (otherRank, other) in marks.enumerated() {
@@ -74,20 +74,20 @@ import Testing
         #expect(Set(state.machines.keys) == ["demo-nodes-a-1", "demo-gpu-a-2"])
     }
 
-    @Test func aMachineThatIsNotIntendedIsNotMade() throws {
+    @Test func creationWithoutRecordedIntentIsIgnored() throws {
         var state = try state()
         state.apply(.machineMade(name: "ghost", providerID: "local://x", address: IPv4Address(rawValue: 1)))
         #expect(state.machines.isEmpty)
     }
 
-    @Test func deletingStays() throws {
+    @Test func deletingFlagIsNeverCleared() throws {
         var state = try state()
         state.apply(.deleting)
         for change in try changes() { state.apply(change) }
         #expect(state.deleting)
     }
 
-    @Test func survivesJSON() throws {
+    @Test func stateRoundTripsThroughJSON() throws {
         var state = try state()
         for change in try changes().dropLast(4) {
             state.apply(change)

@@ -74,7 +74,7 @@ import Testing
         #expect(IPv4CIDR("0.0.0.0/0")?.subrange(prefix: 32, at: (1 << 32) - 1)?.description == "255.255.255.255/32")
     }
 
-    @Test func isTextInJSON() throws {
+    @Test func rangeIsEncodedAsJSONString() throws {
         let range = try #require(IPv4CIDR("10.0.0.0/8"))
         let data = try JSONEncoder().encode([range])
         #expect(try JSONDecoder().decode([String].self, from: data) == ["10.0.0.0/8"])

@@ -13,12 +13,12 @@ import Testing
         ("11.1.2.3", true, "proxy.example:3128"), ("192.0.2.7", false, nil), ("localhost", true, nil), ("127.0.0.1", false, nil),
         ("::1", true, nil), ("169.254.169.254", false, nil),
     ])
-    func theEnvironmentDecides(_ host: String, _ isSecure: Bool, _ expected: String?) throws {
+    func proxyIsChosenFromTheEnvironment(_ host: String, _ isSecure: Bool, _ expected: String?) throws {
         let server = try ProxySettings(environment).server(for: host, isSecure: isSecure)
         #expect(server.map { "\($0.host):\($0.port)" } == expected)
     }
 
-    @Test func allAndNothing() throws {
+    @Test func allProxyAndWildcardNoProxyAreHonored() throws {
         let all = try ProxySettings(["ALL_PROXY": "http://me:pa%40ss@proxy.example"])
         let server = try #require(all.server(for: "one.example", isSecure: true))
         #expect(server.port == 80 && server.credentials?.revealText() == "me:pa@ss")
@@ -27,7 +27,7 @@ import Testing
     }
 
     @Test(arguments: ["socks5://proxy.example", "https://proxy.example", "http://proxy.example:x", "http://:8080", "http://me:hunter2@"])
-    func whatIsNoProxyIsRefused(_ text: String) {
+    func invalidProxyURLIsRejected(_ text: String) {
         let error = #expect(throws: SlipwayError.self) { try ProxySettings(["https_proxy": text]) }
         #expect(error?.code == .usage && error?.doing == "reading HTTPS_PROXY" && error?.cause.contains("hunter2") == false)
     }

@@ -13,7 +13,7 @@ import Testing
         "", "1", "1.20", "1.20.2.3", "1.20.x", "1.20.2-rc.1", "V1.20.2", "vv1.20.2", "1..2", "+1.20.2", "1.20. 2",
         "99999999999999999999.1.1",
     ])
-    func refuses(_ text: String) { #expect(KubernetesVersion(text) == nil) }
+    func malformedVersionIsRejected(_ text: String) { #expect(KubernetesVersion(text) == nil) }
 
     @Test func ordersByNumbers() throws {
         let texts = ["1.9.10", "1.10.0", "1.20.2", "1.20.10", "2.0.0"]
