@@ -3,7 +3,7 @@ import SpecFormat
 import TestSupport
 import Testing
 
-/// What companies ask of clusters on AWS, as `validate spec` checks it.
+/// Tests how `validate spec` checks the AWS settings for enterprise accounts.
 struct CompanyRulesTests {
     private func errors(labels: [String: String] = [:], hasRanges: Bool = true, _ change: (inout AWSCloudSpec) -> Void) -> [String] {
         var cluster = Fixtures.cluster()
@@ -21,14 +21,14 @@ struct CompanyRulesTests {
         return SpecValidation.diagnostics(for: cluster).filter { $0.severity == .error }.map(\.message)
     }
 
-    @Test func `Of the labels of kops a pool may have that of its group`() {
+    @Test func onlyTheInstanceGroupLabelOfKopsIsAllowed() {
         let group = errors(labels: ["kops.k8s.io/instancegroup": "nodes"]) { _ in }
         let other = errors(labels: ["kops.k8s.io/cluster": "demo"]) { _ in }
         #expect(group.isEmpty)
         #expect(other == ["the label 'kops.k8s.io/cluster' is set by Kubernetes or Slipway"])
     }
 
-    @Test func `Tags are such as all of AWS takes, and none that others set`() {
+    @Test func tagsMustBeValidAndNotReserved() {
         let fine = errors { $0.tags = ["Cost Centre": "a=b 42", "example.com/empty": ""] }
         #expect(fine.isEmpty)
         for key in ["AWS:team", "slipway.dev/pool", "kubernetes.io/cluster/demo", "name"] {
@@ -45,7 +45,7 @@ struct CompanyRulesTests {
         }
     }
 
-    @Test func `A boundary is a policy's ARN`() {
+    @Test func permissionsBoundaryMustBeAPolicyARN() {
         let fine = errors { $0.permissionsBoundary = "arn:aws:iam::123456789012:policy/company/limit" }
         #expect(fine.isEmpty)
         for arn in ["limit", "arn:aws:iam::123456789012:role/limit", "arn:aws:iam::123456789012:policy/a,b"] {
@@ -54,7 +54,7 @@ struct CompanyRulesTests {
         }
     }
 
-    @Test func `A path has a slash at both ends, and stays`() {
+    @Test func rolePathIsValidatedAndImmutable() {
         let fine = errors { $0.rolePath = "/teams/shop/" }
         let unended = errors { $0.rolePath = "/teams" }
         #expect(fine.isEmpty && unended == ["'/teams' is not a valid path in IAM"])
@@ -66,7 +66,7 @@ struct CompanyRulesTests {
         #expect(new.fixedChange(since: old, network: nil)?.field == "spec.cloud.aws.rolePath")
     }
 
-    @Test func `A key for volumes is one of the region, and stays`() {
+    @Test func volumeKeyIsRegionalAndImmutable() {
         let key = "arn:aws:kms:eu-central-1:123456789012:key/11111111-2222-3333-4444-555555555555"
         let fine = errors { $0.volumeKey = key }
         let alias = errors { $0.volumeKey = "alias/disks" }
@@ -79,24 +79,24 @@ struct CompanyRulesTests {
         #expect(new.fixedChange(since: old, network: nil)?.field == "spec.cloud.aws.volumeKey")
     }
 
-    @Test func `Further groups are up to four ids in an existing VPC`() {
+    @Test func extraSecurityGroupsAreUpToFourIDsInAnExistingVPC() {
         let fine = errors { ($0.vpcID, $0.nodeSecurityGroups) = ("vpc-0a1b2c3d", ["sg-0a1b2c3d"]) }
         let homeless = errors { $0.controlPlaneSecurityGroups = ["sg-0a1b2c3d"] }
         let five: [String] = ["web", "sg-0a1b2c31", "sg-0a1b2c32", "sg-0a1b2c33", "sg-0a1b2c34"]
         let wrong = errors { ($0.vpcID, $0.nodeSecurityGroups) = ("vpc-0a1b2c3d", five) }
-        #expect(fine.isEmpty && homeless == ["existing security groups are in an existing VPC"])
+        #expect(fine.isEmpty && homeless == ["existing security groups require an existing VPC"])
         #expect(wrong.count == 2 && wrong.contains("'web' is not a valid security group id"))
     }
 
-    @Test func `Further policies are ARNs`() {
+    @Test func extraPoliciesMustBeARNs() {
         let found = errors { $0.nodePolicies = ["arn:aws:iam::aws:policy/AmazonSSMManagedInstanceCore", "ReadOnlyAccess"] }
         #expect(found.count == 1 && found[0].hasPrefix("'ReadOnlyAccess' is not"))
     }
 
-    @Test func `Prefix lists are named by id, and can stand for ranges`() {
+    @Test func prefixListsAreIDsAndCanReplaceRanges() {
         let found = errors { ($0.apiPrefixLists, $0.sshPrefixLists) = (["pl-0a1b2c3d"], ["office"]) }
         #expect(found == ["'office' is not a valid prefix list id"])
         let closed = errors(hasRanges: false) { $0.apiPrefixLists = ["pl-0a1b2c3d"] }
-        #expect(closed.count == 1 && closed[0].hasPrefix("nobody may reach the machines over SSH"))
+        #expect(closed.count == 1 && closed[0].hasPrefix("no address may reach the machines over SSH"))
     }
 }

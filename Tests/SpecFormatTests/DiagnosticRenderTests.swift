@@ -7,7 +7,7 @@ import Testing
         .error, path: "spec.controlPlane.count", message: "an even number", suggestion: "1, 3 or 5", file: "demo.yaml", line: 7, column: 12,
         sourceLine: "    count: 2")
 
-    @Test func looksAsACompilersDo() {
+    @Test func rendersLikeACompilerDiagnostic() {
         #expect(
             diagnostic.render() == """
                 demo.yaml:7:12: error: an even number
@@ -16,14 +16,14 @@ import Testing
                 """)
     }
 
-    @Test func coloursOnlyWhenAsked() {
+    @Test func colorIsOptIn() {
         #expect(!diagnostic.render().contains("\u{1B}"))
         let colored = diagnostic.render(color: true)
         #expect(colored.contains("\u{1B}[1;31merror:\u{1B}[0m"))
         #expect(colored.replacing(/\u{1B}\[[0-9;]*m/, with: "") == diagnostic.render())
     }
 
-    @Test func saysWhereWithoutAFile() {
+    @Test func showsPathOrFlagWithoutAFile() {
         var other = diagnostic
         (other.file, other.line, other.column, other.sourceLine) = (nil, nil, nil, nil)
         #expect(other.render() == "spec.controlPlane.count: error: an even number\n      = 1, 3 or 5")
@@ -51,11 +51,11 @@ import Testing
         other.column = 10
         let lines = other.render().split(separator: "\n")
         #expect(lines[1] == "    7 |  k: 日本e\u{301}\u{FFFD}x")
-        // Tab, "k: ", two of two columns each, é, the replaced mark.
+        // The caret follows a tab, "k: ", two double-width characters, é and the replacement character.
         #expect(lines[2] == "      | " + String(repeating: " ", count: 10) + "^ 1, 3 or 5")
     }
 
-    @Test func countsAtTheEnd() {
+    @Test func summaryCountsErrorsAndWarnings() {
         var warning = diagnostic
         warning.severity = .warning
         #expect(SpecDiagnostics([diagnostic, diagnostic, warning]).render().hasSuffix("\n2 errors, 1 warning"))

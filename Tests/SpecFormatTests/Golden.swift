@@ -11,7 +11,7 @@ enum Golden {
         #expect(text == wanted, "differs from Golden/\(name)", sourceLocation: sourceLocation)
     }
 
-    /// Names of the inputs in a folder, without `.yaml`, sorted.
+    /// Returns the sorted names of the inputs in a folder, without `.yaml`.
     static func inputs(_ name: String) -> [String] {
         let names = (try? FileManager.default.contentsOfDirectory(atPath: folder.appendingPathComponent(name).path)) ?? []
         return names.filter { $0.hasSuffix(".yaml") }.map { String($0.dropLast(5)) }.sorted()

@@ -3,14 +3,14 @@ import SpecFormat
 import Testing
 
 @Suite struct HostsRulesTests {
-    /// That there is this error and no other.
+    /// Expects exactly one error, at `path`, whose message contains `words`.
     private func expect(_ text: String, at path: String, _ words: String, sourceLocation: SourceLocation = #_sourceLocation) {
         let errors = Specs.findings(text).filter { $0.severity == .error }
         #expect(errors.map(\.path) == ["spec.\(path)"], "\(errors)", sourceLocation: sourceLocation)
         #expect(errors.allSatisfy { $0.message.contains(words) && $0.line != nil }, "\(errors)", sourceLocation: sourceLocation)
     }
 
-    @Test func aPoolScalesWithinItsList() throws {
+    @Test func poolScalesWithinItsHostList() throws {
         let hosts = "hosts: [10.0.0.21, 10.0.0.22, 10.0.0.23]"
         for (limits, least) in [("min: 1, max: 3", 1), ("count: 2, max: 3", 2), ("max: 3", 3)] {
             let pool = try HostSpecs.cluster(HostSpecs.text(pool: "\(limits), \(hosts)")).spec.pools[0]
@@ -20,17 +20,18 @@ import Testing
         expect(HostSpecs.text(pool: "min: 0, max: 3, \(hosts)"), at: "pools[0].min", "from zero")
     }
 
-    @Test func aHostThatIsWrong() {
+    @Test func invalidHostAddressesAreRejected() {
         let cases: [(String, String, String)] = [
             ("node.example.com", "", "an IPv4 address is needed"), ("'ops@10.0.0.21'", "", "more than an IPv4 address"),
-            ("{user: ops}", ".address", "is missing"), ("0.0.0.0", ".address", "no host's"), ("224.0.0.1", ".address", "multicast"),
+            ("{user: ops}", ".address", "is missing"), ("0.0.0.0", ".address", "not a host address"),
+            ("224.0.0.1", ".address", "multicast"),
             ("255.255.255.255", ".address", "broadcast"), ("{address: 10.0.0.11, port: 23}", ".address", "listed twice"),
             ("10.244.0.5", ".address", "range for pods"), ("10.96.0.5", ".address", "range for services"),
         ]
         for (host, field, words) in cases { expect(HostSpecs.text(pool: "hosts: [\(host)]"), at: "pools[0].hosts[0]\(field)", words) }
     }
 
-    @Test func aFieldOfAHostThatIsWrong() {
+    @Test func invalidHostFieldsAreRejected() {
         let cases: [(String, String, String)] = [
             ("port: 0", "port", "out of range"), ("port: 65536", "port", "out of range"), ("user: '-x'", "user", "plain user name"),
             ("user: a b", "user", "plain user name"), ("identity: id", "identity", "absolute"), ("zone: Rack", "zone", "a zone's name"),
@@ -44,14 +45,14 @@ import Testing
         }
     }
 
-    @Test func whatTwoHostsShare() {
+    @Test func duplicateHostKeysAndClusterAddressesAreRejected() {
         for (key, value) in [("hostKey", HostSpecs.key), ("clusterAddress", "10.0.1.1")] {
             let pool = "hosts: [{address: 10.0.0.21, \(key): '\(value)'}, {address: 10.0.0.22, \(key): '\(value)'}]"
             expect(HostSpecs.text(pool: pool), at: "pools[0].hosts[1].\(key)", "spec.pools[0].hosts[0] as well")
         }
     }
 
-    @Test func poolsAndTheControlPlane() {
+    @Test func invalidPoolAndControlPlaneFieldsAreRejected() {
         let cases: [(String, String, String)] = [
             ("count: 2", "count", "more than the 1 host"), ("zones: [b]", "zones", "follow from the hosts"),
             ("instanceType: big", "instanceType", "no instance types"), ("update: {strategy: replace}", "update.strategy", "in place"),
@@ -69,7 +70,7 @@ import Testing
         expect(Specs.text("pools: [{name: nodes, hosts: [10.0.0.21]}]"), at: "pools[0].hosts", "the cloud is local")
     }
 
-    @Test func settings() {
+    @Test func invalidCloudSettingsAreRejected() {
         expect(HostSpecs.text(settings: "{network: 10.244.1.0/24}"), at: "cloud.hosts.network", "range for pods")
         expect(HostSpecs.text(settings: "{apiAddress: 'https://a'}"), at: "cloud.hosts.apiAddress", "neither")
         expect(HostSpecs.text(settings: "{tunnel: {mtu: 9000}}"), at: "cloud.hosts.tunnel.mtu", "out of range")
@@ -83,13 +84,13 @@ import Testing
         #expect(keys.contains { $0.message == "Slipway never changes who may log in to a host" })
     }
 
-    /// Only the addresses at which hosts reach each other must be outside of the cluster's ranges.
-    @Test func aLoginAddressMayBeInTheRangeOfPods() {
+    /// Only the addresses at which hosts reach each other must be outside the cluster's ranges.
+    @Test func loginAddressMayBeInThePodRange() {
         #expect(Specs.findings(HostSpecs.text(settings: "{network: 10.0.0.0/24}", pool: "hosts: [10.244.0.5]")).isEmpty)
         #expect(Specs.findings(HostSpecs.text(pool: "hosts: [{address: 10.244.0.5, clusterAddress: 10.0.0.21}]")).isEmpty)
     }
 
-    @Test func zonesAreWarnedOfOnceTheyAreNamed() {
+    @Test func zoneWarningAppearsOnlyWithExplicitZones() {
         #expect(Specs.findings(HostSpecs.text(plane: "{hosts: [10.0.0.11, 10.0.0.12, 10.0.0.13]}")).isEmpty)
         let found = Specs.findings(HostSpecs.text(plane: "{hosts: [10.0.0.11, 10.0.0.12, {address: 10.0.0.13, zone: b}]}"))
         #expect(found.map(\.message) == ["the control plane does not survive the loss of a zone"])

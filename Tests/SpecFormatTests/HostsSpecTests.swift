@@ -5,7 +5,7 @@ import TestSupport
 import Testing
 
 @Suite struct HostsSpecTests {
-    @Test func defaultsFollowFromTheHosts() throws {
+    @Test func defaultsAreDerivedFromTheHosts() throws {
         let read = try Specs.decode(HostSpecs.full).get()
         let spec = read.cluster.spec
         #expect(read.warnings.isEmpty)
@@ -21,7 +21,7 @@ import Testing
         #expect(jumps == [nil, 0, nil])
     }
 
-    @Test func theSmallestHasSettingsAndNoPools() throws {
+    @Test func minimalSpecHasDefaultSettingsAndNoPools() throws {
         let text = Specs.text("controlPlane: {hosts: [10.0.0.11]}").replacing("provider: local", with: "provider: hosts")
         let spec = try HostSpecs.cluster(text).spec
         #expect(spec.pools.isEmpty)
@@ -29,7 +29,7 @@ import Testing
     }
 
     @Test(arguments: [HostSpecs.full, HostSpecs.text(), HostSpecs.text(pool: "hosts: []")])
-    func whatIsWrittenReadsBack(text: String) throws {
+    func specRoundTripsThroughYAMLAndJSON(text: String) throws {
         let cluster = try HostSpecs.cluster(text)
         #expect(try HostSpecs.cluster(SpecEncoder.yaml(cluster)) == cluster)
         let json = try JSONEncoder().encode(cluster)
@@ -49,7 +49,7 @@ import Testing
         #expect(differences == ["spec.pools[nodes].count: 2 -> 1", "spec.pools[nodes].hosts[10.0.0.21]: was listed"])
     }
 
-    @Test func anotherOrderIsADifference() throws {
+    @Test func reorderingHostsIsADifference() throws {
         let old = try HostSpecs.cluster(HostSpecs.text(pool: "count: 1, hosts: [10.0.0.21, 10.0.0.22]"))
         let new = try HostSpecs.cluster(HostSpecs.text(pool: "count: 1, hosts: [10.0.0.22, 10.0.0.21]"))
         let differences = SpecDiff.differences(old: old, new: new).map(\.description)
@@ -66,7 +66,7 @@ import Testing
         #expect(longer.spec.pools.first?.count == 2)
     }
 
-    @Test func flagsPointToAFile() {
+    @Test func flagsSuggestUsingASpecFile() {
         guard case .failure(let failure) = SpecFlags(name: "demo", cloud: "hosts", nodeCount: 2).read() else {
             Issue.record("accepted")
             return

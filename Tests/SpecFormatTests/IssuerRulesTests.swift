@@ -13,7 +13,7 @@ struct IssuerRulesTests {
         return SpecValidation.diagnostics(for: cluster).count { $0.severity == .error }
     }
 
-    @Test func onlyWhatIAMTakesIsAnIssuer() {
+    @Test func invalidIssuerStoresAndURLsAreRejected() {
         let others = errors()
         #expect(errors(store: "s3://tokens/a/", url: "https://id.example.com/Clusters") == others)
         for store in ["tokens", "s3://", "s3://backups/tokens", "s3://tokens/" + String(repeating: "a", count: 199)] {

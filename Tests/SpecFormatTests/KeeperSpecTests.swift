@@ -8,7 +8,7 @@ import Testing
     private static let key = "arn:aws:kms:eu-central-1:111122223333:key/1234abcd-12ab-34cd-56ef-1234567890ab"
     private static let line = "keeper: {package: 'https://example.com/slipway_1_amd64.deb', sha256: \(digest), store: 's3://all/ours'}"
 
-    /// The errors that the keeper adds to a cluster.
+    /// Returns the errors that adding a keeper to the cluster causes.
     private func errors(_ cluster: Cluster, _ change: (inout KeeperSpec) -> Void = { _ in }) -> [String] {
         let others: [String] = SpecValidation.diagnostics(for: cluster).map(\.message)
         var keeper = KeeperSpec(package: "/srv/slipway.deb", sha256: Self.digest, store: "s3://all")
@@ -18,13 +18,13 @@ import Testing
         return SpecValidation.diagnostics(for: changed).map(\.message).filter { !others.contains($0) }
     }
 
-    @Test func itIsReadAndWrittenAgain() throws {
+    @Test func keeperSpecRoundTrips() throws {
         let cluster = try HostSpecs.cluster(HostSpecs.text(more: Self.line))
         #expect(cluster.spec.keeper?.folder?.url == "s3://all/ours")
         #expect(try HostSpecs.cluster(SpecEncoder.yaml(cluster)) == cluster)
     }
 
-    @Test func whatCannotWorkOnHostsIsNamed() throws {
+    @Test func unusableSettingsOnHostsAreRejected() throws {
         let hosts = try HostSpecs.cluster(HostSpecs.text())
         #expect(errors(hosts) == [])
         for text in ["", "slipway.deb", "https://example.com", "https://ann:secret@example.com/a.deb", "https://example.com/a.deb?b=c"] {
@@ -40,7 +40,7 @@ import Testing
         #expect(errors(try Specs.cluster()) == ["local machines cannot repair each other"])
     }
 
-    @Test func onAWSItNeedsAKeyAndAssetsThatMachinesReach() {
+    @Test func keeperOnAWSNeedsKMSKeyAndReachableAssets() {
         var aws = Fixtures.cluster(zones: ["eu-central-1a"])
         aws.spec.cloud = CloudSpec(provider: .aws, aws: AWSCloudSpec(region: "eu-central-1"))
         aws.spec.assets = AssetsSpec()

@@ -5,7 +5,7 @@ import Testing
 @testable import SpecFormat
 
 @Suite struct SSHPublicKeyTests {
-    /// The wire format: each field with its length before it.
+    /// Returns a public key in the SSH wire format, where each field is prefixed with its length.
     private func key(_ type: String, _ fields: [[UInt8]]) -> String {
         let blob = ([Array(type.utf8)] + fields).flatMap { field in
             withUnsafeBytes(of: UInt32(field.count).bigEndian) { Array($0) } + field
@@ -28,7 +28,7 @@ import Testing
         #expect(problem.suggestion?.contains("ed25519") == true)
     }
 
-    @Test func refusesDamage() {
+    @Test func refusesMalformedKeys() {
         #expect(SSHPublicKey.problem(key("ssh-ed25519", [Array(repeating: 7, count: 31)])) != nil)
         #expect(SSHPublicKey.problem(key("ssh-ed25519", [Array(repeating: 7, count: 32), [1]])) != nil)
         #expect(SSHPublicKey.problem(key("ecdsa-sha2-nistp256", [Array("nistp384".utf8), Array(repeating: 4, count: 97)])) != nil)

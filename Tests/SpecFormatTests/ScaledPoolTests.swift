@@ -8,7 +8,7 @@ import Testing
         try SpecDecoder.decode(try SpecEdit.apply(assignments, to: cluster), file: "demo.yaml").get().cluster
     }
 
-    @Test func minTakesThePlaceOfCount() throws {
+    @Test func minReplacesCount() throws {
         let first = try set(["pools.nodes.count=2", "pools.nodes.max=5"], in: try Specs.cluster())
         #expect(first.spec.pools[0].minimum == 2)
         let pool = try set(["pools.nodes.min=3"], in: first).spec.pools[0]
@@ -16,9 +16,9 @@ import Testing
         #expect(try JSONDecoder().decode(PoolSpec.self, from: JSONEncoder().encode(pool)) == pool)
     }
 
-    @Test func wrongLimitsAreNamed() throws {
+    @Test func invalidLimitsAreRejected() throws {
         let cases: [(count: Int, min: Int?, max: Int?, words: String)] = [
-            (1, 1, nil, "does not scale"), (2, 1, 5, "in the place of count"), (3, 3, 2, "max is 2"), (0, 0, 2, "add-ons need a worker"),
+            (1, 1, nil, "does not scale"), (2, 1, 5, "min instead of count"), (3, 3, 2, "max is 2"), (0, 0, 2, "add-ons need a worker"),
             (1, 1, 300, "while rolling"), (1, 1, Int.max, "more machines than"),
         ]
         for limits in cases {

@@ -25,20 +25,20 @@ import Testing
         #expect(cluster.spec.pools.map(\.count) == [2, 1])
     }
 
-    @Test(arguments: [(1, 1), (2, 1), (3, 3), (4, 3), (5, 5)]) func controlPlaneIsOneAZoneAndOdd(zones: Int, count: Int) {
+    @Test(arguments: [(1, 1), (2, 1), (3, 3), (4, 3), (5, 5)]) func defaultControlPlaneCountIsOnePerZoneAndOdd(zones: Int, count: Int) {
         #expect(SpecDefaults.controlPlaneCount(zones: zones) == count)
     }
 
-    @Test func emptyFieldsAreLeftToSlipway() throws {
+    @Test func emptyFieldsGetDefaults() throws {
         let text = "kubernetesVersion:\naccess:\ncontrolPlane: ~\npools: null\nnetwork: {podCIDR: }\nassets:\ndeletionProtection:"
         #expect(try Specs.cluster(text) == Specs.cluster())
     }
 
-    @Test func noPoolsAreNoPools() throws { #expect(try Specs.cluster("pools: []").spec.pools.isEmpty) }
+    @Test func emptyPoolListGetsNoDefaultPool() throws { #expect(try Specs.cluster("pools: []").spec.pools.isEmpty) }
 
-    /// A network that is known by name gives pods the addresses that the rest of the cluster expects. A file of the user's own stays as it is.
+    /// A published network manifest is adapted to the cluster's pod range. The user's own file is left unchanged.
     @Test(arguments: [("{name: flannel}", "10.1.0.0/16"), ("{name: mine, files: [flannel.yaml]}", "10.244.0.0/16")])
-    func publishedNetworksHaveThePodsRange(_ manifest: String, _ range: String) throws {
+    func publishedNetworkManifestsUseThePodRange(_ manifest: String, _ range: String) throws {
         let text = Specs.text("network: {podCIDR: 10.1.0.0/16, provider: none}\nmanifests: [\(manifest)]")
         func settings(_ range: String) -> String {
             "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, data: {net-conf.json: '{\"Network\": \"\(range)\"}'}}\n"
@@ -49,8 +49,8 @@ import Testing
         #expect(try read.get().cluster.spec.manifests?.map(\.content) == [settings(range)])
     }
 
-    /// What YAML 1.1 would take for booleans, numbers, dates and nothing is the text that it is.
-    @Test func readsTextAsItIsWritten() throws {
+    /// Scalars that YAML 1.1 would read as booleans, numbers, dates or null stay strings.
+    @Test func ambiguousScalarsStayStrings() throws {
         let cluster = try Specs.cluster(
             """
             kubernetesVersion: 1.20.2
@@ -76,7 +76,7 @@ import Testing
         #expect(try Specs.cluster("kubernetesVersion: \(text)").spec.kubernetesVersion?.description == "1.20.2")
     }
 
-    @Test func everyMistakeHasPlaceLineAndPath() throws {
+    @Test func diagnosticsHaveFileLineAndPath() throws {
         let found = Specs.findings(Specs.text("controlPlane:\n  count: 2\nassets: {source: offical}"))
         #expect(found.map(\.path) == ["spec.controlPlane.count", "spec.assets.source"])
         let first = try #require(found.first)
@@ -87,24 +87,24 @@ import Testing
         #expect(found.allSatisfy { $0.severity == .error && $0.flag == nil })
     }
 
-    /// A value that could not be read must not make rules speak of the default in its place.
-    @Test func doesNotBlameStandIns() {
+    /// Rules must not report errors about the default that stands in for an unreadable value.
+    @Test func unreadableValuesCauseNoFollowUpErrors() {
         let found = Specs.findings(
             Specs.text("network: {podCIDR: oops, serviceCIDR: 10.244.0.0/20}\ncontrolPlane: {count: x, zones: [a, b, c]}"))
         #expect(found.map(\.path) == ["spec.network.podCIDR", "spec.controlPlane.count"])
     }
 
-    @Test func comparesTheNameWithTheCommands() throws {
+    @Test func nameMustMatchTheCommandLine() throws {
         #expect(try Specs.decode(Specs.text(), expectedName: "demo").get().cluster.name == "demo")
         guard case .failure(let failure) = Specs.decode(Specs.text(), expectedName: "other") else {
             Issue.record("accepted a file of another cluster")
             return
         }
-        #expect(failure.diagnostics.map(\.message) == ["the file is of the cluster 'demo', the command of 'other'"])
+        #expect(failure.diagnostics.map(\.message) == ["the file is for cluster 'demo', but the command names 'other'"])
         #expect(failure.diagnostics.first?.line == 4)
     }
 
-    @Test func theCloudMayBringItsInstanceTypes() throws {
+    @Test func cloudCanSupplyItsInstanceTypes() throws {
         let text = Specs.text("controlPlane: {instanceType: local.huge}\npools: []")
         let huge = InstanceType(name: "local.huge", cpus: 64, memoryMiB: 1 << 20)
         let read = try SpecDecoder.decode(text, file: "demo.yaml", instanceTypes: InstanceType.local + [huge]).get()
@@ -115,7 +115,7 @@ import Testing
         }
     }
 
-    @Test func convertsToTheProgramsError() throws {
+    @Test func diagnosticsConvertToSlipwayError() throws {
         guard case .failure(let failure) = Specs.decode(Specs.text("controlPlane: {count: 0}\nfoo: 1")) else {
             Issue.record("accepted")
             return

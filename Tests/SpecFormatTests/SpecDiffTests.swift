@@ -29,7 +29,7 @@ import Testing
                 ])
     }
 
-    @Test func aPoolMoreOrLessIsOneDifference() throws {
+    @Test func addedOrRemovedPoolIsOneDifference() throws {
         #expect(try differences("", "pools: [{name: nodes}, {name: gpu, count: 4}]") == ["spec.pools[gpu]: 4 machines of local.small"])
         #expect(
             try differences("", "pools: [{name: gpu}]") == [
@@ -37,8 +37,8 @@ import Testing
             ])
     }
 
-    /// What create resolved and wrote down is not undone by a file that leaves it open.
-    @Test func leavingTheChoiceIsNoDifference() throws {
+    /// A file that omits a field doesn't undo the value that create resolved and stored.
+    @Test func omittingAResolvedFieldIsNoDifference() throws {
         #expect(try differences("kubernetesVersion: 1.20.2", "").isEmpty)
         #expect(try differences("", "kubernetesVersion: 1.20.2") == ["spec.kubernetesVersion: 1.20.2"])
     }

@@ -3,7 +3,7 @@ import SpecFormat
 import Testing
 
 @Suite struct SpecFlagsTests {
-    @Test func nothingButTheCloudIsTheMinimalFile() throws {
+    @Test func cloudFlagAloneEqualsTheMinimalFile() throws {
         #expect(try SpecFlags(name: "demo", cloud: "local").read().get().cluster == Specs.cluster())
     }
 
@@ -33,7 +33,7 @@ import Testing
         #expect(Set(fromFlags.warnings.map(\.message)) == Set(fromFile.warnings.map(\.message)))
     }
 
-    @Test func mistakesNameTheirFlag() throws {
+    @Test func errorsNameTheirFlag() throws {
         let flags = SpecFlags(
             name: "Demo", cloud: "locl", zones: ["local-a", "local-a"], controlPlaneCount: 2, controlPlaneSize: "huge", nodeCount: -1,
             nodeSize: "local.smal", kubernetesVersion: "1.20", access: ["10.0.0.1/8"], assets: "x", podCIDR: "y", localCIDR: "10.96.0.0/24")
@@ -53,17 +53,17 @@ import Testing
         try Golden.expect(failure.render() + "\n", equals: "flags.txt")
     }
 
-    @Test func aNameIsEnough() throws {
+    @Test func nameAloneIsEnough() throws {
         #expect(try SpecFlags(name: "demo").read().get().cluster == SpecFlags(name: "demo", cloud: "local").read().get().cluster)
     }
 
-    /// As the message that asks for the flag has it.
-    @Test func everybodyMayBeNamedTwice() throws {
+    /// The message that asks for `--open-to-world` suggests this combination.
+    @Test func openToWorldMayBeCombinedWithFullAccessRange() throws {
         let flags = SpecFlags(name: "demo", cloud: "local", access: ["0.0.0.0/0"], openToWorld: true)
         #expect(try flags.read().get().cluster.spec.access.api.map(\.description) == ["0.0.0.0/0"])
     }
 
-    @Test func openToWorldIsEveryRange() throws {
+    @Test func openToWorldAllowsEveryAddress() throws {
         let access = try SpecFlags(name: "demo", cloud: "local", openToWorld: true).read().get().cluster.spec.access
         #expect(access.api.map(\.description) == ["0.0.0.0/0"])
         #expect(access.ssh == access.api)

@@ -6,8 +6,8 @@ import Yams
 
 @testable import SpecFormat
 
-/// Many damaged specs: always a cluster or a reason, never a crash or a wait, and nothing is accepted that the schema for
-/// editors rejects. Each failure names its seed.
+/// Decodes many mutated specs. Each must give a cluster or an error, without crashing or hanging, and none that the JSON schema rejects may
+/// be accepted. Each failure names its seed.
 @Suite struct SpecFuzzTests {
     private static let inputs = 3000
 
@@ -65,15 +65,15 @@ import Yams
             }
         }
         print("spec: \(Self.inputs) inputs, \(accepted) accepted")
-        #expect(accepted > Self.inputs / 20, "the damage leaves too few readable")
+        #expect(accepted > Self.inputs / 20, "too few mutated specs are valid")
     }
 
-    /// The validator itself rejects.
+    /// Checks the validator itself, so that the test above can fail.
     @Test(arguments: [
         ("count: 2", "count: two"), ("count: 2", "count: 2, extra: 1"), ("name: demo", "name: Demo"), ("kind: Cluster", "kind: Node"),
         ("effect: NoSchedule", "effect: Never"), ("provider: local", "provider: mars"),
     ])
-    func theValidatorFindsWhatIsWrong(old: String, new: String) throws {
+    func schemaValidatorRejectsInvalidSpecs(old: String, new: String) throws {
         let validator = JSONSchemaValidator(SpecJSONSchema.document)
         func problems(_ text: String) throws -> [String] {
             validator.problems(CoreSchema.value(try #require(try Yams.compose(yaml: text, .basic))))
@@ -83,7 +83,7 @@ import Yams
     }
 }
 
-/// YAML's own reading of plain words (the core schema of YAML 1.2), as editors read a spec.
+/// Resolves plain scalars with the YAML 1.2 core schema, as editors do.
 private enum CoreSchema {
     static func value(_ node: Node) -> JSONValue {
         switch node {
@@ -102,7 +102,7 @@ private enum CoreSchema {
         case "false", "False", "FALSE": return .bool(false)
         default: break
         }
-        // Nothing else is a number, and an expression takes its time.
+        // Skip the slow regular expressions for text that can't be a number.
         guard let first = text.utf8.first, "+-.0123456789".utf8.contains(first) else { return .string(text) }
         if text.wholeMatch(of: /[-+]?[0-9]+/) != nil { return Int(text).map(JSONValue.int) ?? .double(Double(text) ?? 0) }
         if text.wholeMatch(of: /[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?/) != nil { return .double(Double(text) ?? 0) }

@@ -2,9 +2,9 @@ import ClusterModel
 import SpecFormat
 import Testing
 
-/// Each input in `Golden/spec` with all that is said about it, or with the spec that it makes.
+/// Compares the diagnostics or the resulting spec of each input in `Golden/spec` with its golden file.
 @Suite struct SpecGoldenTests {
-    @Test(arguments: Golden.inputs("spec")) func output(_ name: String) throws {
+    @Test(arguments: Golden.inputs("spec")) func outputMatchesGoldenFile(_ name: String) throws {
         var output: String
         switch SpecDecoder.decode(try Golden.input("spec/\(name)"), file: "\(name).yaml") {
         case .success(let read):
@@ -20,7 +20,7 @@ import Testing
         try Golden.expect(output, equals: "spec/\(name).txt")
     }
 
-    @Test func thereAreInputs() { #expect(Golden.inputs("spec").count > 40) }
+    @Test func goldenInputsExist() { #expect(Golden.inputs("spec").count > 40) }
 
     @Test func noSecretIsShown() throws {
         for name in ["ssh-keys", "assets-password"] {
@@ -34,7 +34,7 @@ import Testing
         }
     }
 
-    /// Whatever a file holds, what is printed about it moves no cursor.
+    /// Diagnostics must not pass a file's control characters on to the terminal.
     @Test(arguments: Golden.inputs("spec")) func printsNoControlCharacters(_ name: String) throws {
         guard case .failure(let failure) = SpecDecoder.decode(try Golden.input("spec/\(name)"), file: "a\u{1B}[2J.yaml") else { return }
         let hostile = failure.render().unicodeScalars.filter { scalar in

@@ -5,7 +5,7 @@ import Yams
 
 @testable import SpecFormat
 
-/// The schema that editors are given knows what the decoder knows.
+/// Tests that the JSON schema for editors agrees with the decoder.
 @Suite struct SpecJSONSchemaTests {
     private let schema = SpecJSONSchema.document
 
@@ -28,8 +28,7 @@ import Yams
         check(schema, at: "")
     }
 
-    /// What the schema requires is what the decoder misses, and nothing else.
-    @Test func whatItRequiresTheDecoderRequiresToo() {
+    @Test func schemaAndDecoderRequireTheSameFields() {
         let required = Set(at("spec")?["required"]?.elements.compactMap(\.text) ?? [])
         for key in ClusterSpec.fields.map(\.key) {
             let text = Specs.text().replacing("cloud: {provider: local}", with: key == "cloud" ? "pools: []" : "cloud: {provider: local}")
@@ -38,7 +37,7 @@ import Yams
         }
     }
 
-    @Test func itIsAsWanted() throws {
+    @Test func schemaMatchesGoldenFile() throws {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
         try Golden.expect(String(decoding: try encoder.encode(schema), as: UTF8.self) + "\n", equals: "schema.json")

@@ -6,9 +6,9 @@ import Testing
 
 @testable import SpecFormat
 
-/// Over many random specs and texts; each failure names its seed.
+/// Checks properties over many random specs and texts. Each failure names its seed.
 @Suite struct SpecPropertyTests {
-    @Test func readingWhatWasWrittenGivesTheSame() throws {
+    @Test func specsRoundTripThroughYAML() throws {
         for seed in UInt64(0)..<300 {
             var generator = SeededGenerator(seed: seed)
             let cluster = RandomSpec.cluster(&generator)
@@ -20,8 +20,8 @@ import Testing
         }
     }
 
-    /// Also what wants to be a number, a command to a terminal or an indentation; by Slipway's reader of specs and as kubectl reads it.
-    @Test func everyTextComesBackLetterByLetter() throws {
+    /// Includes text that resembles numbers, terminal escapes or indentation, read both by Slipway's spec reader and as kubectl reads it.
+    @Test func everyStringRoundTripsByteForByte() throws {
         let parts = [
             "a", "b: c", " ", "  ", "\t", "\n", "\n\n", "\r\n", "\r", "#", "- ", "\"", "\\", "'", "12", "e4567", ":30", "0x", ".", "_",
             "yes", "~", "|", "&a",
@@ -55,7 +55,7 @@ import Testing
     }
 
     /// The state holds specs as JSON.
-    @Test func specsSurviveJSON() throws {
+    @Test func specsRoundTripThroughJSON() throws {
         for seed in UInt64(0)..<50 {
             var generator = SeededGenerator(seed: seed)
             let cluster = RandomSpec.cluster(&generator)
@@ -63,7 +63,7 @@ import Testing
         }
     }
 
-    @Test func differencesAreNoneOfItselfAndSomeOfOthers() {
+    @Test func diffIsEmptyOnlyForEqualSpecs() {
         for seed in UInt64(0)..<50 {
             var generator = SeededGenerator(seed: seed)
             let one = RandomSpec.cluster(&generator)
@@ -73,8 +73,8 @@ import Testing
         }
     }
 
-    /// Texts as they come out of a bad day: always a cluster or a reason, never a crash, and every place lies in the text.
-    @Test func damagedTextsGiveAClusterOrAReason() throws {
+    /// Corrupted text must give a cluster or an error without crashing, and every reported position must be inside the text.
+    @Test func corruptedSpecsGiveAClusterOrAnError() throws {
         let inputs = try Golden.inputs("spec").map { try Golden.input("spec/\($0)") }
         let valid = try Golden.inputs("spec").filter { $0.hasPrefix("valid-") }.map { try Golden.input("spec/\($0)") }
         let parts: [String] = [
@@ -113,11 +113,11 @@ import Testing
                 }
             }
         }
-        #expect(clusters > 40, "the damage leaves too few readable")
+        #expect(clusters > 40, "too few mutated specs are valid")
     }
 }
 
-/// Valid specs, with text that wants to be misread.
+/// Generates valid specs with strings that are easy to misread as other YAML types.
 enum RandomSpec {
     private static let words = ["no", "on", "y", "null", "true", "e5", "local-a", "local-b", "a", "z-1", "x0"]
     private static let values = ["", "yes", "1.20", "0x10", "1_000", "2001-01-01", "012", "1e3", "a.b_c-d", "12", "No", "NULL", "x:y"]
@@ -151,7 +151,7 @@ enum RandomSpec {
                 registries: generator.pick([nil, [], registries])))
     }
 
-    /// Valid objects with text that blocks and quotes have to keep whole.
+    /// Returns valid manifests with text that YAML blocks and quoting must preserve exactly.
     private static func objects(_ generator: inout SeededGenerator) -> String {
         let parts = [
             "a: comment", "", " ", "  indented", "\t", "ends in a blank ", "ü \u{1F680}", "---", "'\"", "👩\u{200D}💻", "12e4567", "\r",

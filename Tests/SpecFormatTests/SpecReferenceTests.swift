@@ -4,7 +4,7 @@ import Testing
 
 @testable import SpecFormat
 
-/// `docs/reference/spec.md` tells the truth: its examples are valid, its messages are those that the program gives.
+/// Checks that the examples in `docs/reference/spec.md` are valid, and that its messages match the program's.
 @Suite struct SpecReferenceTests {
     private let page: String
 
@@ -17,14 +17,14 @@ import Testing
         page.components(separatedBy: "```\(language)\n").dropFirst().compactMap { $0.components(separatedBy: "```").first }
     }
 
-    @Test func itsSpecsAreTheMinimalOneAndItsDefaults() throws {
+    @Test func documentedSpecsAreTheMinimalOneAndItsDefaults() throws {
         let specs = blocks("yaml")
         try #require(specs.count == 2)
         #expect(try Specs.decode(specs[0]).get() == ReadSpec(cluster: Specs.cluster()))
         #expect(SpecEncoder.yaml(try Specs.cluster()) == specs[1])
     }
 
-    @Test func itsExamplesAreValid() throws {
+    @Test func documentedExamplesAreValid() throws {
         let examples = page.split(separator: "\n").filter { $0.hasPrefix("Example: `") }.map { $0.dropFirst(10).dropLast() }
         #expect(examples.count > 8)
         for example in examples {
@@ -38,8 +38,8 @@ import Testing
         }
     }
 
-    /// Messages and suggestions of the page, read back from its excerpts.
-    @Test func itsMessagesAreReal() throws {
+    /// Every error that the page quotes must occur in a golden file.
+    @Test func documentedMessagesMatchRealOnes() throws {
         let golden = Golden.inputs("spec").compactMap { name in
             (try? Data(contentsOf: Golden.folder.appendingPathComponent("spec/\(name).txt"))).map { String(decoding: $0, as: UTF8.self) }
         }.joined()
@@ -50,7 +50,7 @@ import Testing
         for message in messages { #expect(golden.contains("error: \(message)\n"), "\(message)") }
     }
 
-    @Test func namesEveryField() {
+    @Test func everyFieldIsDocumented() {
         for field in FieldNames.all.sorted() {
             #expect(page.contains("`\(field)`") || page.contains(".\(field)`") || page.contains("`\(field)."), "\(field)")
         }

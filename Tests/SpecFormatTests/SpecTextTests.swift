@@ -2,7 +2,7 @@ import ClusterModel
 import SpecFormat
 import Testing
 
-/// Files that are wrong before they are YAML, and texts that only look odd.
+/// Tests files that are invalid before YAML parsing, and unusual files that are valid.
 @Suite struct SpecTextTests {
     private func failure(_ bytes: [UInt8]) -> [Diagnostic] {
         guard case .failure(let failure) = SpecDecoder.decode(bytes, file: "demo.yaml") else { return [] }
@@ -14,28 +14,28 @@ import Testing
         #expect(failure(Array(text.utf8)).map(\.message) == ["the file has \(text.utf8.count) bytes; a spec has at most 16 MiB"])
     }
 
-    @Test func saysWhereTextIsNotUTF8() throws {
+    @Test func reportsPositionOfInvalidUTF8() throws {
         let diagnostic = try #require(failure(Array("apiVersion: x\nname: ä ".utf8) + [0xE4] + Array("b\n".utf8)).first)
         #expect(diagnostic.message.contains("not UTF-8"))
         #expect((diagnostic.line, diagnostic.column) == (2, 9))
         #expect(diagnostic.suggestion == "save it as UTF-8")
     }
 
-    /// As PowerShell writes what is redirected into a file.
-    @Test func readsUTF16ThatSaysSo() throws {
+    /// PowerShell writes redirected output this way.
+    @Test func readsUTF16WithByteOrderMark() throws {
         let little: [UInt8] = Specs.text("# größe").utf16.reduce(into: [0xFF, 0xFE]) { $0 += [UInt8($1 & 0xFF), UInt8($1 >> 8)] }
         let big: [UInt8] = Specs.text("# größe").utf16.reduce(into: [0xFE, 0xFF]) { $0 += [UInt8($1 >> 8), UInt8($1 & 0xFF)] }
         for bytes in [little, big] { #expect(try SpecDecoder.decode(bytes, file: "demo.yaml").get().cluster == Specs.cluster()) }
         #expect(failure(little + [0]).first?.message.contains("not UTF-8") == true, "half a character is left")
     }
 
-    @Test func namesTheFenceOfCopiedCode() throws {
+    @Test func reportsMarkdownCodeFences() throws {
         let found = failure(Array("```yaml\n\(Specs.text())```\n".utf8))
         #expect(found.map(\.line) == [1, Specs.text().split(separator: "\n", omittingEmptySubsequences: false).count + 1])
         #expect(found.allSatisfy { $0.suggestion == "remove it" })
     }
 
-    @Test func readsTruthAsYAMLDoes() throws {
+    @Test func readsYAMLBooleans() throws {
         for word in ["true", "True", "TRUE"] { #expect(try Specs.cluster("deletionProtection: \(word)").spec.deletionProtection) }
         #expect(!Specs.findings(Specs.text("deletionProtection: yes")).isEmpty)
     }
@@ -63,25 +63,25 @@ import Testing
         #expect(try Specs.decode(text).get().cluster == Specs.cluster())
     }
 
-    @Test func allowsMarkersOfDocuments() throws {
+    @Test func allowsDocumentMarkers() throws {
         #expect(try Specs.decode("%YAML 1.1\n---\n" + Specs.text() + "...\n").get().cluster == Specs.cluster())
         #expect(try Specs.decode("# first\n---\n" + Specs.text() + "---\n").get().cluster == Specs.cluster())
     }
 
-    @Test func followsAsManyAliasesAsAreBearable() {
+    @Test func followsManyAliasesWithinTheLimit() {
         let pools = (0..<150).map { "  - {name: p\($0), count: 0, zones: [*z]}\n" }.joined()
         #expect(Specs.findings(Specs.text("controlPlane: {zones: [&z local-a]}\npools:") + pools).filter { $0.severity == .error }.isEmpty)
     }
 
-    /// Anchors may be re-created under the same name; each one multiplies.
+    /// An anchor may be redefined under the same name, and each redefinition doubles the size.
     @Test func boundsShadowedAliases() {
         var text = "a: &a [x, x]\n"
         for _ in 0..<30 { text += "a: &a [*a, *a]\n" }
-        #expect(Specs.findings(text).map(\.message) == ["aliases blow the text up to more than 16 MiB"])
+        #expect(Specs.findings(text).map(\.message) == ["aliases expand the text to more than 16 MiB"])
     }
 
-    /// The signs of anchors, in a program that a cluster's objects hold.
-    @Test func aliasesInTextsAreNone() throws {
+    /// A manifest may embed source code that contains `&` and `*`.
+    @Test func aliasSyntaxInsideStringsIsIgnored() throws {
         let program = (0..<200).map { "            x\($0) = &host; *host = \($0)\n" }.joined()
         let manifests = """
             manifests:
@@ -98,15 +98,15 @@ import Testing
         #expect(cluster.spec.manifests?.first?.content.contains("*host = 199") == true)
     }
 
-    @Test func readsJSONOfOtherPrograms() throws {
+    @Test func readsJSONEscapes() throws {
         let text =
             #"{"apiVersion": "slipway.dev/v1alpha1", "kind": "Cluster", "metadata": {"name": "demo"}, "spec": {"cloud": {"provider": "local"}, "#
         let more = #""assets": {"source": "\/srv\/\ud83d\ude80"}}}"#
         #expect(try Specs.decode(text + more).get().cluster.spec.assets.source == "/srv/🚀")
     }
 
-    /// A tab is named where it is the reason, and not in a text that may have it.
-    @Test func namesTabsThatAreTheReason() {
+    /// A tab is reported only where it causes the error, not inside a block scalar.
+    @Test func reportsOnlyTabsThatCauseTheError() {
         let makefile = "manifests:\n  - name: shop\n    content: |\n      all:\n      \tmake\n"
         let broken = Specs.findings(Specs.text(makefile + "controlPlane: {zones: [local-a}"))
         #expect(broken.count == 1 && broken.first?.line == 12 && broken.first?.message.contains("tab") == false, "\(broken)")
@@ -114,7 +114,7 @@ import Testing
         #expect(tabs.map(\.line) == [13, 14] && tabs.allSatisfy { $0.message == "a tab cannot indent YAML" }, "\(tabs)")
     }
 
-    /// Neither the parser nor the nodes' own destruction may overflow the stack.
+    /// Neither parsing nor deallocating the nodes may overflow the stack.
     @Test(arguments: ["[", "{a: ", "- ", "? "]) func survivesNesting(_ opening: String) {
         for depth in [50, 990, 5000] {
             let text = Specs.text("pools:\n  ") + String(repeating: opening, count: depth)
@@ -138,13 +138,13 @@ import Testing
         ("pools: [{name: no\u{200B}des}]", "U+200B, zero width space"),
         ("pools: [{name: my\u{2011}nodes}]", "U+2011, non-breaking hyphen"),
         ("pools:\n  – name: nodes", "U+2013, en dash"),
-    ]) func namesCharactersThatWebPagesPutIn(_ lines: String, _ advice: String) throws {
+    ]) func reportsLookalikeCharactersFromWebPages(_ lines: String, _ advice: String) throws {
         let errors = Specs.findings(Specs.text(lines)).filter { $0.severity == .error }
         #expect(errors.contains { $0.suggestion?.contains(advice) == true }, "\(errors)")
     }
 
-    /// Elsewhere they are what their writer wanted.
-    @Test func leavesSuchCharactersInComments() throws {
+    /// In a comment, these characters are intentional.
+    @Test func allowsLookalikeCharactersInComments() throws {
         let found = Specs.findings(Specs.text("controlPlane: {count: x} # “three”\u{A0}soon"))
         #expect(found.map(\.suggestion).allSatisfy { $0?.contains("U+") != true }, "\(found)")
         #expect(Specs.findings(Specs.text("# “three”\u{A0}soon")).isEmpty)

@@ -2,7 +2,7 @@ import ClusterModel
 import SpecFormat
 import Testing
 
-/// Rules over specs that are values, by path.
+/// Tests the validation rules on `Cluster` values, by the paths that they report.
 @Suite struct SpecValidationTests {
     private func found(_ change: (inout Cluster) -> Void) throws -> [String] {
         var cluster = try Specs.cluster()
@@ -13,7 +13,7 @@ import Testing
     @Test func defaultsAreClean() throws { #expect(try found { _ in }.isEmpty) }
 
     @Test(arguments: [(37, nil, true), (38, nil, false), (38, false, false), (38, true, true), (32, true, false)] as [(Int, Bool?, Bool)])
-    func anUnknownReleaseNeedsConsent(minor: Int, consent: Bool?, isAccepted: Bool) throws {
+    func unknownReleaseNeedsOptIn(minor: Int, consent: Bool?, isAccepted: Bool) throws {
         var cluster = try Specs.cluster()
         cluster.spec.kubernetesVersion = KubernetesVersion(major: 1, minor: minor, patch: 0)
         cluster.spec.allowUntestedVersion = consent
@@ -22,7 +22,9 @@ import Testing
         #expect(minor < 38 || problems.allSatisfy { $0.suggestion?.contains("spec.allowUntestedVersion") == true })
     }
 
-    @Test(arguments: [(36, 5, true), (36, 4, false), (20, 5, false)]) func aPinMustFitTheRelease(minor: Int, etcd: Int, fits: Bool) throws {
+    @Test(arguments: [(36, 5, true), (36, 4, false), (20, 5, false)]) func pinnedComponentMustFitTheRelease(
+        minor: Int, etcd: Int, fits: Bool
+    ) throws {
         let problems = try found {
             $0.spec.kubernetesVersion = KubernetesVersion(major: 1, minor: minor, patch: 0)
             $0.spec.components = ComponentsSpec()
@@ -45,8 +47,8 @@ import Testing
         #expect(try found { $0.spec.access.sshPublicKeys = ["ssh-rsa AAAA"] } == ["error spec.access.sshPublicKeys[0]"])
     }
 
-    /// Two that judge the same packets are one too many.
-    @Test(arguments: ["calico", "flannel"]) func policiesAreEnforcedOnce(network: String) throws {
+    /// Two policy engines would filter the same packets.
+    @Test(arguments: ["calico", "flannel"]) func onlyOneNetworkPolicyEngineIsAllowed(network: String) throws {
         let found = try found {
             $0.spec.kubernetesVersion = SupportedVersions.example
             $0.spec.network.provider = .other
@@ -56,23 +58,23 @@ import Testing
         #expect(found == (network == "calico" ? ["error spec.addons[0].name"] : []))
     }
 
-    /// An API server does not start with a URL that it cannot read.
+    /// The API server doesn't start with an issuer URL that it can't parse.
     @Test(arguments: [
         ("https://login.example.com", true), ("https://login.example.com:8443/realms/a%20b", true), ("https://[2001:db8::1]:8443/", true),
         ("https://login.example.com:84x3", false), ("https://login.example.com:8443:1", false), ("https://login.example.com/%zz", false),
         ("https://log|in.example.com", false), ("https://:8443", false), ("https:///path", false), ("https://[::1", false),
-    ]) func anIssuerIsAURLThatAnAPIServerReads(issuer: String, isRead: Bool) throws {
+    ]) func oidcIssuerMustBeAValidURL(issuer: String, isRead: Bool) throws {
         let found = try found { $0.spec.access.oidc = OIDCSpec(issuer: issuer, clientID: "kubernetes") }
         #expect(found == (isRead ? [] : ["error spec.access.oidc.issuer"]))
     }
 
-    @Test func threeControlPlaneNodesInThreeZonesAreNothingToComplainAbout() throws {
+    @Test func threeControlPlaneNodesInThreeZonesGiveNoWarning() throws {
         var cluster = try Specs.cluster()
         cluster.spec.controlPlane = ControlPlaneSpec(count: 3, zones: ["local-a", "local-b", "local-c"], instanceType: "local.small")
         #expect(SpecValidation.diagnostics(for: cluster).isEmpty)
     }
 
-    @Test(arguments: [(3, 1), (3, 2), (5, 2), (7, 2)]) func warnsWhenAZonesLossIsTheClusters(count: Int, zones: Int) throws {
+    @Test(arguments: [(3, 1), (3, 2), (5, 2), (7, 2)]) func warnsIfLosingAZoneLosesQuorum(count: Int, zones: Int) throws {
         let found = try found {
             $0.spec.controlPlane.count = count
             $0.spec.controlPlane.zones = (0..<zones).map { "z\($0)" }
@@ -92,7 +94,7 @@ import Testing
         }
     }
 
-    /// Exactly as many machines as the range holds, surge and a control plane's replacement included.
+    /// The range must fit all machines, including the surge and one control plane replacement.
     @Test func podRangeBoundsTheMachines() throws {
         let range = try #require(IPv4CIDR("10.1.0.0/21"))
         for (count, fits) in [(5, true), (6, false)] {
@@ -104,7 +106,7 @@ import Testing
         }
     }
 
-    @Test func checkThrowsTheProgramsError() throws {
+    @Test func checkThrowsSlipwayError() throws {
         var cluster = try Specs.cluster()
         #expect(try SpecValidation.check(cluster).isEmpty)
         cluster.spec.pools[0].count = -1

@@ -4,8 +4,8 @@ import SpecFormat
 import Testing
 
 @Suite struct SpotPoolTests {
-    /// States of before do not say, and where it is not said nothing is written either.
-    @Test func aPoolThatDoesNotSayIsNone() throws {
+    /// Older states have no `spot` field, and the default is not written either.
+    @Test func spotIsOffByDefault() throws {
         let pool = PoolSpec(name: "nodes", zones: ["us-east-1a"], count: 1, instanceType: "t3.medium")
         let encoder = JSONEncoder()
         encoder.outputFormatting = .sortedKeys
@@ -18,7 +18,7 @@ import Testing
         #expect(spot.market == .spot && pool.market == nil)
     }
 
-    @Test func aChangeIsOneDifference() throws {
+    @Test func enablingSpotIsOneDifference() throws {
         var spec = try Specs.cluster()
         let before = spec
         spec.spec.pools[0].spot = true
@@ -26,7 +26,7 @@ import Testing
         #expect(SpecValidation.diagnostics(for: spec).map(\.message) == ["the cloud is local: there are no spot instances"])
     }
 
-    @Test func otherTypesAreStoredAndAreForSpotPoolsOnceEach() throws {
+    @Test func otherInstanceTypesMustBeUniqueAndNeedSpot() throws {
         var cluster = try Specs.cluster()
         cluster.spec.pools[0].otherInstanceTypes = ["local.large", "local.huge", "local.large"]
         let pool = cluster.spec.pools[0]

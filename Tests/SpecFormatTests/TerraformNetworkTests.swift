@@ -4,17 +4,17 @@ import Testing
 
 @testable import SpecFormat
 
-/// What Terraform itself makes of these files is looked at by `TerraformTests`.
+/// Tests the generated Terraform files. `TerraformTests` checks them with Terraform itself.
 @Suite struct TerraformNetworkTests {
     private static func cluster(_ name: String) throws -> Cluster {
         try SpecDecoder.decode(try Golden.input("terraform/\(name)"), file: "\(name).yaml").get().cluster
     }
 
-    @Test(arguments: Golden.inputs("terraform")) func configuration(_ name: String) throws {
+    @Test(arguments: Golden.inputs("terraform")) func configurationMatchesGoldenFile(_ name: String) throws {
         try Golden.expect(TerraformNetwork.configuration(for: Self.cluster(name)), equals: "terraform/\(name).tf")
     }
 
-    @Test func aNetworkThatIsNotToBeMadeIsRefused() throws {
+    @Test func existingSubnetsAndOtherCloudsAreRefused() throws {
         var cluster = try Self.cluster("private")
         cluster.spec.cloud.aws?.subnets = ["us-east-1a": "subnet-0123456789abcdef0"]
         let there = #expect(throws: SlipwayError.self) { try TerraformNetwork.configuration(for: cluster) }
@@ -24,7 +24,7 @@ import Testing
         #expect(local?.code == .usage)
     }
 
-    @Test func textsHoldNoExpressions() {
+    @Test func stringsAreEscapedAgainstInterpolation() {
         #expect(HCLValue.quoted("${path.module} \"%{ if }\"\\\n") == #""$${path.module} \"%%{ if }\"\\\n""#)
         let value = HCLValue.object([
             ("plain", .text("a")), ("example.com/key", .expression("1")), ("none", .object([])),

@@ -23,7 +23,7 @@ struct TopologyTests {
         parts.allSatisfy { part in errors.contains { $0.contains(part) } } && errors.count == parts.count
     }
 
-    @Test func `Private subnets are fine with a bastion, with shared subnets, and without either`() {
+    @Test func privateTopologyAllowsBastionAndSharedSubnets() {
         #expect(errors { _ in } == [])
         #expect(errors { $0.topology = .private } == [])
         #expect(errors { ($0.topology, $0.bastionType, $0.natGateways) = (.private, "t3.micro", .one) } == [])
@@ -35,7 +35,7 @@ struct TopologyTests {
             } == [])
     }
 
-    @Test func `What only private subnets have is an error without them`() {
+    @Test func privateOnlySettingsNeedPrivateTopology() {
         let found = errors { ($0.bastionType, $0.natGateways, $0.publicSubnets) = ("t3.micro", .one, [:]) }
         #expect(
             contains(
@@ -44,12 +44,12 @@ struct TopologyTests {
                 "spec.cloud.aws.publicSubnets: there are no private subnets"), "\(found)")
     }
 
-    @Test func `A range that both kinds of subnets do not fit in is an error`() {
+    @Test func vpcRangeMustFitPrivateAndPublicSubnets() {
         let found = errors { ($0.topology, $0.vpcCIDR) = (.private, Fixtures.cidr("172.20.0.0/21")) }
         #expect(contains(found, "spec.cloud.aws.vpcCIDR: 172.20.0.0/21 is too small for private and public subnets"), "\(found)")
     }
 
-    @Test func `Subnets by id have a VPC, one for each zone, ways out of their own, and a form`() {
+    @Test func existingSubnetsAreValidated() {
         let found = errors {
             ($0.topology, $0.natGateways) = (.private, .one)
             $0.subnets = ["eu-central-1a": "subnet-0A"]
@@ -57,16 +57,16 @@ struct TopologyTests {
         #expect(
             contains(
                 found, "spec.cloud.aws.subnets[eu-central-1a]: 'subnet-0A' is not a valid subnet id",
-                "spec.cloud.aws.subnets: subnets that are there are in a VPC that is there",
+                "spec.cloud.aws.subnets: existing subnets require an existing VPC",
                 "natGateways: existing subnets have their own egress",
                 "subnets: no subnet is given for the zone 'eu-central-1b'",
-                "subnets: the load balancer that faces the internet has no public subnet in 'eu-central-1a'"), "\(found)")
+                "subnets: the internet-facing load balancer has no public subnet in 'eu-central-1a'"), "\(found)")
     }
 
-    @Test func `No pool may be called as bastions are counted`() {
+    @Test func bastionPoolNameIsReserved() {
         var cluster = Fixtures.cluster()
         cluster.spec.pools[0].name = MachineRole.bastionPool
         let found = SpecValidation.diagnostics(for: cluster).map(\.message)
-        #expect(found.contains("no pool may be called 'bastion': that is what bastions are counted under"), "\(found)")
+        #expect(found.contains("no pool may be called 'bastion': the name is reserved for bastions"), "\(found)")
     }
 }

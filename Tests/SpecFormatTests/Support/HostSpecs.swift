@@ -12,7 +12,7 @@ enum HostSpecs {
             .replacing("{provider: local}", with: "{provider: hosts, hosts: \(settings)}")
     }
 
-    /// With every field.
+    /// A spec that sets every field.
     static let full = text(
         settings: "{login: {user: ops, port: 22, identity: ~/.ssh/id, via: [jump.example.com, {address: 10.0.0.1, user: x, port: 2222, "
             + "identity: /k, hostKey: '\(key)'}]}, network: 10.0.0.0/16, apiAddress: api.example.com, tunnel: {port: 4789, mtu: 1400}}",

@@ -13,7 +13,7 @@ enum Specs {
 
         """
 
-    /// A valid document with more lines below `spec:`.
+    /// Returns a valid document with `lines` added below `spec:`.
     static func text(_ lines: String = "") -> String {
         head + lines.split(separator: "\n", omittingEmptySubsequences: false).map { "  \($0)\n" }.joined()
     }
@@ -24,7 +24,7 @@ enum Specs {
 
     static func cluster(_ lines: String = "") throws -> Cluster { try decode(text(lines)).get().cluster }
 
-    /// Everything that is found about a document, whether it is valid or not.
+    /// Returns all diagnostics for a document, whether it is valid or not.
     static func findings(_ text: String) -> [Diagnostic] {
         switch decode(text) {
         case .success(let read): read.warnings
