@@ -30,7 +30,7 @@ import Testing
         _ = try await world.run("journalctl -n 1", on: host)
     }
 
-    @Test func latenciesAreWhatTheySay() {
+    @Test func latenciesFollowTheirDistributions() {
         func draws(_ latency: Latency) -> [Double] {
             let dice = Dice(seed: 7)
             return (0..<4000).map { _ in
@@ -55,7 +55,7 @@ import Testing
         #expect(third.number(for: "a") != first[0])
     }
 
-    @Test func aMachineLetsNobodyInBeforeItHasBooted() async throws {
+    @Test func loginFailsUntilTheMachineHasBooted() async throws {
         let time = VirtualTime()
         let world = SimulatedWorld(
             run: time.context, conditions: Conditions(latencies: [.boot: .constant(seconds: 20), .createMachine: .constant(seconds: 3)]))
@@ -72,7 +72,7 @@ import Testing
         #expect(world.calls == [.ensureNetwork: 1, .createMachine: 1, .script: 2])
     }
 
-    @Test func aMachineLetsNobodyInWhoseKeyItLacks() async throws {
+    @Test func loginRequiresAnAuthorizedKey() async throws {
         let world = SimulatedWorld()
         try await network(world)
         let record = try await machine(world)
@@ -83,7 +83,7 @@ import Testing
         await #expect(throws: SlipwayError.self) { try await login(world, record) }
     }
 
-    @Test func whatTheCloudSaysIsBehind() async throws {
+    @Test func observationsLagBehindChanges() async throws {
         let clock = TestClock()
         let world = SimulatedWorld(run: clock.context, conditions: Conditions(lag: 5))
         try await network(world, tags: ["a": "1"])
@@ -101,7 +101,7 @@ import Testing
         #expect(try await world.observe(cluster).machines.map(\.name) == ["demo-nodes-a-1"])
     }
 
-    @Test func everyKindOfFaultDoesWhatItSays() async throws {
+    @Test func faultsAreInjectedAsConfigured() async throws {
         let kinds: [(FaultRates, String, Bool)] = [
             (FaultRates(throttled: 1), "429", false), (FaultRates(serverError: 1), "503", false),
             (FaultRates(lostRequest: 1), "no answer", false), (FaultRates(lostAnswer: 1), "no answer", true),
@@ -118,7 +118,7 @@ import Testing
         #expect((150...250).contains(failures))
     }
 
-    @Test func afterAKillNothingReachesTheWorld() async throws {
+    @Test func everyCallFailsAfterAKill() async throws {
         for (last, isCreated) in [(1, false), (2, true)] {
             let failpoints = Failpoints(last: last)
             let world = SimulatedWorld(failpoints: failpoints)

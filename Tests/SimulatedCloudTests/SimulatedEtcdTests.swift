@@ -6,12 +6,12 @@ import Testing
 
 @testable import SimulatedCloud
 
-/// Etcd without a quorum, as it is on real machines.
+/// Tests that the simulated etcd behaves like a real one when it has no quorum.
 @Suite struct SimulatedEtcdTests {
     private static let cluster = ClusterIdentity(name: "demo", uid: "0011aabb")
     private static let names = ["a", "b", "c"]
 
-    /// Three members that have formed a cluster.
+    /// Returns a simulator with a bootstrapped three-member cluster.
     private func formed() async throws -> SimulatedWorld {
         let world = SimulatedWorld()
         _ = try await world.ensureNetwork(
@@ -55,11 +55,11 @@ import Testing
         try ObservationScript.facts(from: try await run(ObservationScript.text, on: name, in: world).text)
     }
 
-    @Test func whoLosesTheOthersAnswersAndKnowsNoMembers() async throws {
+    @Test func memberThatLosesQuorumRespondsButListsNoMembers() async throws {
         let world = try await formed()
         for name in ["b", "c"] { try await stop(name, in: world) }
         #expect(try await works(Etcdctl.runsScript, on: "a", in: world))
-        #expect(try await works(EtcdBackup.snapshotScript(keep: 2), on: "a", in: world), "what it has can be copied")
+        #expect(try await works(EtcdBackup.snapshotScript(keep: 2), on: "a", in: world), "a snapshot can still be taken")
         for script in [Etcdctl.healthScript, Etcdctl.membersScript, Etcdctl.addLearner("d", peerURL: "https://10.0.0.9:2380")] {
             #expect(try await !works(script, on: "a", in: world), "\(script)")
         }
@@ -67,7 +67,7 @@ import Testing
         #expect(facts.services[.etcd] == "active" && facts.etcd?.leader == nil && facts.etcd?.members == [])
     }
 
-    @Test func whoStartsAloneAnswersNobodyUntilThereIsAQuorum() async throws {
+    @Test func memberStartedAloneDoesNotRespondUntilQuorum() async throws {
         let world = try await formed()
         for name in Self.names { try await stop(name, in: world) }
         try await start("a", in: world)
@@ -82,7 +82,7 @@ import Testing
         #expect(facts.services[.etcd] == "active" && facts.etcd?.knowsMembers == true)
     }
 
-    @Test func noMemberComesWhileOneIsDeadAndNoneGoesThatIsNeeded() async throws {
+    @Test func deadMemberBlocksAllChangesExceptItsRemoval() async throws {
         let world = try await formed()
         try await stop("c", in: world)
         let members = try ObservationScript.etcdMembers(from: try await run(Etcdctl.membersScript, on: "a", in: world).text)

@@ -3,7 +3,7 @@ import SimulatedCloud
 import TestSupport
 import Testing
 
-/// What comes of requests for machines that are made again.
+/// Tests repeated requests to create a machine.
 @Suite struct SimulatedMachinesTests {
     private static let cluster = ClusterIdentity(name: "demo", uid: "0011aabb")
 
@@ -15,7 +15,7 @@ import Testing
                 tags: [:], hostKey: Secret([]), authorizedKeys: [], toolsCheck: ""))
     }
 
-    @Test func aTokenStandsForOneRequest() async throws {
+    @Test func createIsIdempotentPerToken() async throws {
         let world = SimulatedWorld()
         _ = try await world.ensureNetwork(
             NetworkRequest(cluster: Self.cluster, cidr: nil, podCIDR: Fixtures.podCIDR, serviceCIDR: Fixtures.serviceCIDR, tags: [:]))

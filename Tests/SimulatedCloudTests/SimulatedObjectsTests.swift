@@ -4,7 +4,7 @@ import Testing
 
 @testable import SimulatedCloud
 
-/// Objects have namespaces, as in Kubernetes.
+/// Tests that simulated objects are namespaced as in Kubernetes.
 @Suite struct SimulatedObjectsTests {
     private let empty = SimulatedWorld.Network(
         cluster: ClusterIdentity(name: "demo", uid: "0011aabb"), record: Fixtures.network, isUp: true, tags: [:])
@@ -13,7 +13,7 @@ import Testing
         ["kind": kind, "metadata": ["name": name, "namespace": namespace]]
     }
 
-    @Test func aNamespaceComesBeforeItsObjectsAndTakesThemAlong() throws {
+    @Test func objectsNeedTheirNamespaceAndAreDeletedWithIt() throws {
         var network = empty
         #expect(throws: SlipwayError.self) { try network.store(object("Secret", "login", in: "shop")) }
         for one in [object("Namespace", "shop"), object("Secret", "login", in: "shop"), object("Secret", "login")] {
@@ -24,7 +24,7 @@ import Testing
         #expect(network.objects.keys.sorted() == ["Secret/default/login"])
     }
 
-    @Test func kindsWithoutNamespacesDropTheOneThatIsNamed() throws {
+    @Test func clusterScopedKindsIgnoreTheNamespace() throws {
         var network = empty
         network.objects["CustomResourceDefinition/issuers.example"] = ["spec": ["scope": "Cluster", "names": ["kind": "Issuer"]]]
         for kind in ["ClusterRole", "Issuer"] {

@@ -5,12 +5,12 @@ import Testing
 
 @testable import SimulatedCloud
 
-/// Pods that are moved take their time.
+/// Tests that simulated pods take time to terminate and to start.
 @Suite struct SimulatedPodsTests {
     private let clock = TestClock()
     private var moment: Moment { Moment(now: clock.now, conditions: .instant, dice: Dice(seed: 1)) }
 
-    /// Two nodes, and two pods that one of them must keep.
+    /// Returns a cluster with two nodes and two pods, one of which must stay available.
     private func network() -> SimulatedWorld.Network {
         var network = SimulatedWorld.Network(
             cluster: ClusterIdentity(name: "demo", uid: "0011aabb"), record: Fixtures.network, isUp: true, tags: [:])
@@ -26,7 +26,7 @@ import Testing
         network.runPods(moment)
     }
 
-    @Test func anEvictedPodEndsInItsTimeAndAnotherServesAfterIts() async throws {
+    @Test func evictedPodIsReplacedAfterADelay() async throws {
         var network = network()
         #expect(network.pods.map(\.node) == ["a", "b"] && network.pods.allSatisfy(\.isReady))
         #expect(network.currentBudgets[0].disruptionsAllowed == 1)
@@ -42,7 +42,7 @@ import Testing
         #expect(network.replicaSet("web")?["status"]?["availableReplicas"] == 2)
     }
 
-    @Test func ofADeadKubeletNobodyHearsThatAPodHasEnded() async throws {
+    @Test func podOnADeadKubeletStaysTerminatingUntilDeleted() async throws {
         var network = network()
         network.nodes[0].conditions = [.init(type: "Ready", status: "Unknown", message: "")]
         let pod = network.pods[0]

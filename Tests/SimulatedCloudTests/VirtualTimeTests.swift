@@ -4,7 +4,7 @@ import SimulatedCloud
 import Testing
 
 @Suite struct VirtualTimeTests {
-    @Test func tasksSideBySideSleepAtTheSameTime() async throws {
+    @Test func concurrentSleepsOverlap() async throws {
         let time = VirtualTime()
         let start = time.now
         let order = try await time.run {
@@ -18,11 +18,11 @@ import Testing
                 return try await group.reduce(into: [Int]()) { $0.append($1) }
             }
         }
-        #expect(time.now.timeIntervalSince(start) == 300, "as long as the longest")
+        #expect(time.now.timeIntervalSince(start) == 300, "the total is the time of the longest task")
         #expect(order == Array(1...100))
     }
 
-    @Test func anActorIsOnItToo() async throws {
+    @Test func actorsUseVirtualTimeToo() async throws {
         actor Counter {
             var moments: [Double] = []
             func wait(_ seconds: Int, _ context: RunContext, since start: Date) async throws {
@@ -42,7 +42,7 @@ import Testing
         #expect(await counter.moments == [1, 2, 3])
     }
 
-    @Test func whoIsCancelledWakesUpAtOnce() async throws {
+    @Test func cancelledSleepEndsImmediately() async throws {
         let time = VirtualTime()
         let start = time.now
         await time.run {

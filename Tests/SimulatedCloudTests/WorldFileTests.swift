@@ -19,7 +19,7 @@ import Testing
             NetworkRequest(cluster: cluster, cidr: nil, podCIDR: Fixtures.podCIDR, serviceCIDR: Fixtures.serviceCIDR, tags: [:]))
     }
 
-    @Test func twoThatShareAFileSeeEachOther() async throws {
+    @Test func simulatorsSharingAFileSeeTheSameState() async throws {
         try await withFolder { path in
             let one = SimulatedWorld(file: WorldFile(path: path))
             let other = SimulatedWorld(file: WorldFile(path: path))
@@ -29,13 +29,14 @@ import Testing
             try await other.tagNetwork(cluster, tags: ["a": "b"])
             #expect(try await one.observe(cluster).network?.tags == ["a": "b"])
             #expect(
-                try await SimulatedWorld(file: WorldFile(path: path)).observe(cluster).network?.tags == ["a": "b"], "and who comes later")
+                try await SimulatedWorld(file: WorldFile(path: path)).observe(cluster).network?.tags == ["a": "b"],
+                "a later simulator sees it too")
             let mode = try FileManager.default.attributesOfItem(atPath: path)[.posixPermissions] as? Int
             #expect(mode == 0o600)
         }
     }
 
-    @Test func manyAtOnceLoseNothing() async throws {
+    @Test func concurrentWritesAreNotLost() async throws {
         try await withFolder { path in
             let clusters = (0..<20).map { ClusterIdentity(name: "c\($0)", uid: "\($0)") }
             let ranges = try await withThrowingTaskGroup(of: String.self) { group in
@@ -49,7 +50,7 @@ import Testing
         }
     }
 
-    @Test func aFileThatIsNoneIsSaidToBe() async throws {
+    @Test func corruptFileErrorNamesThePath() async throws {
         try await withFolder { path in
             _ = try await ensureNetwork(SimulatedWorld(file: WorldFile(path: path)), cluster)
             try Data("{".utf8).write(to: URL(fileURLWithPath: path))
@@ -58,7 +59,7 @@ import Testing
         }
     }
 
-    @Test func keysAreNotKept() {
+    @Test func privateKeysAreNotStored() {
         let key = "-----BEGIN PRIVATE KEY-----\nsecret\n-----END PRIVATE KEY-----\n"
         let certificate = "-----BEGIN CERTIFICATE-----\n\(String(repeating: "A", count: 64))\n-----END CERTIFICATE-----\n"
         #expect(SimulatedFile(key + key).text.isEmpty)
