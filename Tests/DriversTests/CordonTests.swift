@@ -30,7 +30,7 @@ import Testing
     }
 
     /// A reason why a node can't accept pods.
-    enum Absence: CaseIterable, Sendable {
+    enum Unavailability: CaseIterable, Sendable {
         case notReady, cordoned, starting
     }
 
@@ -58,7 +58,7 @@ import Testing
         _ = try await driver.perform(step, in: bench.context)
     }
 
-    @Test(arguments: Absence.allCases) func cordonIsRefusedBelowPoolMinimum(_ absence: Absence) async throws {
+    @Test(arguments: Unavailability.allCases) func cordonIsRefusedBelowPoolMinimum(_ absence: Unavailability) async throws {
         nodes.change(Self.second) { node in
             switch absence {
             case .notReady: node.conditions = [.init(type: "Ready", status: "Unknown")]
