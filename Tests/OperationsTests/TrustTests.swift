@@ -10,7 +10,7 @@ import Testing
 
 /// Random sequences of user actions on same-named clusters across two stores and two accounts.
 @Suite struct TrustTests {
-    enum Act: CaseIterable { case create, grow, delete, move, recover, copy, restore, loseState }
+    enum UserAction: CaseIterable { case create, grow, delete, move, recover, copy, restore, loseState }
 
     /// A snapshot of the machines in each account, as `UID/NAME`, and of the uid in each store.
     private struct Picture {
@@ -49,7 +49,7 @@ import Testing
             }
         }
 
-        mutating func perform(_ act: Act, _ store: Int, _ account: Int) async throws {
+        mutating func perform(_ act: UserAction, _ store: Int, _ account: Int) async throws {
             let context = context(store, account)
             let folder = "\(stores[store].root)/demo"
             switch act {
@@ -81,7 +81,7 @@ import Testing
             var stage = Stage(bench)
             var story: [String] = []
             for _ in 0..<14 {
-                let (act, store, account) = (generator.pick(Act.allCases), generator.pick([0, 1]), generator.pick([0, 1]))
+                let (act, store, account) = (generator.pick(UserAction.allCases), generator.pick([0, 1]), generator.pick([0, 1]))
                 let before = await stage.picture
                 // The simulator identifies machines by name alone.
                 if act == .create, !before.machines[account].isEmpty, before.known[store] == nil { continue }

@@ -34,7 +34,7 @@ public struct KeeperRepair: Codable, Sendable, Equatable {
 
 /// The recent actions of a cluster's keepers. Stored before each action, so that rate limits and unfinished work survive a restart.
 public struct KeeperHistory: Codable, Sendable, Equatable {
-    struct Act: Codable, Sendable, Equatable {
+    struct ActionRecord: Codable, Sendable, Equatable {
         var time: Date
         var kind: KeeperRepair.Kind
         var pool: String
@@ -54,7 +54,7 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
         var cause: String { failure ?? "the keeper exited before it finished" }
     }
 
-    var acts: [Act] = []
+    var acts: [ActionRecord] = []
     var tries: [Tries] = []
     /// At most one replacement and one removal for each pool.
     var unfinished: [KeeperRepair] = []
@@ -98,7 +98,7 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
     /// Records that the repair's plan is about to be applied.
     public mutating func apply(_ repair: KeeperRepair, at now: Date) {
         acts.removeAll { abs(now.timeIntervalSince($0.time)) >= Self.window }
-        acts += repair.machines.map { Act(time: now, kind: repair.kind, pool: repair.pool, machine: $0) }
+        acts += repair.machines.map { ActionRecord(time: now, kind: repair.kind, pool: repair.pool, machine: $0) }
         // These need no tracking: a started machine brings up its own node, and a growing pool's new machines show the remaining work.
         guard repair.kind != .stopped, repair.kind != .grow else { return }
         unfinished.removeAll { $0.excludes(repair) }
@@ -129,7 +129,7 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
 
     func index(of repair: KeeperRepair) -> Int? { tries.firstIndex { $0.kind == repair.kind && $0.pool == repair.pool } }
 
-    func recent(_ kind: KeeperRepair.Kind, at now: Date) -> [Act] {
+    func recent(_ kind: KeeperRepair.Kind, at now: Date) -> [ActionRecord] {
         acts.filter { $0.kind == kind && abs(now.timeIntervalSince($0.time)) < Self.window }
     }
 }
