@@ -8,7 +8,7 @@ import Testing
 @testable import SlipwayCommands
 
 /// Shell completion, manual pages and the schema for editors.
-@Suite(.serialized) struct AidTests {
+@Suite(.serialized) struct CompletionAndManPageTests {
     /// Requests completions as a completion script does, with the words of the line and the argument to complete.
     private func completions(_ shell: Shell, _ command: [String], _ argument: String, _ words: [String], prefix: String = "") async
         -> [String]
