@@ -10,7 +10,7 @@ import Synchronization
 /// check. If the results differ, or if there are only a few machines, each machine is rendered in full.
 public final class NodeDigests: Sendable {
     /// The cache entry for machines that differ only in name and pod range.
-    private struct Alike {
+    private struct PoolEntry {
         /// The digests of the machines that were rendered in full.
         var whole: [NodeContentInput: String] = [:]
         /// The shared pattern: nil if it hasn't been tried, and `.some(nil)` if substitution doesn't work for these machines.
@@ -20,7 +20,7 @@ public final class NodeDigests: Sendable {
     /// The number of full renders before switching to a pattern, which costs about as much to build.
     static let renderedWhole = 3
 
-    private let known = Mutex<[NodeContentInput: Alike]>([:])
+    private let known = Mutex<[NodeContentInput: PoolEntry]>([:])
     /// Rendered content. It is safe to cache, because it only refers to secrets and contains none.
     private let contents = Memo<NodeContentInput, NodeContent>(limit: 128)
 
@@ -40,15 +40,15 @@ public final class NodeDigests: Sendable {
         var key = input
         key.machine = Pattern.name
         key.podCIDR = Pattern.range
-        let alike = known.withLock { $0[key] } ?? Alike()
+        let alike = known.withLock { $0[key] } ?? PoolEntry()
         if let digest = alike.whole[input] { return digest }
         if alike.whole.count >= Self.renderedWhole, Self.isPlain(input.machine), input.podCIDR.prefix == Pattern.prefix {
             let pattern = try alike.pattern ?? Pattern(key)
-            known.withLock { $0[key, default: Alike()].pattern = .some(pattern) }
+            known.withLock { $0[key, default: PoolEntry()].pattern = .some(pattern) }
             if let pattern { return pattern.digest(machine: input.machine, range: input.podCIDR) }
         }
         let digest = try content(of: input).digest(secretsVersion: input.secretsVersion)
-        known.withLock { $0[key, default: Alike()].whole[input] = digest }
+        known.withLock { $0[key, default: PoolEntry()].whole[input] = digest }
         return digest
     }
 
