@@ -42,7 +42,7 @@ import Testing
         for (mode, slowest) in [("standard", 2.0), ("legacy", 2.0), ("adaptive", 1000.0)] {
             let clock = TestClock()
             let transport = FakeTransport { _, count in
-                count == 1 ? FakeTransport.error(400, "RequestLimitExceeded") : HTTPAnswer(status: 200, body: [1])
+                count == 1 ? FakeTransport.error(400, "RequestLimitExceeded") : AWSHTTPResponse(status: 200, body: [1])
             }
             let bucket = try S3Bucket(
                 "plain", settings: Sample.settings(Sample.keys.merging(["AWS_RETRY_MODE": mode]) { $1 }), transport: transport,

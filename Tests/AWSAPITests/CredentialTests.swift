@@ -43,7 +43,7 @@ import Testing
     @Test func containerCredentialsAreFetched() async throws {
         let transport = FakeTransport { message, _ in
             guard message.url == "http://127.0.0.1:7/creds", message.header("authorization") == "let me in" else {
-                return HTTPAnswer(status: 403)
+                return AWSHTTPResponse(status: 403)
             }
             return FakeTransport.xml(200, Self.lent)
         }
@@ -57,7 +57,7 @@ import Testing
         }
         #expect(error?.cause.contains("plain HTTP") == true)
         let relative = FakeTransport { message, _ in
-            message.url == "http://169.254.170.2/v2/x" ? FakeTransport.xml(200, Self.lent) : HTTPAnswer(status: 404)
+            message.url == "http://169.254.170.2/v2/x" ? FakeTransport.xml(200, Self.lent) : AWSHTTPResponse(status: 404)
         }
         #expect(try await find(["AWS_CONTAINER_CREDENTIALS_RELATIVE_URI": "/v2/x"], relative).accessKeyID == "LENT")
     }
@@ -69,7 +69,7 @@ import Testing
             case ("PUT", "\(base)/api/token", nil): return FakeTransport.xml(200, "TOKEN")
             case ("GET", "\(base)/meta-data/iam/security-credentials/", "TOKEN"): return FakeTransport.xml(200, "role-a\n")
             case ("GET", "\(base)/meta-data/iam/security-credentials/role-a", "TOKEN"): return FakeTransport.xml(200, Self.lent)
-            default: return HTTPAnswer(status: 401)
+            default: return AWSHTTPResponse(status: 401)
             }
         }
         let environment = ["AWS_EC2_METADATA_SERVICE_ENDPOINT": "http://127.0.0.1:8/"]

@@ -6,17 +6,17 @@ import Synchronization
 
 /// A transport that returns the responses a test specifies and records the requests.
 final class FakeTransport: AWSTransport {
-    private let answer: @Sendable (HTTPMessage, Int) throws -> HTTPAnswer
+    private let answer: @Sendable (HTTPMessage, Int) throws -> AWSHTTPResponse
     private let log = Mutex<[HTTPMessage]>([])
     private let given = Mutex<[Duration]>([])
 
-    init(_ answer: @escaping @Sendable (_ message: HTTPMessage, _ count: Int) throws -> HTTPAnswer) { self.answer = answer }
+    init(_ answer: @escaping @Sendable (_ message: HTTPMessage, _ count: Int) throws -> AWSHTTPResponse) { self.answer = answer }
 
     var messages: [HTTPMessage] { log.withLock { $0 } }
     /// The timeout of each request.
     var times: [Duration] { given.withLock { $0 } }
 
-    func send(_ message: HTTPMessage, within time: Duration) async throws -> HTTPAnswer {
+    func send(_ message: HTTPMessage, within time: Duration) async throws -> AWSHTTPResponse {
         given.withLock { $0.append(time) }
         let count = log.withLock { log in
             log.append(message)
@@ -26,13 +26,13 @@ final class FakeTransport: AWSTransport {
     }
 
     /// Returns the response without recording the request, so that another fake can delegate to this one.
-    func answered(_ message: HTTPMessage, _ count: Int) throws -> HTTPAnswer { try answer(message, count) }
+    func respond(_ message: HTTPMessage, _ count: Int) throws -> AWSHTTPResponse { try answer(message, count) }
 
-    static func xml(_ status: Int, _ body: String, headers: [(name: String, value: String)] = []) -> HTTPAnswer {
-        HTTPAnswer(status: status, headers: headers, body: Array(body.utf8))
+    static func xml(_ status: Int, _ body: String, headers: [(name: String, value: String)] = []) -> AWSHTTPResponse {
+        AWSHTTPResponse(status: status, headers: headers, body: Array(body.utf8))
     }
 
-    static func error(_ status: Int, _ code: String) -> HTTPAnswer {
+    static func error(_ status: Int, _ code: String) -> AWSHTTPResponse {
         xml(status, "<?xml version=\"1.0\"?>\n<Error><Code>\(code)</Code><Message>no &amp; no</Message><RequestId>R1</RequestId></Error>")
     }
 }

@@ -116,7 +116,7 @@ import Testing
         let config = "[profile work]\nrole_arn = arn:aws:iam::1:role/a\ncredential_source = EcsContainer\n"
         let sts = Self.tokens()
         let transport = FakeTransport { message, count in
-            guard message.url == "http://169.254.170.2/x" else { return try sts.answered(message, count) }
+            guard message.url == "http://169.254.170.2/x" else { return try sts.respond(message, count) }
             return FakeTransport.xml(200, #"{"AccessKeyId":"BOX","SecretAccessKey":"s","Token":"t"}"#)
         }
         let more = ["AWS_PROFILE": "work", "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI": "/x"]
@@ -228,7 +228,7 @@ import Testing
         """
 
     private static let portal = FakeTransport { message, _ in
-        guard message.header("x-amz-sso_bearer_token") == "TOKEN" else { return HTTPAnswer(status: 401) }
+        guard message.header("x-amz-sso_bearer_token") == "TOKEN" else { return AWSHTTPResponse(status: 401) }
         return FakeTransport.xml(
             200,
             #"{"roleCredentials":{"accessKeyId":"SSO","secretAccessKey":"s","sessionToken":"t","expiration":1800000000123}}"#)
@@ -252,7 +252,7 @@ import Testing
         for (expires, status) in [("2027-01-15T07:59:59Z", 200), ("2027-01-15T09:00:00Z", 401)] {
             let error = await #expect(throws: SlipwayError.self) {
                 try await withToken("corp", expires: expires) {
-                    try await credentials($0, FakeTransport { _, _ in HTTPAnswer(status: status) })
+                    try await credentials($0, FakeTransport { _, _ in AWSHTTPResponse(status: status) })
                 }
             }
             #expect(error?.hint == "aws sso login --profile work")
@@ -261,7 +261,7 @@ import Testing
         #expect(never.cause.contains("you are not signed in") && never.hint == "aws sso login --profile work")
         let refused = await #expect(throws: SlipwayError.self) {
             try await withToken("corp", expires: "2027-01-15T09:00:00Z") {
-                try await credentials($0, FakeTransport { _, _ in HTTPAnswer(status: 403) })
+                try await credentials($0, FakeTransport { _, _ in AWSHTTPResponse(status: 403) })
             }
         }
         #expect(refused?.cause.contains("no role Admin Role in account 123") == true)

@@ -8,7 +8,7 @@ import Testing
 @Suite struct RegionCheckTests {
     private static let usual = "check that the credentials are correct and belong to this endpoint"
 
-    private static func regions(_ status: String) -> HTTPAnswer {
+    private static func regions(_ status: String) -> AWSHTTPResponse {
         FakeTransport.xml(
             200,
             """
@@ -20,7 +20,7 @@ import Testing
     }
 
     /// Returns a fake AWS in which only us-east-1 may accept the caller. Like AWS, it lists disabled regions only with `AllRegions`.
-    private static func aws(home: HTTPAnswer) -> FakeTransport {
+    private static func aws(home: AWSHTTPResponse) -> FakeTransport {
         FakeTransport { message, _ in
             if message.url.contains("//sts.") { return FakeTransport.error(403, "InvalidClientTokenId") }
             guard message.url == "https://ec2.us-east-1.amazonaws.com/",

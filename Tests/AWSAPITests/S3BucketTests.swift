@@ -13,7 +13,7 @@ import Testing
     }
 
     @Test func requestsAreSignedAndSentToBucketEndpoint() async throws {
-        let transport = FakeTransport { _, _ in HTTPAnswer(status: 200, headers: [("ETag", "\"1\"")]) }
+        let transport = FakeTransport { _, _ in AWSHTTPResponse(status: 200, headers: [("ETag", "\"1\"")]) }
         let put = try await bucket(transport).put("a/b c.json", Array("x".utf8), if: .matches(etag: "\"0\""))
         #expect(put == .stored(etag: "\"1\""))
         let message = try #require(transport.messages.first)
@@ -23,7 +23,7 @@ import Testing
         let authorization = try #require(message.header("authorization"))
         #expect(authorization.contains("Credential=AKID/20270115/eu-west-1/s3/aws4_request"))
         #expect(authorization.contains("SignedHeaders=content-md5;content-type;host;if-match;x-amz-content-sha256;x-amz-date,"))
-        let local = FakeTransport { _, _ in HTTPAnswer(status: 204) }
+        let local = FakeTransport { _, _ in AWSHTTPResponse(status: 204) }
         try await bucket(local, TestClock(), ["AWS_ENDPOINT_URL": "http://127.0.0.1:9000/base/"]).delete("k")
         #expect(local.messages.first?.url == "http://127.0.0.1:9000/base/plain/k")
     }
@@ -32,16 +32,16 @@ import Testing
     @Test func rangesAreReadAndLargeTransfersGetLongerTimeouts() async throws {
         let object = (0..<100).map { UInt8($0) }
         let transport = FakeTransport { message, _ in
-            guard message.method == "GET" else { return HTTPAnswer(status: 200) }
+            guard message.method == "GET" else { return AWSHTTPResponse(status: 200) }
             let ends = message.header("range").map { $0.dropFirst(6).split(separator: "-").compactMap { Int($0) } } ?? []
             guard ends.count == 2, ends[0] < object.count else { return FakeTransport.error(416, "InvalidRange") }
-            return HTTPAnswer(status: 206, body: Array(object[ends[0]...min(ends[1], object.count - 1)]))
+            return AWSHTTPResponse(status: 206, body: Array(object[ends[0]...min(ends[1], object.count - 1)]))
         }
         let bucket = try bucket(transport)
         #expect(try await bucket.get("k", from: 0, count: 60) == Array(object.prefix(60)))
         #expect(try await bucket.get("k", from: 60, count: 60) == Array(object.suffix(40)))
         #expect(try await bucket.get("k", from: 100, count: 60) == [])
-        let whole = FakeTransport { _, _ in HTTPAnswer(status: 200, body: object) }
+        let whole = FakeTransport { _, _ in AWSHTTPResponse(status: 200, body: object) }
         #expect(try await self.bucket(whole).get("k", from: 90, count: 60) == Array(object.suffix(10)), "a service that ignores ranges")
         let missing = FakeTransport { _, _ in FakeTransport.error(404, "NoSuchKey") }
         #expect(try await self.bucket(missing).get("k", from: 0, count: 60) == nil)
@@ -59,7 +59,7 @@ import Testing
             switch count {
             case 1: throw TransportFailure("reset")
             case 2: FakeTransport.error(503, "SlowDown")
-            default: HTTPAnswer(status: 200, headers: [("etag", "\"1\"")], body: [1])
+            default: AWSHTTPResponse(status: 200, headers: [("etag", "\"1\"")], body: [1])
             }
         }
         #expect(try await bucket(transport, clock).get("k")?.bytes == [1])
@@ -115,7 +115,7 @@ import Testing
 
     @Test func expiredCredentialsAreReloadedOnce() async throws {
         let transport = FakeTransport { _, count in
-            count == 1 ? FakeTransport.error(400, "ExpiredToken") : HTTPAnswer(status: 200, body: [2])
+            count == 1 ? FakeTransport.error(400, "ExpiredToken") : AWSHTTPResponse(status: 200, body: [2])
         }
         #expect(try await bucket(transport).get("k")?.bytes == [2])
         let always = FakeTransport { _, _ in FakeTransport.error(400, "ExpiredToken") }

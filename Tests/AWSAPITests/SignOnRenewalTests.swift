@@ -8,7 +8,7 @@ import Testing
 
 /// Tokens cached by `aws sso login` and `aws login` are renewed and written back for AWS' own tools. The time is 08:00 in all tests.
 @Suite struct SignOnRenewalTests {
-    private typealias Answer = LoopbackServer.Answer
+    private typealias Response = LoopbackServer.Response
 
     /// A home directory with one cached token, and a server that stands in for all of AWS.
     private struct Home: Sendable {
@@ -43,10 +43,10 @@ import Testing
     ]
 
     /// Runs `body` against a server whose portal returns keys named after the token. Every other request gets `renewal`.
-    private func with(_ profile: String, _ token: JSONValue, renewal: Answer, _ body: (Home) async throws -> Void) async throws {
+    private func with(_ profile: String, _ token: JSONValue, renewal: Response, _ body: (Home) async throws -> Void) async throws {
         let server = try LoopbackServer(answer: { request in
             guard let bearer = request.headers["x-amz-sso_bearer_token"] else { return renewal }
-            return Answer.ok(
+            return Response.ok(
                 #"{"roleCredentials":{"accessKeyId":"\#(bearer)","secretAccessKey":"s","sessionToken":"t","expiration":1800003600000}}"#)
         })
         defer { server.stop() }
@@ -61,9 +61,9 @@ import Testing
         }
     }
 
-    private static func refusal(_ status: Int, _ code: String) -> Answer {
+    private static func refusal(_ status: Int, _ code: String) -> Response {
         let body = Array(#"{"error":"\#(code)","message":"REFRESH is no good"}"#.utf8)
-        return Answer(head: "\(status) No\r\nContent-Length: \(body.count)", body: body)
+        return Response(head: "\(status) No\r\nContent-Length: \(body.count)", body: body)
     }
 
     private static func json(_ bytes: [UInt8]) throws -> JSONValue { try JSONDecoder().decode(JSONValue.self, from: Data(bytes)) }
@@ -77,7 +77,7 @@ import Testing
         ]
     }
 
-    private static let granted = Answer.ok(#"{"accessToken":"NEW","expiresIn":3600,"refreshToken":"NEXT","tokenType":"Bearer"}"#)
+    private static let granted = Response.ok(#"{"accessToken":"NEW","expiresIn":3600,"refreshToken":"NEXT","tokenType":"Bearer"}"#)
 
     @Test(arguments: ["07:00:00", "08:14:00"]) func tokenIsRenewedOnceAndWrittenBack(_ time: String) async throws {
         let old = Self.sso(until: time)
@@ -149,7 +149,7 @@ import Testing
         return ["accessToken": keys, "refreshToken": "REFRESH", "clientId": "ID", "dpopKey": .string(key)]
     }
 
-    private static let lent = Answer.ok(
+    private static let lent = Response.ok(
         #"{"accessToken":{"accessKeyId":"NEW","secretAccessKey":"n","sessionToken":"u"},"expiresIn":900,"refreshToken":"NEXT"}"#)
 
     private static func bytes(ofURLText text: String) -> [UInt8] {

@@ -121,7 +121,7 @@ struct LeftoverTests {
             arns.append(try await aws.send(request).loadBalancers.first?.loadBalancerArn)
         }
         let leaving = ELBv2.DeleteLoadBalancerRequest(loadBalancerArn: arns[1])
-        let deletion: @Sendable () async throws -> HTTPAnswer? = {
+        let deletion: @Sendable () async throws -> AWSHTTPResponse? = {
             _ = try await aws.send(leaving)
             return nil
         }

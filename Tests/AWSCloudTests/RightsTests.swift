@@ -182,7 +182,7 @@ struct RightsTests {
         let tags = AWSTags.iam([AWSTags.ownPolicies: TagNote(["arn:aws:iam::123456789012:policy/a"]).iamText])
         _ = try await account.owner().send(IAM.CreateInstanceProfileRequest(instanceProfileName: name, tags: tags))
         let asked = Shared<Int>(0)
-        let counting: @Sendable () async throws -> HTTPAnswer? = {
+        let counting: @Sendable () async throws -> AWSHTTPResponse? = {
             asked.value.withLock { $0 += 1 }
             return nil
         }

@@ -160,7 +160,7 @@ struct FaultyTransport: AWSTransport {
     let base: any AWSTransport
     let faults: Faults?
 
-    func send(_ message: HTTPMessage, within time: Duration) async throws -> HTTPAnswer {
+    func send(_ message: HTTPMessage, within time: Duration) async throws -> AWSHTTPResponse {
         let operation = Self.operation(of: message)
         guard let faults, !AWSCalls.isReading(operation), faults.strikes(operation) else {
             return try await base.send(message, within: time)
@@ -168,10 +168,10 @@ struct FaultyTransport: AWSTransport {
         switch faults.kind {
         case .throttled:
             let body = "<Response><Errors><Error><Code>RequestLimitExceeded</Code><Message>slow down</Message></Error></Errors></Response>"
-            return HTTPAnswer(status: 503, body: Array(body.utf8))
+            return AWSHTTPResponse(status: 503, body: Array(body.utf8))
         case .failed:
             let body = "<Response><Errors><Error><Code>InternalError</Code><Message>sorry</Message></Error></Errors></Response>"
-            return HTTPAnswer(status: 500, body: Array(body.utf8))
+            return AWSHTTPResponse(status: 500, body: Array(body.utf8))
         case .lost:
             _ = try await base.send(message, within: time)
             throw TransportFailure("the response was lost", isTimeout: true)

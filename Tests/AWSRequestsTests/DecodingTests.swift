@@ -9,7 +9,7 @@ import Testing
 @Suite struct DecodingTests {
     private func expect<Operation: AWSOperation>(_ operation: Operation.Type, _ ending: String = "xml") throws {
         let name = "answers/\(Operation.service.name).\(Operation.name)"
-        let answer = HTTPAnswer(status: 200, body: try Golden.input("\(name).\(ending)"))
+        let answer = AWSHTTPResponse(status: 200, body: try Golden.input("\(name).\(ending)"))
         let output = Operation.decode(try Operation.service.node(of: answer, operation: Operation.name))
         try Golden.expect(Shown.text(output), equals: "\(name).txt")
     }

@@ -8,13 +8,13 @@ import Testing
 
 /// Sends HTTP requests to a server that misbehaves on purpose.
 @Suite struct MisbehavingServerTests {
-    private typealias Answer = LoopbackServer.Answer
+    private typealias Response = LoopbackServer.Response
 
     private static let vpcs = "<DescribeVpcsResponse><vpcSet><item><vpcId>vpc-1</vpcId></item></vpcSet></DescribeVpcsResponse>"
 
     private func with<Result>(
         clock: TestClock = TestClock(), timeout: Duration = .seconds(20),
-        _ answer: @escaping @Sendable (LoopbackServer.Request) -> LoopbackServer.Answer,
+        _ answer: @escaping @Sendable (LoopbackServer.Request) -> LoopbackServer.Response,
         _ body: (AWSAccount, LoopbackServer) async throws -> Result
     ) async throws -> Result {
         let server = try LoopbackServer(answer: answer)
@@ -23,9 +23,9 @@ import Testing
         return try await body(account, server)
     }
 
-    private static func refusal(_ status: String, _ code: String, headers: String = "") -> LoopbackServer.Answer {
+    private static func refusal(_ status: String, _ code: String, headers: String = "") -> LoopbackServer.Response {
         let body = Array("<Response><Errors><Error><Code>\(code)</Code><Message>no</Message></Error></Errors></Response>".utf8)
-        return Answer(head: "\(status)\r\nContent-Length: \(body.count)\(headers)", body: body)
+        return Response(head: "\(status)\r\nContent-Length: \(body.count)\(headers)", body: body)
     }
 
     @Test func requestsArriveSigned() async throws {
@@ -52,8 +52,8 @@ import Testing
                 case "half": return .ok(Self.vpcs).cut(after: 30)
                 case "reset": return .ok(Self.vpcs).cut(after: 30, .reset)
                 case "nothing": return .ok(Array(Self.vpcs.utf8), length: 1000).cut(after: 0, .reset)
-                case "500": return Answer(head: "500 Oops\r\nContent-Length: 0")
-                case "503": return Answer(head: "503 Busy\r\nContent-Type: text/html\r\nContent-Length: 6", body: Array("<html>".utf8))
+                case "500": return Response(head: "500 Oops\r\nContent-Length: 0")
+                case "503": return Response(head: "503 Busy\r\nContent-Type: text/html\r\nContent-Length: 6", body: Array("<html>".utf8))
                 case "garbage": return .ok("{}")
                 case "throttled": return Self.refusal("503 Slow", "RequestLimitExceeded")
                 // A complete HTTP response with a truncated document.
@@ -84,7 +84,7 @@ import Testing
         try await with(
             timeout: .seconds(3),
             { _ in
-                var answer = Answer.ok(Self.vpcs)
+                var answer = Response.ok(Self.vpcs)
                 if trickles { answer.pace = (1, 1) } else { answer = answer.cut(after: 20, .stall) }
                 return answer
             }
@@ -97,7 +97,7 @@ import Testing
 
     @Test func slowlyArrivingResponseIsRead() async throws {
         try await with({ _ in
-            var answer = Answer.ok(Self.vpcs)
+            var answer = Response.ok(Self.vpcs)
             answer.pace = (7, 0.01)
             return answer
         }) { account, _ in

@@ -12,7 +12,7 @@ import Testing
     /// A type-erased operation, and its success response.
     private struct Sender: Sendable {
         var service: AWSService
-        var yes: HTTPAnswer
+        var yes: AWSHTTPResponse
         var send: @Sendable (AWSAccount, Duration?) async throws -> Void
 
         init<Operation: AWSOperation>(_ operation: Operation) {

@@ -16,7 +16,7 @@ import Testing
 
     init() throws { cache = try TemporaryFolder() }
 
-    typealias Misbehaviour = @Sendable (LoopbackServer.Request) -> LoopbackServer.Answer
+    typealias Misbehaviour = @Sendable (LoopbackServer.Request) -> LoopbackServer.Response
 
     /// Runs `work` against a server on which `misbehave` handles requests for the file. Other requests get normal responses.
     func serving(
@@ -58,7 +58,7 @@ import Testing
     /// Returns each request's start offset. Bytes sent just before a disconnect may be lost, so tests can't expect exact offsets.
     func starts(_ server: LoopbackServer) -> [Int] { server.requests.filter { $0.path == Self.path }.map { $0.first ?? 0 } }
 
-    static func good(_ request: LoopbackServer.Request) -> LoopbackServer.Answer { .file(body, tag: tag, to: request) }
+    static func good(_ request: LoopbackServer.Request) -> LoopbackServer.Response { .file(body, tag: tag, to: request) }
 
     /// The real limit is 2 GiB, which is larger than any upstream file.
     @Test func oversizedDownloadIsAborted() async throws {
@@ -122,7 +122,7 @@ import Testing
 
     @Test func downloadRestartsIfServerIgnoresRanges() async throws {
         let ignoring: Misbehaviour = { request in
-            request.count < 3 ? LoopbackServer.Answer.ok(Self.body).cut(after: 2_000_000) : .ok(Self.body)
+            request.count < 3 ? LoopbackServer.Response.ok(Self.body).cut(after: 2_000_000) : .ok(Self.body)
         }
         try await serving(ignoring) { (mirror, server, _) async throws -> Void in
             try await expectWhole(mirror)
@@ -136,7 +136,7 @@ import Testing
             if request.count == 1 { return Self.good(request).cut(after: 1_000_000) }
             guard request.count == 2 else { return Self.good(request) }
             let rest = Array(Self.body[500_000...])
-            return LoopbackServer.Answer(
+            return LoopbackServer.Response(
                 head:
                     "206 Partial Content\r\nETag: \(Self.tag)\r\nContent-Length: \(rest.count)\r\nContent-Range: bytes 500000-3000000/3000001",
                 body: rest)
@@ -152,7 +152,7 @@ import Testing
     @Test(arguments: [true, false]) func downloadRestartsIfFileChanges(_ heedsIfRange: Bool) async throws {
         let old = Self.body.map { $0 ^ 1 }
         let changing: Misbehaviour = { request in
-            if request.count == 1 { return LoopbackServer.Answer.file(old, tag: "\"old\"", to: request).cut(after: 1_000_000) }
+            if request.count == 1 { return LoopbackServer.Response.file(old, tag: "\"old\"", to: request).cut(after: 1_000_000) }
             var request = request
             if !heedsIfRange { request.headers["if-range"] = nil }
             return Self.good(request)
@@ -168,7 +168,7 @@ import Testing
     @Test func digestDetectsPartsOfDifferentFiles() async throws {
         let old = Self.body.map { $0 ^ 1 }
         let changing: Misbehaviour = { request in
-            let plain = request.count == 1 ? LoopbackServer.Answer.file(old, tag: "W/\"x\"", to: request).cut(after: 1_000_000) : nil
+            let plain = request.count == 1 ? LoopbackServer.Response.file(old, tag: "W/\"x\"", to: request).cut(after: 1_000_000) : nil
             return plain ?? .file(Self.body, tag: "W/\"x\"", to: request)
         }
         try await serving(changing) { (mirror, server, _) async throws -> Void in
@@ -210,7 +210,7 @@ import Testing
 
     @Test func webPageInsteadOfFileIsReported() async throws {
         let page: Misbehaviour = { _ in
-            LoopbackServer.Answer(head: "200 OK\r\nContent-Type: text/html\r\nContent-Length: 12", body: Array("<html></html".utf8))
+            LoopbackServer.Response(head: "200 OK\r\nContent-Type: text/html\r\nContent-Length: 12", body: Array("<html></html".utf8))
         }
         try await serving(page) { (mirror, _, _) async throws -> Void in
             let error = await failure { try await mirror.binary(.kubelet, version: Sample.version) }
@@ -238,10 +238,10 @@ import Testing
             now: RunContext.live.now, sleep: { duration in slept.withLock { $0.append(duration) } }, randomHex: RunContext.live.randomHex)
         let busy: Misbehaviour = { request in
             switch request.count {
-            case 1: LoopbackServer.Answer(head: "429 Too Many Requests\r\nRetry-After: 7\r\nContent-Length: 0")
-            case 2: LoopbackServer.Answer(head: "503 Service Unavailable\r\nRetry-After: 100000\r\nContent-Length: 0")
+            case 1: LoopbackServer.Response(head: "429 Too Many Requests\r\nRetry-After: 7\r\nContent-Length: 0")
+            case 2: LoopbackServer.Response(head: "503 Service Unavailable\r\nRetry-After: 100000\r\nContent-Length: 0")
             case 3:
-                LoopbackServer.Answer(head: "503 Service Unavailable\r\nRetry-After: Wed, 21 Oct 2026 07:28:00 GMT\r\nContent-Length: 0")
+                LoopbackServer.Response(head: "503 Service Unavailable\r\nRetry-After: Wed, 21 Oct 2026 07:28:00 GMT\r\nContent-Length: 0")
             default: Self.good(request)
             }
         }
@@ -302,7 +302,7 @@ import Testing
             #expect(starts(server).count == 4 && starts(server) == starts(server).sorted())
         }
         let server = try LoopbackServer { _, _ in
-            var answer = LoopbackServer.Answer.ok(String(repeating: " ", count: 60_000))
+            var answer = LoopbackServer.Response.ok(String(repeating: " ", count: 60_000))
             answer.pace = (bytes: 10, seconds: 0.05)
             return answer
         }
@@ -366,7 +366,7 @@ import Testing
         // Try with and without a Content-Length header.
         for says in [true, false] {
             let answer: Misbehaviour = { _ in
-                says ? .ok(Self.body) : LoopbackServer.Answer(head: "200 OK", body: Self.body)
+                says ? .ok(Self.body) : LoopbackServer.Response(head: "200 OK", body: Self.body)
             }
             try await serving(answer) { (mirror, server, _) async throws -> Void in
                 let mine = HTTPMirror(url: mirror.url, cache: AssetCache(root: small.path), context: .hurried)

@@ -15,7 +15,7 @@ import Testing
 
     /// Runs `work` against a valid mirror under /release. `special` can override its responses.
     func serving(
-        _ special: @escaping @Sendable (_ path: String, _ count: Int) -> LoopbackServer.Answer? = { _, _ in nil },
+        _ special: @escaping @Sendable (_ path: String, _ count: Int) -> LoopbackServer.Response? = { _, _ in nil },
         _ work: (HTTPMirror, LoopbackServer) async throws -> Void
     ) async throws {
         let server = try LoopbackServer { path, count in
@@ -99,7 +99,7 @@ import Testing
     }
 
     @Test func downloadRestartsWithoutRangeSupport() async throws {
-        let special: @Sendable (String, Int) -> LoopbackServer.Answer? = { path, count in
+        let special: @Sendable (String, Int) -> LoopbackServer.Response? = { path, count in
             path == Self.kubelet && count < 3 ? .ok(Array(Sample.binary.prefix(1_500_000 * count)), length: Sample.binary.count) : nil
         }
         try await serving(special) { (mirror, server) async throws -> Void in
@@ -109,7 +109,7 @@ import Testing
     }
 
     @Test func alwaysTruncatedDownloadFails() async throws {
-        let special: @Sendable (String, Int) -> LoopbackServer.Answer? = { path, _ in
+        let special: @Sendable (String, Int) -> LoopbackServer.Response? = { path, _ in
             path == Self.kubelet ? .ok(Array(Sample.binary.dropLast()), length: Sample.binary.count) : nil
         }
         try await serving(special) { (mirror, server) async throws -> Void in
@@ -121,7 +121,7 @@ import Testing
     }
 
     @Test func digestMismatchIsNotCachedOrRetried() async throws {
-        let wrong: @Sendable (String, Int) -> LoopbackServer.Answer? = { path, _ in
+        let wrong: @Sendable (String, Int) -> LoopbackServer.Response? = { path, _ in
             path == Self.kubelet ? .ok("something else") : nil
         }
         try await serving(wrong) { (mirror, server) async throws -> Void in
@@ -174,7 +174,7 @@ import Testing
     }
 
     @Test func redirectsAreFollowedUpToALimit() async throws {
-        let elsewhere: @Sendable (String, Int) -> LoopbackServer.Answer? = { path, _ in
+        let elsewhere: @Sendable (String, Int) -> LoopbackServer.Response? = { path, _ in
             switch path {
             case "/release/stable.txt": .redirect("/elsewhere")
             case "/elsewhere": .ok("v1.20.2")
@@ -210,7 +210,7 @@ import Testing
 
     @Test func cancelledDownloadKeepsPartialFile() async throws {
         // The server announces the full length but sends only 10 bytes.
-        let stalled: @Sendable (String, Int) -> LoopbackServer.Answer? = { path, _ in
+        let stalled: @Sendable (String, Int) -> LoopbackServer.Response? = { path, _ in
             path == Self.kubelet ? .ok(Array(Sample.binary.prefix(10)), length: Sample.binary.count) : nil
         }
         let neverRetried = RunContext(

@@ -28,7 +28,7 @@ import Testing
     init() throws { cache = try TemporaryFolder() }
 
     func serving(
-        _ special: @escaping @Sendable (LoopbackServer.Request) -> LoopbackServer.Answer? = { _ in nil },
+        _ special: @escaping @Sendable (LoopbackServer.Request) -> LoopbackServer.Response? = { _ in nil },
         _ architecture: Architecture = .amd64,
         _ work: (any ClosableAssetSource, LoopbackServer) async throws -> Void
     ) async throws {
@@ -75,7 +75,7 @@ import Testing
 
     /// Docker Hub requires a token even for anonymous pulls.
     @Test func anonymousRegistryTokenIsFetched() async throws {
-        let answers: @Sendable (LoopbackServer.Request) -> LoopbackServer.Answer? = { request in
+        let answers: @Sendable (LoopbackServer.Request) -> LoopbackServer.Response? = { request in
             if request.path == "/token?for=all&service=registry.example&scope=repository:\(Sample.image.repository):pull" {
                 return .ok("{\"token\": \"t0ken\", \"expires_in\": 300}")
             }
@@ -139,7 +139,7 @@ import Testing
         let provider = ReleaseTable.ecrCredentialProvider
         let path = "/ecr-credential-provider/v\(provider.version)/linux/amd64/ecr-credential-provider-linux-amd64"
         let digest = ReleaseServer.digest(Array("program".utf8))
-        let published: @Sendable (LoopbackServer.Request) -> LoopbackServer.Answer? = { request in
+        let published: @Sendable (LoopbackServer.Request) -> LoopbackServer.Response? = { request in
             if request.path == path { return .ok("program") }
             return request.path == "\(path).sha256" ? .ok(digest) : nil
         }
@@ -184,7 +184,7 @@ import Testing
     /// Layers already cached by a killed run or for another image aren't downloaded again.
     @Test func interruptedImagePullResumes() async throws {
         let asked = Mutex(0)
-        let broken: @Sendable (LoopbackServer.Request) -> LoopbackServer.Answer? = { request in
+        let broken: @Sendable (LoopbackServer.Request) -> LoopbackServer.Response? = { request in
             guard request.path.contains("/blobs/") else { return nil }
             return asked.withLock {
                 $0 += 1
@@ -245,7 +245,7 @@ import Testing
 
     @Test func downloadsRunConcurrentlyUpToALimit() async throws {
         let under = Mutex((now: 0, most: 0))
-        let slow: @Sendable (LoopbackServer.Request) -> LoopbackServer.Answer? = { request in
+        let slow: @Sendable (LoopbackServer.Request) -> LoopbackServer.Response? = { request in
             guard !request.path.contains("sha256"), !request.path.contains("SHA256") else { return nil }
             under.withLock {
                 $0.now += 1
@@ -291,7 +291,7 @@ import Testing
             #expect(error?.hint?.contains("(stable-1.20.txt) is v1.20.15") == true, "\(error?.hint ?? "")")
             #expect(server.count("/kubernetes/v1.20.77/bin/linux/amd64/kubelet.sha256") == 1)
         }
-        let noEtcd: @Sendable (LoopbackServer.Request) -> LoopbackServer.Answer? = { $0.path.hasPrefix("/etcd/") ? .missing : nil }
+        let noEtcd: @Sendable (LoopbackServer.Request) -> LoopbackServer.Response? = { $0.path.hasPrefix("/etcd/") ? .missing : nil }
         try await serving(noEtcd) { (source, _) async throws -> Void in
             let etcd = try #require(ReleaseFile.companions(Self.companions, .amd64).first)
             let error = await failure { try await source.file(etcd) }
@@ -326,7 +326,7 @@ import Testing
     @Test func imagePartsWithWrongDigestAreRejected() async throws {
         // Order matters: once a part has been verified, it is read from the cache.
         for part in ["manifests/sha256:", "blobs"] {
-            let wrong: @Sendable (LoopbackServer.Request) -> LoopbackServer.Answer? = { $0.path.contains(part) ? .ok("{}") : nil }
+            let wrong: @Sendable (LoopbackServer.Request) -> LoopbackServer.Response? = { $0.path.contains(part) ? .ok("{}") : nil }
             try await serving(wrong) { (source, _) async throws -> Void in
                 let error = await failure { try await source.pauseImage(named: "pause:1", for: Self.version) }
                 #expect(error?.code == .failed && error?.cause.contains("the SHA-256 of") == true, "\(error?.cause ?? "")")
@@ -334,7 +334,7 @@ import Testing
                 #expect(cache.names(in: "container-images") == [])
             }
         }
-        let page: @Sendable (LoopbackServer.Request) -> LoopbackServer.Answer? = { $0.path.hasSuffix("3.2") ? .ok("<html>") : nil }
+        let page: @Sendable (LoopbackServer.Request) -> LoopbackServer.Response? = { $0.path.hasSuffix("3.2") ? .ok("<html>") : nil }
         try await serving(page) { (source, _) async throws -> Void in
             let error = await failure { try await source.pauseImage(named: "pause:1", for: Self.version) }
             #expect(error?.code == .failed && error?.cause.contains("the file begins with '<html>'") == true)

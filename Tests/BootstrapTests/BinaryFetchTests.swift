@@ -24,8 +24,8 @@ import Testing
     @Test func interruptedDownloadResumes() async throws {
         defer { folder.remove() }
         let program = Self.program
-        let server = try LoopbackServer { (request: LoopbackServer.Request) -> LoopbackServer.Answer in
-            let answer = LoopbackServer.Answer.file(program, tag: "\"a\"", to: request)
+        let server = try LoopbackServer { (request: LoopbackServer.Request) -> LoopbackServer.Response in
+            let answer = LoopbackServer.Response.file(program, tag: "\"a\"", to: request)
             return request.count < 3 ? answer.cut(after: 100_000, .reset) : answer
         }
         defer { server.stop() }

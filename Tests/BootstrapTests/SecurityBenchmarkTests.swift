@@ -46,7 +46,7 @@ import Testing
         #expect(expected.count == 131)
         #expect(Benchmark.checks.map(\.id).sorted() == expected.sorted())
         // Every check that is claimed to pass must be verified by a test.
-        for check in Benchmark.checks where check.answer != .users && check.answer != .deviates {
+        for check in Benchmark.checks where check.verdict != .users && check.verdict != .deviates {
             #expect(check.isTested || Benchmark.askedOfTheAPI.contains(check.id), "\(check.id)")
         }
     }
@@ -105,7 +105,7 @@ import Testing
             try Data(text.utf8).write(to: url)
         }
         #expect(text.contains(Benchmark.markdown), "the table in docs/reference/cis-benchmark.md is out of date")
-        let passed = Benchmark.checks.filter { $0.answer == .holds }.count
+        let passed = Benchmark.checks.filter { $0.verdict == .holds }.count
         #expect(text.contains("pass \(passed) of the \(Benchmark.checks.count) checks"))
     }
 }

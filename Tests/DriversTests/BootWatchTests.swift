@@ -11,11 +11,11 @@ import Testing
     private static let cluster = ClusterIdentity(name: "demo", uid: "0011aabb")
 
     /// The machine statuses that the cloud returns, one per query. The last one repeats, and nil makes the query fail.
-    private final class Answers: Sendable {
+    private final class StatusSequence: Sendable {
         private let left: Mutex<[MachineRecord.Status?]>
         let asked = Mutex(0)
 
-        init(_ answers: [MachineRecord.Status?]) { left = Mutex(answers) }
+        init(_ stubs: [MachineRecord.Status?]) { left = Mutex(stubs) }
 
         func next() -> MachineRecord.Status? {
             asked.withLock { $0 += 1 }
@@ -23,8 +23,8 @@ import Testing
         }
 
         var cloud: FakeCloud {
-            FakeCloud { answers in
-                answers.observe = { _ in
+            FakeCloud { stubs in
+                stubs.observe = { _ in
                     guard let status = self.next() else { throw SlipwayError(.unreachable, doing: "asking", cause: "no answer") }
                     return CloudObservation(machines: [
                         MachineRecord(
@@ -37,8 +37,8 @@ import Testing
     }
 
     /// Polls five times a second and returns after how many seconds the machine is reported as down, or nil after three minutes.
-    private func noticed(_ answers: Answers) async -> Int? {
-        let watch = BootWatch(answers.cloud)
+    private func noticed(_ stubs: StatusSequence) async -> Int? {
+        let watch = BootWatch(stubs.cloud)
         for tick in 0..<900 {
             let now = Date(timeIntervalSince1970: 1_800_000_000 + Double(tick) / 5)
             if await watch.hasEnded(Self.name, of: Self.cluster, now: now) { return tick / 5 }
@@ -47,26 +47,26 @@ import Testing
     }
 
     @Test func machineThatStopsAfterRunningIsDetected() async {
-        #expect(await noticed(Answers([.running, .stopped])) == 4)
-        #expect(await noticed(Answers([.running, .running, nil, .terminated])) == 8)
+        #expect(await noticed(StatusSequence([.running, .stopped])) == 4)
+        #expect(await noticed(StatusSequence([.running, .running, nil, .terminated])) == 8)
     }
 
     @Test func runningOrUnknownMachineIsNotReported() async {
-        let answers = Answers([.running])
-        #expect(await noticed(answers) == nil)
-        #expect(answers.asked.withLock { $0 } == 90, "the cloud is queried every two seconds")
-        #expect(await noticed(Answers([.unknown])) == nil)
-        #expect(await noticed(Answers([nil])) == nil)
+        let stubs = StatusSequence([.running])
+        #expect(await noticed(stubs) == nil)
+        #expect(stubs.asked.withLock { $0 } == 90, "the cloud is queried every two seconds")
+        #expect(await noticed(StatusSequence([.unknown])) == nil)
+        #expect(await noticed(StatusSequence([nil])) == nil)
     }
 
     /// A machine can briefly appear stopped while it reboots.
     @Test func singleStoppedStatusIsIgnored() async {
-        #expect(await noticed(Answers([.running, .stopped, .running])) == nil)
+        #expect(await noticed(StatusSequence([.running, .stopped, .running])) == nil)
     }
 
     /// An eventually consistent cloud may still report a machine as stopped after it was started.
     @Test func machineNeverSeenRunningGetsAGracePeriod() async {
-        #expect(await noticed(Answers([.stopped])) == 30)
-        #expect(await noticed(Answers(Array(repeating: .stopped, count: 10) + [.running])) == nil)
+        #expect(await noticed(StatusSequence([.stopped])) == 30)
+        #expect(await noticed(StatusSequence(Array(repeating: .stopped, count: 10) + [.running])) == nil)
     }
 }

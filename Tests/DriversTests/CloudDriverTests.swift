@@ -27,9 +27,9 @@ import Testing
     @Test func intentIsRecordedBeforeTheCloudIsCalled() async throws {
         let bench = StepBench(Fixtures.state([]))
         let asked = Mutex<MachineRequest?>(nil)
-        let cloud = FakeCloud(log: bench.log) { answers in
-            answers.tagNetwork = { _, _ in }
-            answers.createMachine = { request in
+        let cloud = FakeCloud(log: bench.log) { stubs in
+            stubs.tagNetwork = { _, _ in }
+            stubs.createMachine = { request in
                 asked.withLock { $0 = request }
                 return record(request.name)
             }
@@ -63,10 +63,10 @@ import Testing
 
     @Test(arguments: [CloudProvider.aws, .hosts]) func binariesAreNotDownloadedForRemoteMachines(provider: CloudProvider) async throws {
         let bench = StepBench(Fixtures.state([]))
-        let cloud = FakeCloud { answers in
-            answers.provider = provider
-            answers.tagNetwork = { _, _ in }
-            answers.createMachine = { record($0.name) }
+        let cloud = FakeCloud { stubs in
+            stubs.provider = provider
+            stubs.tagNetwork = { _, _ in }
+            stubs.createMachine = { record($0.name) }
         }
         let source = FakeAssets(versions: [Fixtures.version], isPublic: true)
         let driver = CloudDriver(cloud: cloud, secretsCache: try Sample.secretsCache(), assets: { _, _ in source }, store: "file:///store")
@@ -79,9 +79,9 @@ import Testing
         state.desired.spec.access.sshPublicKeys = ["ssh-ed25519 AAAA me"]
         let bench = StepBench(state)
         let keys = Mutex<[String]>([])
-        let cloud = FakeCloud { answers in
-            answers.tagNetwork = { _, _ in }
-            answers.createMachine = { request in
+        let cloud = FakeCloud { stubs in
+            stubs.tagNetwork = { _, _ in }
+            stubs.createMachine = { request in
                 keys.withLock { $0 = request.authorizedKeys }
                 return record(request.name)
             }
@@ -97,10 +97,10 @@ import Testing
         let machine = Fixtures.machine(role)
         let bench = StepBench(Fixtures.state([machine]))
         let handed = Mutex<String?>(nil)
-        let cloud = FakeCloud { answers in
-            answers.sharesAPIAddress = sharesAPIAddress
-            answers.tagNetwork = { _, _ in }
-            answers.createMachine = { request in
+        let cloud = FakeCloud { stubs in
+            stubs.sharesAPIAddress = sharesAPIAddress
+            stubs.tagNetwork = { _, _ in }
+            stubs.createMachine = { request in
                 handed.withLock { $0 = request.toolsCheck }
                 return record(request.name)
             }
@@ -123,9 +123,9 @@ import Testing
 
     @Test func intentStaysRecordedWhenTheCloudFails() async throws {
         let bench = StepBench(Fixtures.state([]))
-        let cloud = FakeCloud(log: bench.log) { answers in
-            answers.tagNetwork = { _, _ in }
-            answers.createMachine = { _ in throw Sample.transient("no answer") }
+        let cloud = FakeCloud(log: bench.log) { stubs in
+            stubs.tagNetwork = { _, _ in }
+            stubs.createMachine = { _ in throw Sample.transient("no answer") }
         }
         try await expectError(.unreachable) {
             _ = try await driver(cloud).perform(
@@ -153,9 +153,9 @@ import Testing
                 instanceType: "local.small", podCIDR: Fixtures.cidr("10.244.\(ordinal).0/24"))
         }
         let bench = StepBench(Fixtures.state([]))
-        let cloud = FakeCloud { answers in
-            answers.tagNetwork = { _, _ in }
-            answers.createMachine = { record($0.name) }
+        let cloud = FakeCloud { stubs in
+            stubs.tagNetwork = { _, _ in }
+            stubs.createMachine = { record($0.name) }
         }
         let driver = CloudDriver(
             cloud: cloud, secretsCache: try Sample.secretsCache(), assets: { _, _ in FakeAssets(versions: [Fixtures.version]) },
@@ -173,13 +173,13 @@ import Testing
     @Test func highWaterTagNeverDecreases() async throws {
         let bench = StepBench(Fixtures.state([]))
         let tagged = Mutex<[Int]>([])
-        let cloud = FakeCloud { answers in
-            answers.tagNetwork = { _, tags in
+        let cloud = FakeCloud { stubs in
+            stubs.tagNetwork = { _, tags in
                 // Simulate a slow cloud, where a later call would overtake this one unless calls are serialized.
                 for _ in 0..<20 { await Task.yield() }
                 tagged.withLock { $0.append(Int(tags[Tag.highWaterPrefix + "nodes"] ?? "") ?? -1) }
             }
-            answers.createMachine = { record($0.name) }
+            stubs.createMachine = { record($0.name) }
         }
         let driver = try driver(cloud)
         try await withThrowingTaskGroup(of: Void.self) { group in
@@ -200,8 +200,8 @@ import Testing
 
     @Test func unchangedNetworkIsRecordedOnlyOnce() async throws {
         let bench = StepBench()
-        let cloud = FakeCloud(log: bench.log) { answers in
-            answers.ensureNetwork = { request in
+        let cloud = FakeCloud(log: bench.log) { stubs in
+            stubs.ensureNetwork = { request in
                 #expect(request.tags == [Tag.cluster: "demo", Tag.clusterUID: "0011aabb", Tag.store: "file:///store"])
                 return Fixtures.network
             }
@@ -247,9 +247,9 @@ import Testing
 
     @Test func routeStepsArePassedToTheCloud() async throws {
         let bench = StepBench(Fixtures.state([Fixtures.machine(.worker)]))
-        let cloud = FakeCloud(log: bench.log) { answers in
-            answers.setRoute = { _, _, _ in }
-            answers.deleteRoute = { _, _ in }
+        let cloud = FakeCloud(log: bench.log) { stubs in
+            stubs.setRoute = { _, _, _ in }
+            stubs.deleteRoute = { _, _ in }
         }
         let driver = try driver(cloud)
         let range = Fixtures.cidr("10.244.21.0/24")
@@ -263,14 +263,14 @@ import Testing
 
     private func observing(_ bench: StepBench, machineTags: [String: String]?, networkTags: [String: String]?) -> FakeCloud {
         let record = record(Sample.worker, tags: machineTags ?? [:])
-        return FakeCloud(log: bench.log) { answers in
-            answers.observe = { _ in
+        return FakeCloud(log: bench.log) { stubs in
+            stubs.observe = { _ in
                 CloudObservation(
                     network: networkTags.map { .init(record: Fixtures.network, isUp: true, tags: $0) },
                     machines: machineTags == nil ? [] : [record])
             }
-            answers.deleteMachine = { _, _ in }
-            answers.deleteNetwork = { _ in }
+            stubs.deleteMachine = { _, _ in }
+            stubs.deleteNetwork = { _ in }
         }
     }
 

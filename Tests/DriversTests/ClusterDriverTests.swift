@@ -51,16 +51,16 @@ import Testing
         }
 
         func driver(
-            _ prepare: (inout FakeClusterAccess.Answers) -> Void = { _ in },
+            _ prepare: (inout FakeClusterAccess.Stubs) -> Void = { _ in },
             problems: @escaping @Sendable (String) async throws -> [String] = { _ in [] }
         ) throws -> ClusterDriver {
             let secretsCache = try Sample.secretsCache()
             let nodes = nodes
-            let access = FakeClusterAccess(log: bench.log) { answers in
-                answers.nodes = { nodes.all.withLock { $0 } }
-                answers.patchNode = { name, patch in try nodes.patch(name, patch) }
-                answers.get = { _ in .object([:]) }
-                prepare(&answers)
+            let access = FakeClusterAccess(log: bench.log) { stubs in
+                stubs.nodes = { nodes.all.withLock { $0 } }
+                stubs.patchNode = { name, patch in try nodes.patch(name, patch) }
+                stubs.get = { _ in .object([:]) }
+                prepare(&stubs)
             }
             return ClusterDriver(
                 api: APIConnection(secretsCache: secretsCache, run: bench.clock.context, connect: { _ in access }),
@@ -77,8 +77,8 @@ import Testing
         scene.hosts.on("ActiveEnterTimestamp", says: "\(start)\n")
         scene.hosts.on("ping -c 1 -W 2 10.244.21.1 ")
         let asked = Mutex(0)
-        let driver = try scene.driver { answers in
-            answers.get = { path in
+        let driver = try scene.driver { stubs in
+            stubs.get = { path in
                 guard path.hasPrefix("/api/v1/nodes/") else { return .object([:]) }
                 asked.withLock { $0 += 1 }
                 return ["status": ["conditions": [["type": "Ready", "lastHeartbeatTime": "2026-01-01T00:00:10Z"]]]]
@@ -95,8 +95,8 @@ import Testing
         scene.hosts.on("ping -c 1 -W 2 10.244.21.1 ")
         let states = Mutex<[NodeObservation]>([])
         let nodes = scene.nodes
-        let driver = try scene.driver { answers in
-            answers.patchNode = { name, patch in
+        let driver = try scene.driver { stubs in
+            stubs.patchNode = { name, patch in
                 let node = try nodes.patch(name, patch)
                 states.withLock { $0 += [node].compactMap { $0 } }
                 return node
@@ -150,8 +150,8 @@ import Testing
         let own = Taint(key: "node.kubernetes.io/not-ready", effect: .noSchedule)
         scene.nodes.all.withLock { $0[0].taints.append(own) }
         let (start, nodes, clock) = (scene.bench.clock.now, scene.nodes, scene.bench.clock)
-        let driver = try scene.driver { answers in
-            answers.nodes = {
+        let driver = try scene.driver { stubs in
+            stubs.nodes = {
                 nodes.all.withLock { nodes in
                     // The controllers of a new cluster are slow to start.
                     if clock.now.timeIntervalSince(start) > 20 { nodes[0].taints.removeAll { $0 == own } }
@@ -210,8 +210,8 @@ import Testing
         scene.hosts.on("ping -c 1")
         let asked = Mutex(0)
         let nodes = scene.nodes
-        let driver = try scene.driver { answers in
-            answers.nodes = {
+        let driver = try scene.driver { stubs in
+            stubs.nodes = {
                 let count = asked.withLock { count in
                     count += 1
                     return count
@@ -239,8 +239,8 @@ import Testing
         scene.hosts.on("ping -c 1")
         let conflicts = Mutex(3)
         let nodes = scene.nodes
-        let driver = try scene.driver { answers in
-            answers.patchNode = { name, patch in
+        let driver = try scene.driver { stubs in
+            stubs.patchNode = { name, patch in
                 let isConflict = conflicts.withLock { left in
                     left -= 1
                     return left >= 0
@@ -318,8 +318,8 @@ import Testing
     @Test func waitForAPIReportsFailingChecks() async throws {
         let scene = Scene([])
         let asked = Mutex(0)
-        let driver = try scene.driver { answers in
-            answers.health = {
+        let driver = try scene.driver { stubs in
+            stubs.health = {
                 let count = asked.withLock { count in
                     count += 1
                     return count

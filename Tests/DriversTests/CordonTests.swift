@@ -39,9 +39,9 @@ import Testing
 
     private func makeDriver() throws -> ClusterDriver {
         let secretsCache = try Sample.secretsCache()
-        let access = FakeClusterAccess(log: bench.log) { [nodes] answers in
-            answers.nodes = { nodes.all }
-            answers.patchNode = { name, patch in
+        let access = FakeClusterAccess(log: bench.log) { [nodes] stubs in
+            stubs.nodes = { nodes.all }
+            stubs.patchNode = { name, patch in
                 // Give a concurrent cordon time to count this node, in case cordons aren't serialized.
                 try await Task.sleep(for: .milliseconds(20))
                 nodes.change(name) { $0.merge(patch) }

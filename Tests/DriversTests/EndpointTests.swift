@@ -12,12 +12,12 @@ import Testing
         .service, "\(Sample.controlPlaneNode)/api", .machine(.startServices(services: [.apiAddress, .apiserver])))
 
     private func perform(
-        _ step: Step, _ bench: StepBench, _ hosts: FakeHosts, _ prepare: (inout FakeCloud.Answers) -> Void
+        _ step: Step, _ bench: StepBench, _ hosts: FakeHosts, _ prepare: (inout FakeCloud.Stubs) -> Void
     ) async throws {
         let secretsCache = try Sample.secretsCache()
-        let cloud = FakeCloud(log: bench.log) { answers in
-            answers.sharesAPIAddress = false
-            prepare(&answers)
+        let cloud = FakeCloud(log: bench.log) { stubs in
+            stubs.sharesAPIAddress = false
+            prepare(&stubs)
         }
         let driver = MachineDriver(
             login: MachineLogin(hosts: hosts, secretsCache: secretsCache), assets: { _, _ in FakeAssets() }, secretsCache: secretsCache,
@@ -34,9 +34,9 @@ import Testing
         hosts.on("systemctl start --no-block kube-apiserver.service")
         hosts.on("for turn in")
         let asked = Mutex(0)
-        try await perform(services, bench, hosts) { answers in
-            answers.joinEndpoint = { _, _ in }
-            answers.observe = { _ in
+        try await perform(services, bench, hosts) { stubs in
+            stubs.joinEndpoint = { _, _ in }
+            stubs.observe = { _ in
                 let turn = asked.withLock { turn in
                     turn += 1
                     return turn
@@ -58,9 +58,9 @@ import Testing
         hosts.on("for turn in")
         hosts.on("journalctl ", says: "no etcd\n")
         let error = try await expectError(.failed) {
-            try await perform(services, bench, hosts) { answers in
-                answers.joinEndpoint = { _, _ in }
-                answers.observe = { _ in CloudObservation(endpointMachines: ["another"]) }
+            try await perform(services, bench, hosts) { stubs in
+                stubs.joinEndpoint = { _, _ in }
+                stubs.observe = { _ in CloudObservation(endpointMachines: ["another"]) }
             }
         }
         #expect(error.doing == "joining the API's endpoint" && error.log == ["no etcd"])
@@ -88,9 +88,9 @@ import Testing
         let stop = Sample.step(
             .service, "\(Sample.controlPlaneNode)/control-plane", .machine(.stopServices(services: [.apiAddress, .apiserver])))
         let start = bench.clock.now
-        try await perform(stop, bench, hosts) { answers in
-            answers.leaveEndpoint = { _, _ in }
-            answers.targets = { [clock = bench.clock] _ in
+        try await perform(stop, bench, hosts) { stubs in
+            stubs.leaveEndpoint = { _, _ in }
+            stubs.targets = { [clock = bench.clock] _ in
                 clock.now.timeIntervalSince(start) < 150 ? [Sample.controlPlaneNode: .draining] : [:]
             }
         }

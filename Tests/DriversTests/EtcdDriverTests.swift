@@ -18,8 +18,8 @@ import Testing
     }
 
     private func cloud(_ bench: StepBench, tag: String?) -> FakeCloud {
-        FakeCloud(log: bench.log) { answers in
-            answers.observe = { _ in
+        FakeCloud(log: bench.log) { stubs in
+            stubs.observe = { _ in
                 CloudObservation(
                     network: .init(record: Fixtures.network, isUp: true, tags: tag.map { [Tag.etcdMark: $0] } ?? [:]))
             }

@@ -22,9 +22,9 @@ import Testing
 
     private func connect(_ bench: StepBench, _ hosts: FakeHosts, seeds: Bool = true) async throws {
         let secretsCache = try Sample.secretsCache()
-        let cloud = FakeCloud(log: bench.log) { answers in
-            answers.hostKeysAreSeeds = seeds
-            answers.tagMachine = { _, _, _ in }
+        let cloud = FakeCloud(log: bench.log) { stubs in
+            stubs.hostKeysAreSeeds = seeds
+            stubs.tagMachine = { _, _, _ in }
         }
         let driver = MachineDriver(
             login: MachineLogin(hosts: hosts, secretsCache: secretsCache), assets: { _, _ in FakeAssets() }, secretsCache: secretsCache,

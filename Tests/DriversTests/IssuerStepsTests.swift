@@ -12,8 +12,8 @@ import Testing
         aws.issuerStore = "s3://tokens"
         state.desired.spec.cloud = CloudSpec(provider: .aws, aws: aws)
         let bench = StepBench(state)
-        let cloud = FakeCloud { answers in
-            answers.lackOfIssuer = { _ in
+        let cloud = FakeCloud { stubs in
+            stubs.lackOfIssuer = { _ in
                 guard mayLook else { throw SlipwayError(.unreachable, doing: "checking", cause: "permission denied") }
                 return "nothing is there"
             }

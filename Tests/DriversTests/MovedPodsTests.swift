@@ -13,12 +13,12 @@ import Testing
         let bench = StepBench(Fixtures.state([]))
         let start = bench.clock.now
         let controller = PodObservation.Controller(kind: "ReplicaSet", name: "web")
-        let access = FakeClusterAccess(log: bench.log) { answers in
-            answers.get = { _ in
+        let access = FakeClusterAccess(log: bench.log) { stubs in
+            stubs.get = { _ in
                 let isReady = bench.clock.now.timeIntervalSince(start) > 700
                 return ["kind": "ReplicaSet", "spec": ["replicas": 1], "status": ["availableReplicas": isReady ? 1 : 0]]
             }
-            answers.pods = { _ in
+            stubs.pods = { _ in
                 [
                     PodObservation(
                         namespace: "shop", name: "web-2", uid: "web-2", node: node, phase: "Pending", isReady: false, podIP: nil,
@@ -26,7 +26,7 @@ import Testing
                         controller: controller)
                 ]
             }
-            answers.events = { _, _ in [] }
+            stubs.events = { _, _ in [] }
         }
         let secretsCache = try Sample.secretsCache()
         let driver = ClusterDriver(

@@ -34,23 +34,23 @@ import Testing
     }
 
     private func drain(
-        _ pods: Pods, _ options: DrainOptions, _ prepare: (inout FakeClusterAccess.Answers) -> Void
+        _ pods: Pods, _ options: DrainOptions, _ prepare: (inout FakeClusterAccess.Stubs) -> Void
     ) async throws {
         let secretsCache = try Sample.secretsCache()
-        let access = FakeClusterAccess(log: bench.log) { [node] answers in
-            answers.nodes = { [node.value] }
-            answers.patchNode = { _, patch in
+        let access = FakeClusterAccess(log: bench.log) { [node] stubs in
+            stubs.nodes = { [node.value] }
+            stubs.patchNode = { _, patch in
                 node.change { $0.merge(patch) }
                 return node.value
             }
-            answers.boundVolumes = { _ in [] }
-            answers.disruptionBudgets = { [] }
-            answers.podsOnNode = { _ in pods.all }
-            answers.evict = { pod in
+            stubs.boundVolumes = { _ in [] }
+            stubs.disruptionBudgets = { [] }
+            stubs.podsOnNode = { _ in pods.all }
+            stubs.evict = { pod in
                 pods.remove(pod)
                 return .accepted
             }
-            prepare(&answers)
+            prepare(&stubs)
         }
         let driver = ClusterDriver(
             api: APIConnection(secretsCache: secretsCache, run: bench.clock.context, connect: { _ in access }),
@@ -62,8 +62,8 @@ import Testing
         let pods = Pods([Self.pod("web-1"), Self.pod("web-2")])
         let answer = #"the API answered 500 (InternalError): failed calling webhook "guard.example.com": connection refused"#
         let error = try await expectError(.refused) {
-            try await drain(pods, DrainOptions(timeout: Seconds(60))) { answers in
-                answers.evict = { pod in
+            try await drain(pods, DrainOptions(timeout: Seconds(60))) { stubs in
+                stubs.evict = { pod in
                     if pod.name == "web-1" { throw Sample.transient(answer) }
                     pods.remove(pod)
                     return .accepted
@@ -80,8 +80,8 @@ import Testing
         let pods = Pods([Self.pod("db-0")])
         let asked = Mutex(0)
         let start = bench.clock.now
-        try await drain(pods, DrainOptions(timeout: Seconds(60))) { answers in
-            answers.get = { path in
+        try await drain(pods, DrainOptions(timeout: Seconds(60))) { stubs in
+            stubs.get = { path in
                 guard path.hasSuffix("/volumeattachments") else {
                     #expect(pods.all.isEmpty && path.hasSuffix("/volumeattachments/own"))
                     return asked.withLock { count in
@@ -104,12 +104,12 @@ import Testing
         let pods = Pods([Self.pod("web-1")])
         let options = DrainOptions(timeout: Seconds(60), awaitsPods: true)
         func run() async throws {
-            try await drain(pods, options) { answers in
-                answers.get = { _ in
+            try await drain(pods, options) { stubs in
+                stubs.get = { _ in
                     ["kind": "ReplicaSet", "spec": ["replicas": 3], "status": ["availableReplicas": .int(pods.all.isEmpty ? ready : 3)]]
                 }
-                answers.pods = { _ in [Self.pod("web-4", on: nil, isReady: false)] }
-                answers.events = { kind, name in ["Normal Other: x", "Warning FailedScheduling: no node for \(kind) \(name)"] }
+                stubs.pods = { _ in [Self.pod("web-4", on: nil, isReady: false)] }
+                stubs.events = { kind, name in ["Normal Other: x", "Warning FailedScheduling: no node for \(kind) \(name)"] }
             }
         }
         guard ready < 3 else { return try await run() }
@@ -124,13 +124,13 @@ import Testing
         let options = DrainOptions(timeout: Seconds(60), awaitsPods: true)
         let noted = Mutex<NodeObservation?>(nil)
         func run(ready: Int) async throws {
-            try await drain(pods, options) { answers in
-                answers.get = { _ in
+            try await drain(pods, options) { stubs in
+                stubs.get = { _ in
                     ["kind": "ReplicaSet", "spec": ["replicas": 3], "status": ["availableReplicas": .int(pods.all.isEmpty ? ready : 3)]]
                 }
-                answers.pods = { _ in [] }
-                answers.events = { _, _ in [] }
-                answers.evict = { [node] pod in
+                stubs.pods = { _ in [] }
+                stubs.events = { _, _ in [] }
+                stubs.evict = { [node] pod in
                     pods.remove(pod)
                     noted.withLock { $0 = node.value }
                     return .accepted

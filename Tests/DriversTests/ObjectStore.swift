@@ -84,34 +84,34 @@ final class ObjectStore: Sendable {
     }
 
     var access: FakeClusterAccess {
-        FakeClusterAccess { [self] answers in
-            answers.apply = { object in
+        FakeClusterAccess { [self] stubs in
+            stubs.apply = { object in
                 self.log.add("apply \(Self.title(object))")
                 self.put(object)
             }
-            answers.delete = { self.delete($0) }
-            answers.getObject = { object in
+            stubs.delete = { self.delete($0) }
+            stubs.getObject = { object in
                 let title = Self.title(object)
                 self.hook.withLock { $0 }?(self, title)
                 return self[title]
             }
-            answers.get = { path in
+            stubs.get = { path in
                 let parts = path.split(separator: "/")
                 return parts.contains("configmaps") ? self["ConfigMap kube-system/\(parts.last ?? "")"] : ["resources": []]
             }
-            answers.forecast = { _ in ApplyForecast() }
-            answers.names = { kind in
+            stubs.forecast = { _ in ApplyForecast() }
+            stubs.names = { kind in
                 Set(self.titles.filter { $0.hasPrefix("\(kind.kind) ") }.map { String($0.dropFirst(kind.kind.count + 1)) })
             }
-            answers.pods = { _ in self.pods.withLock { $0 } }
-            answers.deletePod = { pod in
+            stubs.pods = { _ in self.pods.withLock { $0 } }
+            stubs.deletePod = { pod in
                 self.log.add("force delete \(pod.name)")
                 self.pods.withLock { $0.removeAll { $0.uid == pod.uid } }
             }
-            answers.log = { _ in ["exec /web: no such file or directory"] }
-            answers.events = { _, _ in self.events.withLock { $0 } }
-            answers.nodes = { self.nodes.withLock { $0 } }
-            answers.evict = { pod in
+            stubs.log = { _ in ["exec /web: no such file or directory"] }
+            stubs.events = { _, _ in self.events.withLock { $0 } }
+            stubs.nodes = { self.nodes.withLock { $0 } }
+            stubs.evict = { pod in
                 self.log.add("evict \(pod.name)")
                 return .accepted
             }

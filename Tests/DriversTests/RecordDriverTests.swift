@@ -38,8 +38,8 @@ import Testing
     @Test func failedTagIsWrittenOnRetry() async throws {
         let bench = StepBench(Fixtures.state([], etcd: .none))
         let fails = Mutex(true)
-        let cloud = FakeCloud(log: bench.log) { answers in
-            answers.tagNetwork = { _, _ in if fails.withLock({ $0 }) { throw Sample.transient("no answer") } }
+        let cloud = FakeCloud(log: bench.log) { stubs in
+            stubs.tagNetwork = { _, _ in if fails.withLock({ $0 }) { throw Sample.transient("no answer") } }
         }
         let step = Sample.step(.state, "etcd", .record(.markEtcd(mark: forming)))
         try await expectError(.unreachable) { _ = try await driver(cloud).perform(step, in: bench.context) }

@@ -25,15 +25,15 @@ import Testing
         let start = clock.now
         let patches = Mutex<[JSONValue]>([])
         let evicted = Mutex<Double?>(nil)
-        let access = FakeClusterAccess(log: bench.log) { answers in
-            answers.nodes = { nodes }
-            answers.boundVolumes = { _ in [] }
-            answers.podsOnNode = { _ in
+        let access = FakeClusterAccess(log: bench.log) { stubs in
+            stubs.nodes = { nodes }
+            stubs.boundVolumes = { _ in [] }
+            stubs.podsOnNode = { _ in
                 evicted.withLock { $0 = $0 ?? clock.now.timeIntervalSince(start) }
                 return []
             }
-            answers.get = { _ in [:] }
-            answers.patchNode = { _, patch in
+            stubs.get = { _ in [:] }
+            stubs.patchNode = { _, patch in
                 patches.withLock { $0.append(patch) }
                 return nil
             }

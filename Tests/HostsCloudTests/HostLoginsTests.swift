@@ -39,8 +39,8 @@ private final class Sudoers: HostAccess {
 
 extension HostLogins {
     /// Does both in one actor turn, because a recorded failure expires and a test may wait minutes for its next turn.
-    fileprivate func logIn(to host: HostSpec, rightAfter silence: SlipwayError, hasAnswered: Bool) async throws {
-        noteSilence(of: host, claimedKey: nil, hasAnswered: hasAnswered, silence)
+    fileprivate func logIn(to host: HostSpec, rightAfter silence: SlipwayError, hasResponded: Bool) async throws {
+        noteSilence(of: host, claimedKey: nil, hasResponded: hasResponded, silence)
         _ = try await root(on: host, claimedKey: nil, timeout: .seconds(1))
     }
 }
@@ -82,12 +82,12 @@ extension HostLogins {
 
     /// The host is reachable again, so getting the cached error proves that the caller did not wait for a new attempt.
     @Test(.timeLimit(.minutes(20)), arguments: [false, true])
-    func unreachableHostIsRetriedInBackground(hasAnswered: Bool) async throws {
-        let memory: Duration = hasAnswered ? .seconds(3600) : .zero
+    func unreachableHostIsRetriedInBackground(hasResponded: Bool) async throws {
+        let memory: Duration = hasResponded ? .seconds(3600) : .zero
         let logins = HostLogins(ssh: PlayedHosts(), person: Sample.person(), silenceMemory: memory)
         let silence = SlipwayError(.unreachable, doing: "connecting", cause: "silent")
         let error = await #expect(throws: SlipwayError.self) {
-            try await logins.logIn(to: Sample.host(1), rightAfter: silence, hasAnswered: hasAnswered)
+            try await logins.logIn(to: Sample.host(1), rightAfter: silence, hasResponded: hasResponded)
         }
         #expect(error?.cause == "silent")
         while (try? await logins.root(on: Sample.host(1), claimedKey: nil, timeout: .seconds(1))) == nil {

@@ -5,7 +5,7 @@ import Testing
 
 @Suite struct ApplyTests {
     private static let core = "GET /api/v1"
-    private static let done = Answer.json("{}")
+    private static let done = MockResponse.json("{}")
 
     private func target(_ path: String) -> String { "PATCH \(path)?fieldManager=slipway&force=true" }
 
@@ -65,7 +65,7 @@ import Testing
 
     @Test func dryRunReportsConflictsAndRejections() async throws {
         let place = "/api/v1/namespaces/kube-system/configmaps/one?fieldManager=slipway&dryRun=All"
-        let taken = Answer.status(
+        let taken = MockResponse.status(
             409, "Conflict", "Apply failed with 2 conflicts",
             details: #"""
                 {"causes":[{"reason":"FieldManagerConflict","message":"conflict with \"kubectl-edit\" using v1","field":".data.a"},
@@ -73,7 +73,7 @@ import Testing
                 """#)
         // The server includes Go's dump of the rejected object.
         let value = "Invalid value: core.PodTemplateSpec{ObjectMeta:" + String(repeating: "x", count: 300) + "}: field is immutable"
-        let fixed = Answer.status(
+        let fixed = MockResponse.status(
             422, "Invalid", "is invalid", details: #"{"causes":[{"message":"\#(value)","field":"spec.template"}]}"#)
         try await scenario([
             (Self.core, [.json(Recorded.coreResources)]), ("PATCH \(place)", [Self.done, taken, taken, fixed]),
@@ -97,7 +97,7 @@ import Testing
     @Test func unknownFieldFailsWithoutRetry() async throws {
         let cause = "failed to create typed patch object (/web; apps/v1, Kind=Deployment): .spec.replcas: field not declared in schema"
         let place = "PATCH /api/v1/namespaces/kube-system/configmaps/one?fieldManager=slipway"
-        let answer = Answer.status(500, "", cause)
+        let answer = MockResponse.status(500, "", cause)
         try await scenario([
             (Self.core, [.json(Recorded.coreResources)]), ("\(place)&force=true", [answer]), ("\(place)&dryRun=All", [answer]),
         ]) { client, _ in
@@ -113,7 +113,7 @@ import Testing
         func entry(_ manager: String, _ operation: String, _ fields: String) -> String {
             #"{"manager":"\#(manager)","operation":"\#(operation)","apiVersion":"v1","fieldsV1":\#(fields)}"#
         }
-        func answer(version: Int) -> Answer {
+        func answer(version: Int) -> MockResponse {
             let entries = [
                 entry("slipway", "Apply", #"{"f:data":{"f:a":{}}}"#), entry("kube-controller-manager", "Update", #"{"f:x":{}}"#),
                 entry("kubectl-client-side-apply", "Update", #"{"f:data":{".":{},"f:a":{"f:c":{}},"f:b":{}}}"#),
@@ -146,7 +146,7 @@ import Testing
                 "managedFields": [["manager": "kubectl-client-side-apply", "operation": "Update", "apiVersion": "v1", "fieldsV1": [:]]],
             ]
         ]
-        let answer = Answer.json(String(decoding: try JSONEncoder().encode(there), as: UTF8.self))
+        let answer = MockResponse.json(String(decoding: try JSONEncoder().encode(there), as: UTF8.self))
         try await scenario([
             (Self.core, [.json(Recorded.coreResources)]),
             ("PATCH /api/v1/namespaces/kube-system/configmaps/one?fieldManager=slipway&dryRun=All", [answer]),
@@ -194,7 +194,7 @@ import Testing
     }
 
     @Test func failedDiscoveryIsNotCached() async throws {
-        let trouble = Answer.text("no", status: 503)
+        let trouble = MockResponse.text("no", status: 503)
         try await scenario([
             (Self.core, [trouble, trouble, trouble, .json(Recorded.coreResources)]),
             (target("/api/v1/namespaces/kube-system/configmaps/one"), [Self.done]),

@@ -9,7 +9,7 @@ import Testing
 /// Tests connection and TLS failures.
 @Suite struct ConnectionTests {
     private static let nodes = "GET /api/v1/nodes?limit=500"
-    private static let none = Answer.json(Recorded.list([]))
+    private static let none = MockResponse.json(Recorded.list([]))
 
     private func expectUnreachable(
         _ error: SlipwayError?, _ words: String, retry: SlipwayError.Retry, sourceLocation: SourceLocation = #_sourceLocation
@@ -19,8 +19,8 @@ import Testing
         #expect(error?.cause.contains(words) == true, "\(error?.cause ?? "no error")", sourceLocation: sourceLocation)
     }
 
-    @Test(arguments: [Answer.silence, .stall(#"{"kind":"NodeList","#)])
-    func slowResponsesTimeOut(answer: Answer) async throws {
+    @Test(arguments: [MockResponse.silence, .stall(#"{"kind":"NodeList","#)])
+    func slowResponsesTimeOut(answer: MockResponse) async throws {
         try await scenario([(Self.nodes, [answer])], limits: .hasty) { client, _ in
             let began = ContinuousClock.now
             let error = await #expect(throws: SlipwayError.self) { try await client.nodes() }
@@ -38,8 +38,8 @@ import Testing
         }
     }
 
-    @Test(arguments: [Answer.cut(#"{"kind":"NodeList","#), .cut(""), .raw("SSH-2.0-OpenSSH_9.2\r\n"), .raw("")])
-    func brokenResponsesAreRetried(answer: Answer) async throws {
+    @Test(arguments: [MockResponse.cut(#"{"kind":"NodeList","#), .cut(""), .raw("SSH-2.0-OpenSSH_9.2\r\n"), .raw("")])
+    func brokenResponsesAreRetried(answer: MockResponse) async throws {
         try await scenario([(Self.nodes, [answer, answer, Self.none])]) { client, _ in
             let nodes = try await client.nodes()
             #expect(nodes.isEmpty)

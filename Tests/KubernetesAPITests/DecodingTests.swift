@@ -6,7 +6,7 @@ import Testing
 
 @Suite struct DecodingTests {
     private func decode<Value: Decodable>(_ type: Value.Type, _ text: String) throws -> Value {
-        try APIAnswer(status: 200, body: Data(text.utf8)).decoded(type)
+        try APIResponse(status: 200, body: Data(text.utf8)).decoded(type)
     }
 
     @Test func decodesFullNode() throws {
@@ -87,7 +87,7 @@ import Testing
     }
 
     @Test func failureWithoutStatusObject() {
-        func failure(_ text: String) -> HTTPFailure { HTTPFailure(APIAnswer(status: 502, body: Data(text.utf8))) }
+        func failure(_ text: String) -> HTTPFailure { HTTPFailure(APIResponse(status: 502, body: Data(text.utf8))) }
         #expect(failure("Bad Gateway\nmore").message == "Bad Gateway")
         #expect(failure("").description == "502")
         // Control characters from the server must not reach the terminal.

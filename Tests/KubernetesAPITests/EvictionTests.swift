@@ -9,7 +9,7 @@ import Testing
     private let post = "POST /api/v1/namespaces/shop/pods/web-1/eviction"
 
     /// Returns a discovery request and a response that lists the eviction subresource with this version.
-    private func core(version: String) -> (String, [Answer]) {
+    private func core(version: String) -> (String, [MockResponse]) {
         let resources = """
             {"kind":"APIResourceList","groupVersion":"v1","resources":[{"name":"pods","namespaced":true,"kind":"Pod"},
             {"name":"pods/eviction","namespaced":true,"group":"policy","version":"\(version)","kind":"Eviction"}]}
@@ -33,7 +33,7 @@ import Testing
     private static let terminating = "unable to create new content in namespace shop because it is being terminated"
 
     @Test func evictionResponsesAreClassifiedWithoutRetry() async throws {
-        let answers: [(Answer, EvictionAnswer)] = [
+        let answers: [(MockResponse, EvictionResult)] = [
             (.status(429, "TooManyRequests", "the budget web needs 5"), .blocked(reason: "the budget web needs 5")),
             (.status(500, "InternalError", Self.twoBudgets), .impossible(reason: Self.twoBudgets)),
             (.status(403, "Forbidden", Self.terminating), .blocked(reason: Self.terminating)),
@@ -64,7 +64,7 @@ import Testing
             "matchLabels":{"app":"web"},"matchExpressions":[{"key":"tier","operator":"In","values":["front"]}]}},
             "status":{"disruptionsAllowed":1}}]}
             """
-        var plans: [(String, [Answer])] = [("GET /apis/policy/v1", [.text("404 page not found\n", status: 404)])]
+        var plans: [(String, [MockResponse])] = [("GET /apis/policy/v1", [.text("404 page not found\n", status: 404)])]
         if version == "v1" { plans = [] }
         plans.append(("GET /apis/policy/\(version)", [.json(resources)]))
         plans.append(("GET /apis/policy/\(version)/poddisruptionbudgets?limit=500", [.json(list)]))

@@ -8,7 +8,7 @@ import Testing
 @Suite struct FailoverTests {
     private static let nodes = "GET /api/v1/nodes?limit=500"
     private static let ready = "GET /readyz"
-    private static let none = Answer.json(Recorded.list([]))
+    private static let none = MockResponse.json(Recorded.list([]))
 
     private func listings(_ script: Script) -> Int { script.received.filter { $0.target.hasPrefix("/api/v1/nodes") }.count }
 
@@ -39,8 +39,8 @@ import Testing
         return script
     }
 
-    @Test(arguments: [Answer.silence, .text("[-]etcd failed", status: 500), .raw("")])
-    func requestsGoToReadyServer(answer: Answer) async throws {
+    @Test(arguments: [MockResponse.silence, .text("[-]etcd failed", status: 500), .raw("")])
+    func requestsGoToReadyServer(answer: MockResponse) async throws {
         let (first, second) = (Script(), serving())
         first.plan(Self.ready, [answer])
         try await withServers([first, second]) { client in
@@ -59,8 +59,8 @@ import Testing
         #expect(listings(second) == 1)
     }
 
-    @Test(arguments: [Answer.cut(""), .status(503, "ServiceUnavailable", "shutting down")])
-    func requestsFailOverWhenServerFails(answer: Answer) async throws {
+    @Test(arguments: [MockResponse.cut(""), .status(503, "ServiceUnavailable", "shutting down")])
+    func requestsFailOverWhenServerFails(answer: MockResponse) async throws {
         let (first, second) = (Script(), Script())
         first.plan(Self.ready, [.text("ok")])
         first.plan(Self.nodes, [Self.none, answer])

@@ -5,10 +5,10 @@ import Testing
 /// Tests how the client handles error responses.
 @Suite struct FailureTests {
     private static let nodes = "GET /api/v1/nodes?limit=500"
-    private static let none = Answer.json(Recorded.list([]))
+    private static let none = MockResponse.json(Recorded.list([]))
 
     private func nodesFailure(
-        _ answers: [Answer], limits: KubernetesClient.Limits = .patient, sleeps: Sleeps = Sleeps()
+        _ answers: [MockResponse], limits: KubernetesClient.Limits = .patient, sleeps: Sleeps = Sleeps()
     ) async throws -> SlipwayError {
         var failure: SlipwayError?
         try await scenario([(Self.nodes, answers)], limits: limits, sleeps: sleeps) { client, _ in
@@ -105,7 +105,7 @@ import Testing
 
     @Test func responseSizeIsLimited() async throws {
         var limits = KubernetesClient.Limits.patient
-        limits.answerSize = 10_000
+        limits.maxResponseSize = 10_000
         let padding = String(repeating: " ", count: 10_001)
         let error = try await nodesFailure([.json(Recorded.list([]) + padding)], limits: limits)
         #expect(error.retry == .permanent)

@@ -5,7 +5,7 @@ import Testing
 @Suite struct ListingTests {
     /// A list of a thousand nodes is many megabytes, and single nodes are read often.
     @Test func singleNodeIsReadWithoutListing() async throws {
-        let missing = Answer.status(404, "NotFound", #"nodes \"m\" not found"#, details: #"{"name":"m","kind":"nodes"}"#)
+        let missing = MockResponse.status(404, "NotFound", #"nodes \"m\" not found"#, details: #"{"name":"m","kind":"nodes"}"#)
         try await scenario([("GET /api/v1/nodes/n", [.json(Recorded.node)]), ("GET /api/v1/nodes/m", [missing])]) { client, _ in
             let access: any ClusterAccess = client
             let (there, none) = (try await access.node("n"), try await access.node("m"))

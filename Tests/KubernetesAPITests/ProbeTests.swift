@@ -4,7 +4,7 @@ import Testing
 
 @Suite struct ProbeTests {
     @Test func podProbeIsDryRunAndNotRetried() async throws {
-        let refusal = Answer.status(500, "InternalError", "failed calling webhook")
+        let refusal = MockResponse.status(500, "InternalError", "failed calling webhook")
         try await scenario([("POST /api/v1/namespaces/shop/pods?dryRun=All", [refusal, .json("{}", status: 201)])]) { client, _ in
             let request = APIProbeRequest.createPod(["metadata": ["namespace": "shop"]])
             let answers = [try await client.probe(request), try await client.probe(request)]
@@ -13,7 +13,7 @@ import Testing
     }
 
     @Test func kubeletIsProbedThroughAPIProxy() async throws {
-        let answers = [Answer.json("ok"), .status(503, "ServiceUnavailable", "connection refused")]
+        let answers = [MockResponse.json("ok"), .status(503, "ServiceUnavailable", "connection refused")]
         try await scenario([("GET /api/v1/nodes/a/proxy/healthz", answers)]) { client, _ in
             let answers = [try await client.probe(.kubelet(node: "a")), try await client.probe(.kubelet(node: "a"))]
             #expect(answers == [nil, "connection refused"])
@@ -21,7 +21,7 @@ import Testing
     }
 
     @Test func accessReviewReportsADenial() async throws {
-        let answers = [true, false].map { Answer.json(#"{"status":{"allowed":\#($0)}}"#, status: 201) }
+        let answers = [true, false].map { MockResponse.json(#"{"status":{"allowed":\#($0)}}"#, status: 201) }
         try await scenario([("POST /apis/authorization.k8s.io/v1/subjectaccessreviews", answers)]) { client, _ in
             let request = APIProbeRequest.authorize(user: "ana", verb: "watch", resource: "pods")
             let answers = [try await client.probe(request), try await client.probe(request)]

@@ -4,7 +4,7 @@ import KubernetesAPI
 import Testing
 
 @Suite struct WritingTests {
-    private static let missing = Answer.status(404, "NotFound", #"nodes \"n\" not found"#, details: #"{"name":"n","kind":"nodes"}"#)
+    private static let missing = MockResponse.status(404, "NotFound", #"nodes \"n\" not found"#, details: #"{"name":"n","kind":"nodes"}"#)
 
     private func json(_ text: String) throws -> JSONValue { try JSONDecoder().decode(JSONValue.self, from: Data(text.utf8)) }
 

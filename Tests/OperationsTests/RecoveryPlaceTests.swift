@@ -35,8 +35,8 @@ import Testing
 
     @Test func onlyStrictSearchRequiresAllHostsAndNoneIsForgotten() {
         let place = RecoveryPlace(cluster(on: "192.0.2.1"))
-        #expect(place.first.inventory?.needsEveryAnswer == false)
+        #expect(place.first.inventory?.requiresAllResponses == false)
         #expect(place.first.inventory?.forgetsSilentHosts == false)
-        #expect(place.strict?.inventory?.needsEveryAnswer == true)
+        #expect(place.strict?.inventory?.requiresAllResponses == true)
     }
 }

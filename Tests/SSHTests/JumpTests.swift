@@ -160,7 +160,7 @@ extension SSHTests {
                 if isBehindJumpHost { lost.via = [server.endpoint] }
                 let error = try await #require(throws: SlipwayError.self) { try await hosts.run("true", on: lost) }
                 #expect(error.code == .unreachable && error.retry == .transient)
-                #expect(error.cause.contains("(one attempt in ") && error.cause.contains(NoAnswer.silence), "\(error.cause)")
+                #expect(error.cause.contains("(one attempt in ") && error.cause.contains(HostNotResponding.silence), "\(error.cause)")
             }
         }
 

@@ -26,7 +26,7 @@ import Testing
     }()
 
     static func with(
-        _ special: @escaping @Sendable (LoopbackServer.Request) -> LoopbackServer.Answer? = { _ in nil },
+        _ special: @escaping @Sendable (LoopbackServer.Request) -> LoopbackServer.Response? = { _ in nil },
         _ body: (Shell, LoopbackServer) async throws -> Void
     ) async throws {
         let server = try LoopbackServer { request in special(request) ?? releases.answer(request) }
@@ -82,7 +82,7 @@ import Testing
     }
 
     @Test func newestVersionIsTheDefault() async throws {
-        let newest: @Sendable (LoopbackServer.Request) -> LoopbackServer.Answer? = { $0.path.contains("/stable-") ? .ok("v1.20.15") : nil }
+        let newest: @Sendable (LoopbackServer.Request) -> LoopbackServer.Response? = { $0.path.contains("/stable-") ? .ok("v1.20.15") : nil }
         try await AssetTests.with(newest) { shell, _ in
             let run = await shell.run("get", "assets")
             #expect(run.code == 0 && run.output.contains("1.20.15") && !run.output.contains("etcd"), "\(run)")
@@ -118,7 +118,7 @@ import Testing
                 #expect(run.messages.replacing(/\s+/, with: " ").contains(row.words), "\(row.arguments): \(run.messages)")
             }
         }
-        let wrong: @Sendable (LoopbackServer.Request) -> LoopbackServer.Answer? = { $0.path.hasSuffix("/kubelet") ? .ok("wrong") : nil }
+        let wrong: @Sendable (LoopbackServer.Request) -> LoopbackServer.Response? = { $0.path.hasSuffix("/kubelet") ? .ok("wrong") : nil }
         try await AssetTests.with(wrong) { shell, _ in
             let run = await shell.run(AssetTests.arguments + ["--fetch"])
             #expect(run.code == 1 && run.messages.contains(ReleaseServer.digest(Array("wrong".utf8))), "\(run)")

@@ -28,8 +28,8 @@ import Testing
     @Test func otherThrownErrorsHaveExitCodes() {
         #expect(report(CancellationError()).0 == 75)
         #expect(report(SpecDiagnostics([])).0 == 65)
-        #expect(report(Answer.no) == (2, ""))
-        #expect(report(Answer(code: 3)) == (3, ""))
+        #expect(report(SilentExit.no) == (2, ""))
+        #expect(report(SilentExit(code: 3)) == (3, ""))
         struct Foreign: Error {}
         #expect(report(Foreign()).0 == 70, "an unexpected error is a bug")
     }

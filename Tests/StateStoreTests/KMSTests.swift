@@ -221,7 +221,7 @@ private struct Refusal: AWSTransport {
 
     init(_ code: String, _ text: String) { (self.code, self.text) = (code, text) }
 
-    func send(_ message: HTTPMessage, within time: Duration) async throws -> HTTPAnswer {
-        HTTPAnswer(status: 400, body: Array(#"{"__type":"\#(code)","message":"\#(text)"}"#.utf8))
+    func send(_ message: HTTPMessage, within time: Duration) async throws -> AWSHTTPResponse {
+        AWSHTTPResponse(status: 400, body: Array(#"{"__type":"\#(code)","message":"\#(text)"}"#.utf8))
     }
 }

@@ -13,7 +13,7 @@ final class MemoryObjects: ObjectStore {
         /// The request fails without taking effect.
         case lostRequest
         /// The request takes effect, but its response is lost.
-        case lostAnswer
+        case lostResponse
     }
 
     private struct Stored {
@@ -65,7 +65,7 @@ final class MemoryObjects: ObjectStore {
         var isLost = false
         do {
             try await hook(act, key)
-        } catch Fault.lostAnswer {
+        } catch Fault.lostResponse {
             isLost = true
         } catch Fault.lostRequest {
             throw Self.unreachable

@@ -198,7 +198,7 @@ import Testing
                         let left = $0; $0 = 0; return left
                     }) > 0
                 else { return }
-                throw MemoryObjects.Fault.lostAnswer
+                throw MemoryObjects.Fault.lostResponse
             }
             try await expectError(.unreachable) { try await session.lease.renew() }
             try await session.lease.renew()
@@ -242,7 +242,7 @@ import Testing
             let session = try await fixture.lock()
             let key = fixture.keys.lock
             var puts = [try #require(objects.bytes(key))]
-            objects.before { act, _ in if act == .put { throw MemoryObjects.Fault.lostAnswer } }
+            objects.before { act, _ in if act == .put { throw MemoryObjects.Fault.lostResponse } }
             _ = try? await session.lease.renew()
             objects.before { _, _ in }
             puts.append(try #require(objects.bytes(key)))
@@ -261,7 +261,7 @@ import Testing
     @Test func releaseWorksAfterUnconfirmedRenewal() async throws {
         try await with { fixture, objects in
             let session = try await fixture.lock()
-            objects.before { act, _ in if act == .put { throw MemoryObjects.Fault.lostAnswer } }
+            objects.before { act, _ in if act == .put { throw MemoryObjects.Fault.lostResponse } }
             _ = try? await session.lease.renew()
             objects.before { _, _ in }
             await session.release()

@@ -265,7 +265,7 @@ import Testing
 
     /// Fails each request in turn, before or after it takes effect. The store must then hold every acknowledged change and at most one
     /// more.
-    @Test(arguments: [MemoryObjects.Fault.lostRequest, .lostAnswer])
+    @Test(arguments: [MemoryObjects.Fault.lostRequest, .lostResponse])
     func acknowledgedWritesSurviveAnyFailedRequest(_ fault: MemoryObjects.Fault) async throws {
         var isOver = false
         var number = 0

@@ -64,7 +64,7 @@ public enum SlipwayMain {
         case let diagnostics as SpecDiagnostics:
             console.say(diagnostics)
             return SlipwayExit.code(of: .invalidSpec)
-        case let answer as Answer:
+        case let answer as SilentExit:
             return answer.code
         case let known as SlipwayError:
             console.say(known)
@@ -108,8 +108,8 @@ public enum SlipwayMain {
 }
 
 /// Exits with a code and no message, because the command has already printed its result.
-struct Answer: Error {
+struct SilentExit: Error {
     let code: Int32
 
-    static let no = Answer(code: SlipwayExit.code(of: .no))
+    static let no = SilentExit(code: SlipwayExit.code(of: .no))
 }

@@ -190,8 +190,8 @@ extension ClusterDriver {
 
     private func evict(
         _ pods: [PodObservation], cluster: any ClusterAccess
-    ) async throws -> [(PodObservation, EvictionAnswer)] {
-        try await withThrowingTaskGroup(of: (PodObservation, EvictionAnswer).self) { group in
+    ) async throws -> [(PodObservation, EvictionResult)] {
+        try await withThrowingTaskGroup(of: (PodObservation, EvictionResult).self) { group in
             for pod in pods {
                 group.addTask {
                     do {

@@ -29,7 +29,7 @@ struct FencedCluster: ClusterAccess {
     func probe(_ request: APIProbeRequest) async throws -> String? { try await base.probe(request) }
     func close() async { await base.close() }
 
-    func evict(_ pod: PodObservation) async throws -> EvictionAnswer {
+    func evict(_ pod: PodObservation) async throws -> EvictionResult {
         try await fence.acting(for: Self.call) { try await base.evict(pod) }
     }
     func deletePod(_ pod: PodObservation) async throws {

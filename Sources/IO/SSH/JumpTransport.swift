@@ -5,7 +5,7 @@ internal import Synchronization
 /// Connects to hosts directly or through jump hosts. Each jump host gets the usual login and host key check, and forwards the next hop's
 /// own encrypted connection.
 final class JumpTransport: SSHTransport {
-    private struct Answered: Error {}
+    private struct RequestCompleted: Error {}
 
     private let gateways = Mutex<[Gateway]>([])
     /// The user-provided hosts that have accepted a connection.
@@ -24,8 +24,8 @@ final class JumpTransport: SSHTransport {
             return descriptor
         } catch {
             guard let since = tried else { throw error }
-            if let failure = error as? TransportFailure { throw NoAnswer(reason: failure.reason, since: since) }
-            if error is DeadlinePassed { throw NoAnswer(reason: NoAnswer.silence, since: since) }
+            if let failure = error as? TransportFailure { throw HostNotResponding(reason: failure.reason, since: since) }
+            if error is DeadlinePassed { throw HostNotResponding(reason: HostNotResponding.silence, since: since) }
             throw error
         }
     }
@@ -96,7 +96,7 @@ final class JumpTransport: SSHTransport {
             wakeUp: waiter.wakeUp,
             check: {
                 try waiter.check()
-                if !request.isWaiting { throw Answered() }
+                if !request.isWaiting { throw RequestCompleted() }
             })
         gateway.submit(request)
         while true {
@@ -106,7 +106,7 @@ final class JumpTransport: SSHTransport {
                 guard let login = gateway.unfinishedLogin else { throw DeadlinePassed() }
                 throw command.unreachable(login.reason, attempts: login.attempts, within: command.timeout)
             }
-            do { try untilAnswered.sleep(until: min(deadline, .now + Gateway.tick)) } catch is Answered { continue }
+            do { try untilAnswered.sleep(until: min(deadline, .now + Gateway.tick)) } catch is RequestCompleted { continue }
             gateway.addSessionIfNeeded()
         }
     }

@@ -39,7 +39,7 @@ struct ConnectAttempts {
     }
 
     /// Waits before the next attempt, but gives up once all attempts together have taken about `connectTimeout`.
-    mutating func pause(after failure: NoAnswer, connectTimeout: Duration, _ waiter: Waiter) throws {
+    mutating func pause(after failure: HostNotResponding, connectTimeout: Duration, _ waiter: Waiter) throws {
         let since = firstUnanswered ?? failure.since
         firstUnanswered = since
         lastReason = failure.reason
@@ -94,7 +94,7 @@ struct SSHConnector: Sendable {
                 try attempts.pause(after: failure.reason, waiter)
             } catch let failure as TransportFailure {
                 try attempts.pause(after: failure.reason, mayBoot: true, waiter)
-            } catch let failure as NoAnswer {
+            } catch let failure as HostNotResponding {
                 try attempts.pause(after: failure, connectTimeout: options.connectTimeout, waiter)
             } catch let error as SlipwayError where error.code == .unreachable {
                 // The error comes from a jump host, which may simply have run out of time.
@@ -123,7 +123,7 @@ struct SSHConnector: Sendable {
         do {
             return try transport.connect(to: command.host, options: options, waiter: waiter, until: min(deadline, .now + time))
         } catch is DeadlinePassed {
-            throw ConnectionFailure(reason: NoAnswer.silence)
+            throw ConnectionFailure(reason: HostNotResponding.silence)
         }
     }
 

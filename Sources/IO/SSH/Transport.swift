@@ -4,7 +4,7 @@ internal import Glibc
 /// Opens the byte stream that an SSH connection runs over: a TCP connection, or a channel through a jump host.
 protocol SSHTransport: Sendable {
     /// Returns a connected, non-blocking, close-on-exec socket that the caller must close.
-    /// - Throws: `TransportFailure`, `NoAnswer`, `DeadlinePassed` or the waiter's error.
+    /// - Throws: `TransportFailure`, `HostNotResponding`, `DeadlinePassed` or the waiter's error.
     func connect(to host: HostEndpoint, options: SSHOptions, waiter: Waiter, until deadline: Deadline) throws -> Int32
 }
 
@@ -14,7 +14,7 @@ struct TransportFailure: Error {
 }
 
 /// A user-provided host that has never accepted a connection is unreachable. Unlike a new machine, it isn't assumed to be booting.
-struct NoAnswer: Error {
+struct HostNotResponding: Error {
     static let silence = "the TCP connection timed out"
 
     let reason: String

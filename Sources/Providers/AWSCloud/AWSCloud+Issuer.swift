@@ -108,7 +108,7 @@ extension AWSCloud {
 
     private func providerARN(_ url: String) async throws -> String {
         let caller = try await aws.send(STS.GetCallerIdentityRequest())
-        return TokenIssuer.providerARN(of: url, account: try answered(caller.account, "the account"), region: aws.region)
+        return TokenIssuer.providerARN(of: url, account: try requireValue(caller.account, "the account"), region: aws.region)
     }
 
     private func identityProvider(_ arn: String) async throws -> IAM.GetOpenIDConnectProviderRequest.Output? {

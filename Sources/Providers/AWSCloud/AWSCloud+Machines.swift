@@ -118,7 +118,7 @@ extension AWSCloud {
     /// Returns the instance ID of a live machine. Caching is safe because machine names are never reused.
     func id(of name: String, _ cluster: ClusterIdentity) async throws -> String {
         if let id = known.withLock({ $0.instances[cluster.uid]?[name] }) { return id }
-        let id = try answered(try await existing(cluster, name).instanceId, "the instance's id")
+        let id = try requireValue(try await existing(cluster, name).instanceId, "the instance's id")
         known.withLock { $0.instances[cluster.uid, default: [:]][name] = id }
         return id
     }
@@ -148,7 +148,7 @@ extension AWSCloud {
         let isPublic = try await ids(cluster).place(of: instance.role ?? .worker).isPublic
         if instance.hasStarted(isPublic: isPublic), let record = instance.record { return record }
         let running = try await wait(for: "running", instance, cluster) { $0.hasStarted(isPublic: isPublic) }
-        return try answered(running.record, "the machine's tags")
+        return try requireValue(running.record, "the machine's tags")
     }
 
     @discardableResult

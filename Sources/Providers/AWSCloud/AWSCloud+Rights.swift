@@ -52,7 +52,7 @@ extension AWSCloud {
         } else if path.first == "assumed-role", path.count > 1 {
             // A session's ARN lacks the role's path.
             let role = try await aws.send(IAM.GetRoleRequest(roleName: path[1])).role
-            principal = try answered(role?.arn, "the role's ARN")
+            principal = try requireValue(role?.arn, "the role's ARN")
         } else {
             throw SlipwayError(
                 .failed, doing: "checking your permissions on AWS", cause: "IAM simulates only users and roles, not \(caller)")

@@ -9,7 +9,7 @@ extension AWSCloud {
         find: @Sendable () async throws -> Value?, make: @Sendable (OnceAccount) async throws -> Value?
     ) async throws -> Value {
         do {
-            return try answered(try await make(OnceAccount(aws: aws)), "the created resource")
+            return try requireValue(try await make(OnceAccount(aws: aws)), "the created resource")
         } catch let error where Self.leavesOpen(error) {
             let there = try await context.poll(every: .seconds(2), for: Self.consistency, ridingOut: { _ in }) { try await find() }
             if let there { return there }
@@ -35,7 +35,7 @@ extension AWSCloud {
         }
     }
 
-    func answered<Value>(_ value: Value?, _ what: String) throws -> Value {
+    func requireValue<Value>(_ value: Value?, _ what: String) throws -> Value {
         guard let value else {
             throw SlipwayError(
                 .failed, doing: "calling AWS", cause: "the response lacks \(what)", hint: "check that the endpoint is compatible with AWS",

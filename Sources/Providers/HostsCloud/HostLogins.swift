@@ -82,12 +82,12 @@ public actor HostLogins {
         sudo[way] = found
     }
 
-    /// - Parameter hasAnswered: whether the host responded earlier in this command. If so it may be rebooting, and a step would run out of
+    /// - Parameter hasResponded: whether the host responded earlier in this command. If so it may be rebooting, and a step would run out of
     ///   attempts before `silenceMemory` has passed.
-    func noteSilence(of host: HostSpec, claimedKey: String?, hasAnswered: Bool, _ error: SlipwayError) {
+    func noteSilence(of host: HostSpec, claimedKey: String?, hasResponded: Bool, _ error: SlipwayError) {
         let way = Way(host: host, claimedKey: claimedKey)
         guard silences[way].map({ $0.until <= .now }) ?? true else { return }
-        let memory: Duration = hasAnswered && error.code == .unreachable ? .zero : silenceMemory
+        let memory: Duration = hasResponded && error.code == .unreachable ? .zero : silenceMemory
         silences[way] = (error, ContinuousClock.now + memory)
     }
 

@@ -7,7 +7,7 @@ extension HostsCloud {
         if let preflighted, ContinuousClock.now < preflighted.until { asked = preflighted.hosts }
         preflighted = nil
         try await survey(allHosts.values.filter { !asked.contains($0.address) })
-        if inventory.needsEveryAnswer, let (address, error) = silentHosts.min(by: { $0.key < $1.key }) {
+        if inventory.requiresAllResponses, let (address, error) = silentHosts.min(by: { $0.key < $1.key }) {
             throw SlipwayError(
                 .unreachable, at: Address(.host, "\(address)"), doing: "checking who owns it", cause: error.cause,
                 hint: (error.hint.map { "\($0); " } ?? "") + "if the host is gone for good, remove its line from the spec")
@@ -77,7 +77,7 @@ extension HostsCloud {
             return .success(
                 try HostSurvey(await run(HostTemplates.surveyScript, on: host, doing: "checking who owns it", timeout: Self.patience)))
         } catch let error as SlipwayError {
-            await logins.noteSilence(of: host, claimedKey: claimedKey(of: host), hasAnswered: heard.contains(host.address), error)
+            await logins.noteSilence(of: host, claimedKey: claimedKey(of: host), hasResponded: heard.contains(host.address), error)
             return .failure(error)
         }
     }

@@ -33,7 +33,7 @@ enum BackupScripts {
         let failed = HostResult(exitStatus: 1, output: [], errorOutput: [])
         let revision = etcd.revision + etcd.raised - (machine.etcdLag ?? 0)
         if script.has("snapshot save") {
-            let answers = machine.answersEtcdctl(moment)
+            let answers = machine.respondsToEtcdctl(moment)
             guard machine.hasEtcdData, answers || script.has("AT_REST=yes") else { return failed }
             let time = moment.now.formatted(.iso8601).filter { !"-:".contains($0) }
             let name = "\(time)-\(revision)"

@@ -213,11 +213,11 @@ extension SimulatedWorld.Machine {
     }
 
     /// Returns whether its etcd member responds, with or without a quorum.
-    func answersEtcdctl(_ moment: Moment) -> Bool { isHealthy(.etcd, moment) && hasFoundQuorum == true }
+    func respondsToEtcdctl(_ moment: Moment) -> Bool { isHealthy(.etcd, moment) && hasFoundQuorum == true }
 
     /// Returns the service's state as systemd would report it.
     func status(of service: NodeService, _ moment: Moment) -> String? {
         guard services[service] == "active" else { return services[service] }
-        return (service == .etcd ? answersEtcdctl(moment) : moment.isPast(healthyAt[service])) ? "active" : "activating"
+        return (service == .etcd ? respondsToEtcdctl(moment) : moment.isPast(healthyAt[service])) ? "active" : "activating"
     }
 }

@@ -121,7 +121,7 @@ private struct SimulatedAPI: ClusterAccess {
     }
     func disruptionBudgets() async throws -> [DisruptionBudget] { try await reading("budgets") { $0.currentBudgets } }
 
-    func evict(_ pod: PodObservation) async throws -> EvictionAnswer {
+    func evict(_ pod: PodObservation) async throws -> EvictionResult {
         try await changing("evict \(pod.title)") { network in
             guard network.pods.contains(where: { $0.uid == pod.uid }) else { return .gone }
             let budgets = network.currentBudgets.filter { $0.covers(pod) }

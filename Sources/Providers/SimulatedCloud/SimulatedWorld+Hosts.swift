@@ -187,7 +187,7 @@ enum MachineScript {
         }
         if script.has("etcdctl --"), !script.has("for turn in") {
             let member = etcd.member(machine.etcdID)
-            let answers = machine.answersEtcdctl(moment) && member != nil
+            let answers = machine.respondsToEtcdctl(moment) && member != nil
             if script.has("endpoint status") { return status(answers) }
             let hasQuorum = answers && contents.hasQuorum(machine.cluster, moment)
             if script.has("endpoint health") { return status(hasQuorum && member?.isLearner == false) }

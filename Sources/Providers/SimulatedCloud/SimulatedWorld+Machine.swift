@@ -45,7 +45,7 @@ extension SimulatedWorld.Machine {
             var leader: UInt64
         }
         var etcd: Etcd?
-        if answersEtcdctl(moment), let own = etcdID {
+        if respondsToEtcdctl(moment), let own = etcdID {
             let members: JSONValue? = hasQuorum ? cluster.listed : nil
             let leader = hasQuorum ? cluster.voters.map(\.id).min() ?? 0 : 0
             etcd = Etcd(status: [["Status": Status(header: ["member_id": own], leader: leader)]], members: members)

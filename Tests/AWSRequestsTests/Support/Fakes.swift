@@ -6,14 +6,14 @@ import TestSupport
 
 /// A transport that returns the responses a test specifies.
 final class FakeTransport: AWSTransport {
-    private let answer: @Sendable (HTTPMessage, Int) throws -> HTTPAnswer
+    private let answer: @Sendable (HTTPMessage, Int) throws -> AWSHTTPResponse
     private let log = Mutex<[HTTPMessage]>([])
 
-    init(_ answer: @escaping @Sendable (_ message: HTTPMessage, _ count: Int) throws -> HTTPAnswer) { self.answer = answer }
+    init(_ answer: @escaping @Sendable (_ message: HTTPMessage, _ count: Int) throws -> AWSHTTPResponse) { self.answer = answer }
 
     var messages: [HTTPMessage] { log.withLock { $0 } }
 
-    func send(_ message: HTTPMessage, within time: Duration) async throws -> HTTPAnswer {
+    func send(_ message: HTTPMessage, within time: Duration) async throws -> AWSHTTPResponse {
         let count = log.withLock { log in
             log.append(message)
             return log.count
@@ -21,10 +21,10 @@ final class FakeTransport: AWSTransport {
         return try answer(message, count)
     }
 
-    static func text(_ status: Int, _ body: String) -> HTTPAnswer { HTTPAnswer(status: status, body: Array(body.utf8)) }
+    static func text(_ status: Int, _ body: String) -> AWSHTTPResponse { AWSHTTPResponse(status: status, body: Array(body.utf8)) }
 
     /// Returns an error response in the service's format.
-    static func error(_ service: AWSService, _ status: Int, _ code: String, _ message: String = "no") -> HTTPAnswer {
+    static func error(_ service: AWSService, _ status: Int, _ code: String, _ message: String = "no") -> AWSHTTPResponse {
         switch service.wire {
         case .ec2:
             text(
@@ -40,7 +40,7 @@ final class FakeTransport: AWSTransport {
     }
 
     /// Returns an empty success response.
-    static func yes<Operation: AWSOperation>(_ operation: Operation.Type) -> HTTPAnswer {
+    static func yes<Operation: AWSOperation>(_ operation: Operation.Type) -> AWSHTTPResponse {
         if case .json = Operation.service.wire { return text(200, "{}") }
         return text(200, "<\(Operation.name)Response/>")
     }

@@ -7,7 +7,7 @@ import Testing
 /// Runs `body` with a scripted server and a client for it, and always shuts both down. The test fails if a request is unexpected or a
 /// planned response is unused.
 func scenario(
-    _ plans: [(String, [Answer])] = [], limits: KubernetesClient.Limits = .patient, sleeps: Sleeps = Sleeps(),
+    _ plans: [(String, [MockResponse])] = [], limits: KubernetesClient.Limits = .patient, sleeps: Sleeps = Sleeps(),
     serverIdentity: any KeyPath<TestCertificates, TestCertificates.Leaf> & Sendable = \.server,
     clientIdentity: any KeyPath<TestCertificates, TestCertificates.Leaf> & Sendable = \.client,
     sourceLocation: SourceLocation = #_sourceLocation,

@@ -11,7 +11,7 @@ struct ReceivedRequest: Sendable, Equatable {
 /// The requests that a test expects, each with its responses in order, and a log of the requests received.
 final class Script: Sendable {
     private struct State {
-        var planned: [String: [Answer]] = [:]
+        var planned: [String: [MockResponse]] = [:]
         var received: [ReceivedRequest] = []
         var unexpected: [String] = []
     }
@@ -19,11 +19,11 @@ final class Script: Sendable {
     private let state = Mutex(State())
 
     /// Queues responses for `request`, which has the form `GET /version`.
-    func plan(_ request: String, _ answers: [Answer]) {
+    func plan(_ request: String, _ answers: [MockResponse]) {
         state.withLock { $0.planned[request, default: []] += answers }
     }
 
-    func answer(to request: ReceivedRequest) -> Answer {
+    func answer(to request: ReceivedRequest) -> MockResponse {
         state.withLock { state in
             state.received.append(request)
             let line = "\(request.method) \(request.target)"

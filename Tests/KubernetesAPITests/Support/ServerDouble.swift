@@ -105,7 +105,7 @@ private final class Player: ChannelInboundHandler {
     // Tests disconnect and present bad certificates on purpose.
     func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
 
-    private func play(_ answer: Answer, _ context: ChannelHandlerContext) {
+    private func play(_ answer: MockResponse, _ context: ChannelHandlerContext) {
         switch answer {
         case .respond(let status, let type, let headers, let text):
             write(status, [("Content-Type", type), ("Content-Length", "\(text.utf8.count)")] + headers, text, context)

@@ -122,8 +122,8 @@ import Testing
     }
 
     /// The budget already counts these pods as unavailable, and would block the machine's replacement forever.
-    @Test(arguments: [EvictionAnswer.blocked(reason: "budget"), .impossible(reason: "two budgets")])
-    func budgetsDoNotBlockPodsOnADeadKubelet(_ answer: EvictionAnswer) {
+    @Test(arguments: [EvictionResult.blocked(reason: "budget"), .impossible(reason: "two budgets")])
+    func budgetsDoNotBlockPodsOnADeadKubelet(_ answer: EvictionResult) {
         var drain = drain()
         let pods = [pod("a") { $0.gracePeriod = Seconds(10) }]
         #expect(drain.next(pods: pods, nodeIsReady: false, now: start) == .evict(pods))

@@ -89,7 +89,7 @@ struct Shell: Sendable {
             console: Console(write: { output.add($0) }, writeError: { messages.add($0) }, output: page, messages: page),
             environment: environment, input: { Array(input.utf8) },
             answer: { typed.withLock { $0.isEmpty ? nil : $0.removeFirst() } },
-            hiddenAnswer: { _ in hidden.withLock { $0.isEmpty ? nil : $0.removeFirst() } }, handlesSignals: false,
+            promptSecret: { _ in hidden.withLock { $0.isEmpty ? nil : $0.removeFirst() } }, handlesSignals: false,
             run: clock.context, terminal: { page },
             infrastructure: { [world, hosts] _, _ in
                 Infrastructure(cloud: world, hosts: hosts ?? world, assets: { _, _ in world.assets }, connect: { world.connect($0) })

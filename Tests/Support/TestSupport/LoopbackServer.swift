@@ -18,7 +18,7 @@ public final class LoopbackServer: Sendable {
     }
 
     /// The raw response to one request. The connection is closed afterwards.
-    public struct Answer: Sendable {
+    public struct Response: Sendable {
         public enum End: Sendable {
             /// Closes the connection cleanly, even if the body is incomplete.
             case close
@@ -39,32 +39,32 @@ public final class LoopbackServer: Sendable {
             self.body = body
         }
 
-        public static func ok(_ body: [UInt8]) -> Answer { ok(body, length: body.count) }
+        public static func ok(_ body: [UInt8]) -> Response { ok(body, length: body.count) }
         /// Returns a response whose Content-Length can differ from the body's real size.
-        public static func ok(_ body: [UInt8], length: Int) -> Answer { Answer(head: "200 OK\r\nContent-Length: \(length)", body: body) }
-        public static func ok(_ text: String) -> Answer { ok(Array(text.utf8)) }
+        public static func ok(_ body: [UInt8], length: Int) -> Response { Response(head: "200 OK\r\nContent-Length: \(length)", body: body) }
+        public static func ok(_ text: String) -> Response { ok(Array(text.utf8)) }
         public static let missing = status("404 Not Found")
-        public static func status(_ line: String) -> Answer { Answer(head: "\(line)\r\nContent-Length: 0") }
-        public static func redirect(_ location: String) -> Answer {
-            Answer(head: "302 Found\r\nLocation: \(location)\r\nContent-Length: 0")
+        public static func status(_ line: String) -> Response { Response(head: "\(line)\r\nContent-Length: 0") }
+        public static func redirect(_ location: String) -> Response {
+            Response(head: "302 Found\r\nLocation: \(location)\r\nContent-Length: 0")
         }
 
         /// Serves a file with range support: the requested range if the ETag still matches, and the whole file otherwise.
-        public static func file(_ body: [UInt8], tag: String, to request: Request) -> Answer {
+        public static func file(_ body: [UInt8], tag: String, to request: Request) -> Response {
             let unchanged = request.headers["if-range"].map { $0 == tag } ?? true
             guard let first = request.first, unchanged else {
-                return Answer(head: "200 OK\r\nETag: \(tag)\r\nContent-Length: \(body.count)", body: body)
+                return Response(head: "200 OK\r\nETag: \(tag)\r\nContent-Length: \(body.count)", body: body)
             }
             guard first < body.count else { return status("416 Range Not Satisfiable\r\nContent-Range: bytes */\(body.count)") }
             let head = """
                 206 Partial Content\r\nETag: \(tag)\r\nContent-Length: \(body.count - first)\r\n\
                 Content-Range: bytes \(first)-\(body.count - 1)/\(body.count)
                 """
-            return Answer(head: head, body: Array(body[first...]))
+            return Response(head: head, body: Array(body[first...]))
         }
 
         /// Returns a copy that ends the connection after `count` bytes of the body.
-        public func cut(after count: Int, _ end: End = .close) -> Answer {
+        public func cut(after count: Int, _ end: End = .close) -> Response {
             var copy = self
             copy.body = Array(body.prefix(count))
             copy.end = end
@@ -76,11 +76,11 @@ public final class LoopbackServer: Sendable {
     private let socket: Int32
     private let log: Log
 
-    public convenience init(_ answer: @escaping @Sendable (_ path: String, _ count: Int) -> Answer) throws {
+    public convenience init(_ answer: @escaping @Sendable (_ path: String, _ count: Int) -> Response) throws {
         try self.init { request in answer(request.path, request.count) }
     }
 
-    public init(answer: @escaping @Sendable (Request) -> Answer) throws {
+    public init(answer: @escaping @Sendable (Request) -> Response) throws {
         let socket = Glibc.socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
         var address = sockaddr_in()
         address.sin_family = sa_family_t(AF_INET)
@@ -117,7 +117,7 @@ public final class LoopbackServer: Sendable {
     /// All requests so far.
     public var requests: [Request] { log.requests }
 
-    private static func serve(_ connection: Int32, _ log: Log, _ answer: (Request) -> Answer) {
+    private static func serve(_ connection: Int32, _ log: Log, _ answer: (Request) -> Response) {
         defer { close(connection) }
         var bytes: [UInt8] = []
         var piece = [UInt8](repeating: 0, count: 4096)

@@ -110,7 +110,7 @@ public struct ReleaseServer: Sendable {
     }
 
     /// Returns a healthy server's response. Like GitHub, it rejects requests without a User-Agent header.
-    public func answer(_ request: LoopbackServer.Request) -> LoopbackServer.Answer {
+    public func answer(_ request: LoopbackServer.Request) -> LoopbackServer.Response {
         guard request.headers["user-agent"]?.isEmpty == false else { return .status("403 Forbidden") }
         guard let body = files[request.path] else { return .missing }
         return .file(body, tag: "\"\(Self.digest(body).prefix(12))\"", to: request)

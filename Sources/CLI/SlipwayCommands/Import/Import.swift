@@ -38,6 +38,6 @@ struct ImportKopsCommand: AsyncParsableCommand {
         }
         console.print(try Render.text("ImportReport", imported.report, as: output) { imported.yaml })
         if output == .table { console.say(ImportReportText.text(imported.report, page: console.messages)) }
-        if strict, !imported.report.lost.isEmpty { throw Answer.no }
+        if strict, !imported.report.lost.isEmpty { throw SilentExit.no }
     }
 }

@@ -48,7 +48,7 @@ struct ServeRun: AsyncParsableCommand {
     func run() async throws {
         var surroundings = Surroundings.current
         surroundings.answer = { nil }
-        surroundings.hiddenAnswer = { _ in nil }
+        surroundings.promptSecret = { _ in nil }
         if output == .json { surroundings.console.json = JSONLines() }
         try await Surroundings.$current.withValue(surroundings) { try await serve(in: Surroundings.current) }
     }

@@ -19,7 +19,7 @@ extension Operator {
             return try await withCheckedThrowingContinuation { continuation in
                 Thread.detachNewThread {
                     continuation.resume(
-                        with: Result { try surroundings.hiddenAnswer("Password for sudo on the hosts: ").map { Secret($0) } })
+                        with: Result { try surroundings.promptSecret("Password for sudo on the hosts: ").map { Secret($0) } })
                 }
             }
         }

@@ -39,13 +39,13 @@ struct Preview: Sendable {
     }
 
     /// - Parameter next: The command that applies the plan.
-    /// - Throws: `Answer.no` if a preview has changes and `detailedExitCode` is set.
+    /// - Throws: `SilentExit.no` if a preview has changes and `detailedExitCode` is set.
     func finish(_ result: OperationResult, next: String = "the same command with --yes") throws {
         if let report = result.report {
             console.say("finished: \(report.summary)")
         } else if !result.plan.isEmpty, !isApplied {
             console.say("This was a preview. To apply it, run \(next)")
-            if detailedExitCode { throw Answer.no }
+            if detailedExitCode { throw SilentExit.no }
         }
     }
 }

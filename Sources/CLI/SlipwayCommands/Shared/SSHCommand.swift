@@ -30,6 +30,6 @@ struct SSHCommand: AsyncParsableCommand {
             } else {
                 try SSHSession(way)?.run(command) ?? 0
             }
-        if status != 0 { throw Answer(code: status) }
+        if status != 0 { throw SilentExit(code: status) }
     }
 }

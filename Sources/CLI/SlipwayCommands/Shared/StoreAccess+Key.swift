@@ -38,13 +38,13 @@ extension StoreAccess {
 
     private static func asked(_ question: String, _ surroundings: Surroundings) -> Passphrase {
         Passphrase(from: "the passphrase that was typed") { isNew in
-            guard let typed = try surroundings.hiddenAnswer("\(question): ") else {
+            guard let typed = try surroundings.promptSecret("\(question): ") else {
                 throw SlipwayError(
                     .notFound, doing: "asking for the passphrase",
                     cause: "the secrets need a passphrase, and there is no terminal to prompt on",
                     hint: "pass it with --passphrase-file FILE or $SLIPWAY_PASSPHRASE, or run this on a terminal")
             }
-            if isNew, try surroundings.hiddenAnswer("Confirm passphrase: ") != typed {
+            if isNew, try surroundings.promptSecret("Confirm passphrase: ") != typed {
                 throw SlipwayError(
                     .usage, doing: "asking for the passphrase", cause: "the passphrases don't match", hint: "run the same command again")
             }

@@ -11,7 +11,7 @@ struct Surroundings: Sendable {
     /// Reads a line from the user, without the newline. Returns nil if there is no terminal.
     var answer: @Sendable () -> String? = { nil }
     /// Prompts for a line with echo turned off. Returns nil if there is no terminal.
-    var hiddenAnswer: @Sendable (_ question: String) throws -> String? = { _ in nil }
+    var promptSecret: @Sendable (_ question: String) throws -> String? = { _ in nil }
     /// Whether the command installs its own Ctrl-C handler.
     var handlesSignals: Bool
     var run: RunContext
@@ -32,7 +32,7 @@ struct Surroundings: Sendable {
         console: .standard(), environment: ProcessInfo.processInfo.environment,
         input: { try UserFile.read("/dev/stdin") },
         answer: { isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1 ? readLine() : nil },
-        hiddenAnswer: { try HiddenAnswer.ask($0) }, handlesSignals: true, run: .live,
+        promptSecret: { try SecretPrompt.ask($0) }, handlesSignals: true, run: .live,
         terminal: { Page(of: STDERR_FILENO, environment: ProcessInfo.processInfo.environment) },
         infrastructure: { try Infrastructure.real($0, say: $1) })
 

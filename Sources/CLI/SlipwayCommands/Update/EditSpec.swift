@@ -59,7 +59,7 @@ struct EditClusterCommand: AsyncParsableCommand {
                 console.say("press Enter to open the file again, or type q to quit")
                 // The errors were already printed, so just exit if the user quits or there is no terminal.
                 guard let answer = Surroundings.current.answer(), answer.lowercased() != "q" else {
-                    throw Answer(code: SlipwayExit.code(of: .invalidSpec))
+                    throw SilentExit(code: SlipwayExit.code(of: .invalidSpec))
                 }
             }
         }

@@ -42,7 +42,7 @@ struct ValidateClusterCommand: AsyncParsableCommand {
                 changed: { console.say("not healthy yet: \(ReportText.firstProblem($0))") })
         }
         console.print(try Render.text("ValidationReport", report, as: output) { ReportText.text(report, page: console.output) })
-        if !report.isHealthy { throw Answer.no }
+        if !report.isHealthy { throw SilentExit.no }
     }
 }
 
@@ -81,6 +81,6 @@ struct ValidateHostsCommand: AsyncParsableCommand {
         let cluster = try await SpecFile.read(file, console: console)
         let report = try await CommandContext.with(store) { try await ValidateHosts($0)(cluster) }
         console.print(try Render.text("HostReport", report, as: output) { HostReportText.text(report) })
-        if !report.isReady { throw Answer.no }
+        if !report.isReady { throw SilentExit.no }
     }
 }

@@ -14,9 +14,9 @@ public protocol ClusterAccess: Sendable {
     /// Returns the pods that are bound to a node, in all namespaces. An empty name lists the pods that have no node yet.
     func pods(onNode node: String) async throws -> [PodObservation]
     func disruptionBudgets() async throws -> [DisruptionBudget]
-    /// Requests the eviction of exactly this pod, once. Throws only if there is no response, or for an error that `EvictionAnswer` doesn't
+    /// Requests the eviction of exactly this pod, once. Throws only if there is no response, or for an error that `EvictionResult` doesn't
     /// cover.
-    func evict(_ pod: PodObservation) async throws -> EvictionAnswer
+    func evict(_ pod: PodObservation) async throws -> EvictionResult
     /// Force-deletes exactly this pod, if it exists, without waiting for its kubelet. Use it only if the machine no longer runs pods.
     func deletePod(_ pod: PodObservation) async throws
     /// Applies a strategic merge patch to a node. Returns nil if the node doesn't exist.

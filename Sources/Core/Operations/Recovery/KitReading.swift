@@ -18,7 +18,7 @@ struct KitReading: Sendable {
     var timeout: Duration = .seconds(15)
 
     /// The result for one control plane node.
-    enum Answer: Sendable {
+    enum ReadResult: Sendable {
         case kit(RecoveryKit)
         /// The login succeeded, but the machine has no intact bundle.
         case without(why: String)
@@ -28,15 +28,15 @@ struct KitReading: Sendable {
     }
 
     /// Reads all machines concurrently and returns the results by machine name.
-    func answers(of controlPlane: [MachineRecord]) async -> [String: Answer] {
-        await withTaskGroup(of: (String, Answer).self) { group in
+    func answers(of controlPlane: [MachineRecord]) async -> [String: ReadResult] {
+        await withTaskGroup(of: (String, ReadResult).self) { group in
             for controlPlaneNode in controlPlane { group.addTask { (controlPlaneNode.name, await answer(of: controlPlaneNode)) } }
             return await group.reduce(into: [:]) { $0[$1.0] = $1.1 }
         }
     }
 
-    private func answer(of controlPlaneNode: MachineRecord) async -> Answer {
-        var answer = Answer.silent(why: "there is no key to log in with")
+    private func answer(of controlPlaneNode: MachineRecord) async -> ReadResult {
+        var answer = ReadResult.silent(why: "there is no key to log in with")
         for identity in identities {
             answer = await self.answer(of: controlPlaneNode, identity: identity)
             guard case .locked = answer else { break }
@@ -44,7 +44,7 @@ struct KitReading: Sendable {
         return answer
     }
 
-    private func answer(of controlPlaneNode: MachineRecord, identity: Secret) async -> Answer {
+    private func answer(of controlPlaneNode: MachineRecord, identity: Secret) async -> ReadResult {
         guard let pin = controlPlaneNode.tags[Tag.hostKey] else {
             return .silent(why: "no tag has its host key, and Slipway doesn't log in to unverified hosts")
         }
@@ -69,7 +69,7 @@ struct KitReading: Sendable {
     }
 
     /// Accepts a bundle only if it belongs to this cluster and, where host keys are derived, its secrets yield this machine's host key.
-    private func checked(_ kit: RecoveryKit, from controlPlaneNode: MachineRecord, pin: String) throws -> Answer {
+    private func checked(_ kit: RecoveryKit, from controlPlaneNode: MachineRecord, pin: String) throws -> ReadResult {
         guard kit.cluster == cluster else {
             return .without(why: "its recovery bundle belongs to cluster \(kit.cluster.name) (\(kit.cluster.uid))")
         }

@@ -193,7 +193,7 @@ public struct RecoverCluster: Sendable {
     /// Returns the most recently rotated secrets, out of the store's and those on the control plane nodes.
     /// - Parameter prefersKits: whether bundles win if neither side was rotated later. Registry logins may still differ.
     private func newestSecrets(
-        _ answers: [String: KitReading.Answer], _ stored: ClusterSecrets?, prefersKits: Bool
+        _ answers: [String: KitReading.ReadResult], _ stored: ClusterSecrets?, prefersKits: Bool
     ) throws -> ClusterSecrets? {
         let kept = try kits(answers).sorted { $0.serial > $1.serial }.map { try ClusterSecrets(decoding: $0.secrets) }
         let all = prefersKits ? kept + [stored].compactMap(\.self) : [stored].compactMap(\.self) + kept
@@ -298,7 +298,7 @@ public struct RecoverCluster: Sendable {
     private struct Asked {
         var cluster: ClusterIdentity
         var seen: CloudObservation
-        var answers: [String: KitReading.Answer]
+        var answers: [String: KitReading.ReadResult]
         /// Whether control plane nodes were just started, and need time to come up.
         var isWaking: Bool
     }
@@ -314,10 +314,10 @@ public struct RecoverCluster: Sendable {
             cluster: cluster, hosts: infrastructure.hosts, identities: identities,
             hasOwnHostKeys: infrastructure.cloud.hostKeysAreSeeds || infrastructure.cloud.provider.traits.borrowsHosts,
             bastion: seen.machines.first { $0.role == .bastion && $0.status == .running })
-        var answers: [String: KitReading.Answer]?
+        var answers: [String: KitReading.ReadResult]?
         if isWaking {
             answers = try await context.run.poll(every: .seconds(2), for: Self.wakingPatience) {
-                () -> [String: KitReading.Answer]? in
+                () -> [String: KitReading.ReadResult]? in
                 let answers = await reading.answers(of: controlPlane)
                 let isSilent = answers.values.allSatisfy { if case .silent = $0 { true } else { false } }
                 return isSilent && !controlPlane.isEmpty ? nil : answers
@@ -344,9 +344,9 @@ public struct RecoverCluster: Sendable {
     }
 
     /// Returns the most recently written bundle.
-    private func newest(_ answers: [String: KitReading.Answer]) -> RecoveryKit? { kits(answers).max { $0.serial < $1.serial } }
+    private func newest(_ answers: [String: KitReading.ReadResult]) -> RecoveryKit? { kits(answers).max { $0.serial < $1.serial } }
 
-    private func kits(_ answers: [String: KitReading.Answer]) -> [RecoveryKit] {
+    private func kits(_ answers: [String: KitReading.ReadResult]) -> [RecoveryKit] {
         answers.sorted { $0.key < $1.key }.compactMap { answer -> RecoveryKit? in
             if case .kit(let kit) = answer.value { kit } else { nil }
         }

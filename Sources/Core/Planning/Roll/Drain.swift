@@ -119,7 +119,7 @@ public struct Drain: Sendable {
     }
 
     /// Records the result of an eviction.
-    public mutating func answered(_ pod: PodObservation, _ answer: EvictionAnswer, now: Date) {
+    public mutating func answered(_ pod: PodObservation, _ answer: EvictionResult, now: Date) {
         switch answer {
         case .accepted, .gone:
             evictedAt[pod.uid] = now

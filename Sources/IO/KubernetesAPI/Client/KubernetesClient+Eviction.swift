@@ -25,7 +25,7 @@ extension KubernetesClient {
 
     /// Evicts a pod without retrying, because a 429 is a meaningful result here. A 500 can mean that two budgets cover the pod or that etcd
     /// is changing its leader. Only the former is permanent.
-    public func evict(_ pod: PodObservation) async throws -> EvictionAnswer {
+    public func evict(_ pod: PodObservation) async throws -> EvictionResult {
         try await reporting("evicting \(pod.title)") {
             let body: JSONValue = [
                 "apiVersion": .string(try await evictionVersion()), "kind": "Eviction",

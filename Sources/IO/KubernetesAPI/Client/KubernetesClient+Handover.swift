@@ -5,7 +5,7 @@ extension KubernetesClient {
     /// Takes ownership of the fields that `kubectl apply` set. An apply can't remove a field while kubectl co-owns it.
     /// - Parameter answer: The response to an apply of the object.
     /// - Returns: Whether any fields changed owner. If so, the object must be applied again.
-    func takeOver(_ reference: ObjectReference, after answer: APIAnswer) async throws -> Bool {
+    func takeOver(_ reference: ObjectReference, after answer: APIResponse) async throws -> Bool {
         // Objects can be large and most were never managed by kubectl, so search before decoding.
         guard answer.body.range(of: Data(ManagedFields.kubectl.utf8)) != nil else { return false }
         var there = try answer.decoded(JSONValue.self)

@@ -15,7 +15,7 @@ extension KubernetesClient {
 
     /// Requests `/readyz` once, because callers poll. Retries only a broken connection, which happens to pooled connections after a server
     /// restart.
-    private func readiness() async throws -> APIAnswer {
+    private func readiness() async throws -> APIResponse {
         let request = APIRequest(.get, "/readyz", query: [("verbose", "")])
         do {
             return try await transport.exchange(request, within: limits.call)

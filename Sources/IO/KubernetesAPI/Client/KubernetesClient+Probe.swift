@@ -3,7 +3,7 @@ public import ClusterModel
 extension KubernetesClient {
     public func probe(_ probe: APIProbeRequest) async throws -> String? {
         do {
-            let answer: APIAnswer
+            let answer: APIResponse
             switch probe {
             case .createPod(let pod):
                 let request = APIRequest(

@@ -2,7 +2,7 @@ import ClusterModel
 
 extension KubernetesClient {
     /// Sends a request and retries transient failures until the deadline. Throws `KubernetesAPIError` for any status other than 2xx.
-    func send(_ request: APIRequest) async throws -> APIAnswer {
+    func send(_ request: APIRequest) async throws -> APIResponse {
         let deadline = ContinuousClock.now + limits.call
         var attempt = 1
         while true {

@@ -41,15 +41,15 @@ extension KubernetesClient {
         /// The total number of attempts, at least 1.
         public var attempts: Int
         /// The maximum response size in bytes.
-        public var answerSize: Int
+        public var maxResponseSize: Int
 
         public init(
-            connect: Duration = .seconds(5), call: Duration = .seconds(10), attempts: Int = 3, answerSize: Int = 64 << 20
+            connect: Duration = .seconds(5), call: Duration = .seconds(10), attempts: Int = 3, maxResponseSize: Int = 64 << 20
         ) {
             self.connect = connect
             self.call = call
             self.attempts = attempts
-            self.answerSize = answerSize
+            self.maxResponseSize = maxResponseSize
         }
     }
 }

@@ -53,7 +53,7 @@ extension HTTPFailure {
     private static let longestMessage = 1000
 
     /// - Parameter withholdingMessage: Whether the request contained a secret, which errors about malformed objects may quote.
-    init(_ answer: APIAnswer, withholdingMessage: Bool = false) {
+    init(_ answer: APIResponse, withholdingMessage: Bool = false) {
         let object = try? JSONDecoder().decode(StatusObject.self, from: answer.body)
         let explanation = object.flatMap { $0.kind == "Status" ? $0 : nil }
         status = answer.status

@@ -10,7 +10,7 @@ extension KubernetesAPIError {
     init(transport error: any Error, limits: KubernetesClient.Limits) {
         switch error {
         case let error as HTTPClientError: self.init(error, limits: limits)
-        case is NIOTooManyBytesError: self = .tooLarge(limits.answerSize)
+        case is NIOTooManyBytesError: self = .tooLarge(limits.maxResponseSize)
         case let error as IOError: self.init(error)
         case let error as NIOConnectionError:
             guard let cause = error.connectionErrors.first?.error else {

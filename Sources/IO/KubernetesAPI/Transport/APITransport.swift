@@ -62,7 +62,7 @@ final class APITransport: Sendable {
     }
 
     /// Sends a request and reads the whole response, whatever its status. Throws `KubernetesAPIError` or `CancellationError`.
-    func exchange(_ request: APIRequest, within time: Duration) async throws -> APIAnswer {
+    func exchange(_ request: APIRequest, within time: Duration) async throws -> APIResponse {
         if servers.count == 1, let only = servers.first { return try await exchange(request, with: only, within: time) }
         let deadline = ContinuousClock.now + time
         let server = if let known = chosen.withLock({ $0 }) { known } else { try await choose(within: min(time, limits.connect)) }
@@ -80,7 +80,7 @@ final class APITransport: Sendable {
 
     /// Returns the first ready server, or else any that responds. Probes run concurrently, so an unresponsive server causes no delay.
     private func choose(within time: Duration) async throws -> String {
-        try await withThrowingTaskGroup(of: (server: String, answer: Result<APIAnswer, KubernetesAPIError>).self) { group in
+        try await withThrowingTaskGroup(of: (server: String, answer: Result<APIResponse, KubernetesAPIError>).self) { group in
             for server in servers {
                 group.addTask {
                     do {
@@ -105,7 +105,7 @@ final class APITransport: Sendable {
         }
     }
 
-    private func exchange(_ request: APIRequest, with server: String, within time: Duration) async throws -> APIAnswer {
+    private func exchange(_ request: APIRequest, with server: String, within time: Duration) async throws -> APIResponse {
         guard !isClosed.withLock({ $0 }) else { throw KubernetesAPIError.closed }
         guard time > .zero else { throw KubernetesAPIError.timedOut(limits.call) }
         do {
@@ -121,7 +121,7 @@ final class APITransport: Sendable {
         }
     }
 
-    private func exchange(_ request: APIRequest, with server: String, by deadline: NIODeadline) async throws -> APIAnswer {
+    private func exchange(_ request: APIRequest, with server: String, by deadline: NIODeadline) async throws -> APIResponse {
         var message = HTTPClientRequest(url: server + request.target)
         message.method = HTTPMethod(rawValue: request.method.rawValue)
         message.headers.add(name: "Accept", value: request.accepts)
@@ -131,8 +131,8 @@ final class APITransport: Sendable {
             message.body = .bytes(ByteBuffer(bytes: body.bytes))
         }
         let response = try await http.execute(message, deadline: deadline)
-        let body = try await response.body.collect(upTo: limits.answerSize)
-        return APIAnswer(
+        let body = try await response.body.collect(upTo: limits.maxResponseSize)
+        return APIResponse(
             status: Int(response.status.code), retryAfter: response.headers.first(name: "Retry-After"), body: Data(body.readableBytesView))
     }
 }

@@ -66,7 +66,7 @@ public final class AWSAccount: Sendable {
 
     /// Fetches `url` anonymously, without credentials.
     /// - Throws: `TransportFailure` if there is no response.
-    public func readPublic(_ url: String) async throws -> HTTPAnswer {
+    public func readPublic(_ url: String) async throws -> AWSHTTPResponse {
         try await transport.send(HTTPMessage(method: "GET", url: url), within: S3Bucket.timeout)
     }
 

@@ -28,7 +28,7 @@ struct ContainerCredentials: CredentialSource {
         }
         var headers: [(name: String, value: String)] = []
         if let token = try token() { headers.append(("authorization", token)) }
-        let answer: HTTPAnswer
+        let answer: AWSHTTPResponse
         do {
             answer = try await transport.send(HTTPMessage(method: "GET", url: address, headers: headers), within: .seconds(5))
         } catch let failure as TransportFailure {
@@ -70,7 +70,7 @@ struct InstanceCredentials: CredentialSource {
             method: "PUT", url: server + "/latest/api/token", headers: [("x-aws-ec2-metadata-token-ttl-seconds", "21600")])
         guard let token = try? await transport.send(asked, within: Self.patience), token.status == 200 else { return nil }
         let headers = [(name: "x-aws-ec2-metadata-token", value: String(decoding: token.body, as: UTF8.self))]
-        func get(_ path: String) async throws -> HTTPAnswer {
+        func get(_ path: String) async throws -> AWSHTTPResponse {
             do {
                 return try await transport.send(HTTPMessage(method: "GET", url: server + path, headers: headers), within: Self.patience)
             } catch let failure as TransportFailure {

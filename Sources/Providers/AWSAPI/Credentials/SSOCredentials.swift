@@ -116,7 +116,7 @@ struct SSOCredentials: Sendable {
         return changes
     }
 
-    private func ask(_ place: Place, _ token: Secret) async throws -> HTTPAnswer {
+    private func ask(_ place: Place, _ token: Secret) async throws -> AWSHTTPResponse {
         let server = try AWSEndpoint.url(id: "SSO", region: place.region, settings: settings, host: { $0.regional("portal.sso") })
             .absoluteString
         let query = CanonicalRequest.canonicalQuery([("account_id", place.account), ("role_name", place.role)])

@@ -27,7 +27,7 @@ struct TokenRenewal {
         }
         var message = HTTPMessage(method: "POST", url: url, headers: headers, body: [UInt8](try JSONEncoder().encode(fields)))
         message.headers.append((name: "content-type", value: "application/json"))
-        let answer: HTTPAnswer
+        let answer: AWSHTTPResponse
         do {
             answer = try await transport.send(message, within: Self.timeout)
         } catch let failure as TransportFailure {
@@ -42,7 +42,7 @@ struct TokenRenewal {
     static var noToken: SignOnProblem { SignOnProblem(cause: "the renewal response contains no token") }
 
     /// Reports only the error code, because the rest of the response may echo the request.
-    private func problem(_ answer: HTTPAnswer, code: String?) -> SignOnProblem {
+    private func problem(_ answer: AWSHTTPResponse, code: String?) -> SignOnProblem {
         let error = AWSError(answer)
         let cause = "its renewal was refused (\(code ?? error.code), status \(answer.status))"
         if answer.status == 429 || code == "slow_down" || RetryTable.isTransient(error) {

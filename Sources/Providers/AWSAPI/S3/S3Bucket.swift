@@ -101,7 +101,7 @@ public final class S3Bucket: Sendable {
         }
     }
 
-    private static func object(_ answer: HTTPAnswer) -> S3Object {
+    private static func object(_ answer: AWSHTTPResponse) -> S3Object {
         S3Object(
             bytes: answer.body, etag: answer.header("etag") ?? "", modified: answer.header("last-modified").flatMap(HTTPDate.read),
             answered: answer.header("date").flatMap(HTTPDate.read))

@@ -62,7 +62,7 @@ final class AWSClient: Sendable {
     /// Sends a request and returns its successful response. A retried request may have taken effect more than once, or despite a final
     /// error.
     /// - Throws: `AWSError` if the service rejects it, `TransportFailure` if there is no response, `SlipwayError` without credentials.
-    func send(_ request: AWSRequest) async throws -> HTTPAnswer { try await send(request, willTry: {}, reading: { $0 }) }
+    func send(_ request: AWSRequest) async throws -> AWSHTTPResponse { try await send(request, willTry: {}, reading: { $0 }) }
 
     /// Sends a request and decodes its successful response.
     /// - Parameters:
@@ -70,7 +70,7 @@ final class AWSClient: Sendable {
     ///   - willTry: called before each attempt.
     ///   - reading: decodes the response. Throwing `TransportFailure`, as for a truncated body, triggers a retry.
     func send<Value>(
-        _ request: AWSRequest, once: Bool = false, willTry: () -> Void, reading: (HTTPAnswer) throws -> Value
+        _ request: AWSRequest, once: Bool = false, willTry: () -> Void, reading: (AWSHTTPResponse) throws -> Value
     ) async throws -> Value {
         var attempt = 1
         var paid: Int?
@@ -116,7 +116,7 @@ final class AWSClient: Sendable {
 
     /// Corrects clock skew or drops expired credentials. Returns true if the request can be retried immediately.
     private func fix(
-        _ error: AWSError, _ answer: HTTPAnswer, signed time: Date, by credentials: AWSCredentials?, _ fixed: inout Fixed
+        _ error: AWSError, _ answer: AWSHTTPResponse, signed time: Date, by credentials: AWSCredentials?, _ fixed: inout Fixed
     ) async -> Bool {
         if !fixed.clock, let correction = ClockSkew.correction(error, answer, signed: time, now: context.now()) {
             fixed.clock = true
@@ -144,7 +144,7 @@ final class AWSClient: Sendable {
         return HTTPMessage(method: request.method, url: url, headers: request.headers + signed.headers, body: request.body)
     }
 
-    private static func retryAfter(_ answer: HTTPAnswer) -> Duration? {
+    private static func retryAfter(_ answer: AWSHTTPResponse) -> Duration? {
         answer.header("retry-after").flatMap { Int($0) }.flatMap { $0 > 0 ? .seconds($0) : nil }
     }
 }

@@ -33,7 +33,7 @@ public struct AWSError: Error, Sendable, Equatable, CustomStringConvertible {
     }
 
     /// Parses an XML or JSON error response. For any other body, the code is derived from the status.
-    init(_ answer: HTTPAnswer) {
+    init(_ answer: AWSHTTPResponse) {
         status = answer.status
         region = answer.header("x-amz-bucket-region")
         let headerID = answer.header("x-amz-request-id") ?? answer.header("x-amzn-requestid")

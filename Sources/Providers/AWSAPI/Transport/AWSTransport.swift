@@ -23,7 +23,7 @@ public struct HTTPMessage: Sendable {
 }
 
 /// A fully buffered HTTP response.
-public struct HTTPAnswer: Sendable {
+public struct AWSHTTPResponse: Sendable {
     public var status: Int
     public var headers: [(name: String, value: String)]
     public var body: [UInt8]
@@ -53,7 +53,7 @@ public struct TransportFailure: Error, Sendable, CustomStringConvertible {
 /// A way to send HTTP requests.
 public protocol AWSTransport: Sendable {
     /// Sends a request. Throws `TransportFailure` if there is no response, or `CancellationError`.
-    func send(_ message: HTTPMessage, within time: Duration) async throws -> HTTPAnswer
+    func send(_ message: HTTPMessage, within time: Duration) async throws -> AWSHTTPResponse
 }
 
 /// The transport that uses the real network.
@@ -61,7 +61,7 @@ final class HTTPTransport: AWSTransport {
     private let clients: HTTPClients
 
     /// The maximum response size, in bytes.
-    private static let answerSize = 64 << 20
+    private static let maxResponseSize = 64 << 20
 
     /// - Parameter authorities: path of a CA bundle to trust instead of the system's.
     init(authorities: String? = nil, proxies: ProxySettings = ProxySettings()) {
@@ -77,12 +77,12 @@ final class HTTPTransport: AWSTransport {
         clients = HTTPClients(configuration, proxies)
     }
 
-    func send(_ message: HTTPMessage, within time: Duration) async throws -> HTTPAnswer {
+    func send(_ message: HTTPMessage, within time: Duration) async throws -> AWSHTTPResponse {
         let deadline = NIODeadline.now() + TimeAmount(time)
         // Deallocating the transport closes its connections.
         defer { withExtendedLifetime(self) {} }
         do {
-            return try await withThrowingTaskGroup(of: HTTPAnswer.self) { group in
+            return try await withThrowingTaskGroup(of: AWSHTTPResponse.self) { group in
                 group.addTask { [self] in try await exchange(message, by: deadline) }
                 // The library's deadline covers only the response head.
                 group.addTask {
@@ -99,7 +99,7 @@ final class HTTPTransport: AWSTransport {
         }
     }
 
-    private func exchange(_ message: HTTPMessage, by deadline: NIODeadline) async throws -> HTTPAnswer {
+    private func exchange(_ message: HTTPMessage, by deadline: NIODeadline) async throws -> AWSHTTPResponse {
         var request = HTTPClientRequest(url: message.url)
         request.method = HTTPMethod(rawValue: message.method)
         request.headers = HTTPHeaders(message.headers.map { ($0.name, $0.value) })
@@ -107,8 +107,8 @@ final class HTTPTransport: AWSTransport {
             request.body = .bytes(ByteBuffer(bytes: message.body))
         }
         let response = try await clients.execute(request, deadline: deadline)
-        let body = try await response.body.collect(upTo: Self.answerSize)
-        return HTTPAnswer(
+        let body = try await response.body.collect(upTo: Self.maxResponseSize)
+        return AWSHTTPResponse(
             status: Int(response.status.code), headers: response.headers.map { ($0.name, $0.value) }, body: Array(body.readableBytesView))
     }
 

@@ -12,7 +12,7 @@ enum ClockSkew {
 
     /// Returns the seconds to add to this machine's clock, or nil if skew didn't cause the error.
     /// - Parameter time: the signing time of the rejected request.
-    static func correction(_ error: AWSError, _ answer: HTTPAnswer, signed time: Date, now: Date) -> TimeInterval? {
+    static func correction(_ error: AWSError, _ answer: AWSHTTPResponse, signed time: Date, now: Date) -> TimeInterval? {
         guard certain.contains(error.code) || possible.contains(error.code), let date = answer.header("date").flatMap(HTTPDate.read),
             abs(date.timeIntervalSince(time)) > tolerance
         else { return nil }

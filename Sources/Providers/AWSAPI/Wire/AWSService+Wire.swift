@@ -25,7 +25,7 @@ extension AWSService {
 
     /// Returns the operation's result node in a response.
     /// - Throws: `TransportFailure` if the response is malformed or truncated.
-    func node(of answer: HTTPAnswer, operation: String) throws -> AWSNode {
+    func node(of answer: AWSHTTPResponse, operation: String) throws -> AWSNode {
         if case .json = wire {
             guard !answer.body.isEmpty else { return AWSNode(JSONValue.object([:])) }
             guard let value = try? JSONDecoder().decode(JSONValue.self, from: Data(answer.body)), case .object = value else {

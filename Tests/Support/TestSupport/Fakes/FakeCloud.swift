@@ -2,7 +2,7 @@ public import ClusterModel
 
 /// A cloud that logs every call and throws for calls that the test didn't stub.
 public final class FakeCloud: CloudWithDefaults, LoadBalancerService, VolumeService, IssuerService {
-    public struct Answers: Sendable {
+    public struct Stubs: Sendable {
         public var preflight: (@Sendable (Cluster) async throws -> Void)?
         public var remarks: (@Sendable (Cluster) async throws -> [String])?
         public var checkRights: (@Sendable (Cluster) async throws -> [String])?
@@ -35,41 +35,41 @@ public final class FakeCloud: CloudWithDefaults, LoadBalancerService, VolumeServ
         public var architectures: [String: Architecture] = [:]
     }
 
-    public var provider: CloudProvider { answers.provider }
+    public var provider: CloudProvider { stubs.provider }
     public var loadBalancerService: (any LoadBalancerService)? { provider.traits.borrowsHosts ? nil : self }
     public var volumeService: (any VolumeService)? { self }
     public var issuerService: (any IssuerService)? { self }
-    public var sharesAPIAddress: Bool { answers.sharesAPIAddress }
-    public var hostKeysAreSeeds: Bool { answers.hostKeysAreSeeds }
-    public func remarks(onDeleting cluster: ClusterIdentity) async throws -> [String] { answers.remarksOnDeleting }
-    public func architecture(of instanceType: String) async throws -> Architecture { answers.architectures[instanceType] ?? .host }
+    public var sharesAPIAddress: Bool { stubs.sharesAPIAddress }
+    public var hostKeysAreSeeds: Bool { stubs.hostKeysAreSeeds }
+    public func remarks(onDeleting cluster: ClusterIdentity) async throws -> [String] { stubs.remarksOnDeleting }
+    public func architecture(of instanceType: String) async throws -> Architecture { stubs.architectures[instanceType] ?? .host }
     public let log: CallLog
-    private let answers: Answers
+    private let stubs: Stubs
 
-    public init(log: CallLog = CallLog(), _ prepare: (inout Answers) -> Void = { _ in }) {
-        var answers = Answers()
-        prepare(&answers)
-        self.answers = answers
+    public init(log: CallLog = CallLog(), _ prepare: (inout Stubs) -> Void = { _ in }) {
+        var stubs = Stubs()
+        prepare(&stubs)
+        self.stubs = stubs
         self.log = log
     }
 
-    private func noted<Answer>(_ entry: String, _ answer: Answer?) throws -> Answer {
+    private func noted<Stub>(_ entry: String, _ stub: Stub?) throws -> Stub {
         log.add("cloud.\(entry)")
-        guard let answer else { throw UnexpectedCall("cloud.\(entry)") }
-        return answer
+        guard let stub else { throw UnexpectedCall("cloud.\(entry)") }
+        return stub
     }
 
     private static func text(_ tags: [String: String]) -> String {
         tags.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }.joined(separator: " ")
     }
 
-    public func preflight(_ spec: Cluster) async throws { try await noted("preflight \(spec.name)", answers.preflight)(spec) }
+    public func preflight(_ spec: Cluster) async throws { try await noted("preflight \(spec.name)", stubs.preflight)(spec) }
 
     public func checkRights(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] {
-        try await answers.checkRights?(spec) ?? []
+        try await stubs.checkRights?(spec) ?? []
     }
 
-    public func lack(ofIssuer request: IssuerRequest) async throws -> String? { try await answers.lackOfIssuer?(request) }
+    public func lack(ofIssuer request: IssuerRequest) async throws -> String? { try await stubs.lackOfIssuer?(request) }
 
     public func publishIssuer(_ request: IssuerRequest) async throws {}
     public func withdrawIssuers(_ cluster: ClusterIdentity, providers: [String], stores: [String]) async throws {}
@@ -80,79 +80,79 @@ public final class FakeCloud: CloudWithDefaults, LoadBalancerService, VolumeServ
     }
 
     public func remarks(on spec: Cluster) async throws -> [String] {
-        try await noted("remarks \(spec.name)", answers.remarks)(spec)
+        try await noted("remarks \(spec.name)", stubs.remarks)(spec)
     }
 
-    public func instanceTypes() async throws -> [InstanceOffer] { try await noted("instanceTypes", answers.instanceTypes)() }
+    public func instanceTypes() async throws -> [InstanceOffer] { try await noted("instanceTypes", stubs.instanceTypes)() }
 
     public func observe(_ cluster: ClusterIdentity) async throws -> CloudObservation {
-        try await noted("observe \(cluster.name)", answers.observe)(cluster)
+        try await noted("observe \(cluster.name)", stubs.observe)(cluster)
     }
 
-    public func clusters() async throws -> [ClusterFootprint] { try await noted("clusters", answers.clusters)() }
+    public func clusters() async throws -> [ClusterFootprint] { try await noted("clusters", stubs.clusters)() }
 
     public func ensureNetwork(_ request: NetworkRequest) async throws -> NetworkRecord {
-        try await noted("ensureNetwork \(request.cluster.name)", answers.ensureNetwork)(request)
+        try await noted("ensureNetwork \(request.cluster.name)", stubs.ensureNetwork)(request)
     }
 
     public func tagNetwork(_ cluster: ClusterIdentity, tags: [String: String]) async throws {
-        try await noted("tagNetwork \(FakeCloud.text(tags))", answers.tagNetwork)(cluster, tags)
+        try await noted("tagNetwork \(FakeCloud.text(tags))", stubs.tagNetwork)(cluster, tags)
     }
 
     public func deleteNetwork(_ cluster: ClusterIdentity) async throws {
-        try await noted("deleteNetwork \(cluster.name)", answers.deleteNetwork)(cluster)
+        try await noted("deleteNetwork \(cluster.name)", stubs.deleteNetwork)(cluster)
     }
 
     public func deleteVolume(_ cluster: ClusterIdentity, id: String) async throws {
-        try await noted("deleteVolume \(id)", answers.deleteVolume)(cluster, id)
+        try await noted("deleteVolume \(id)", stubs.deleteVolume)(cluster, id)
     }
 
     public func createMachine(_ request: MachineRequest) async throws -> MachineRecord {
-        try await noted("createMachine \(request.name)", answers.createMachine)(request)
+        try await noted("createMachine \(request.name)", stubs.createMachine)(request)
     }
 
     public func startMachine(_ cluster: ClusterIdentity, name: String) async throws -> MachineRecord {
-        try await noted("startMachine \(name)", answers.startMachine)(cluster, name)
+        try await noted("startMachine \(name)", stubs.startMachine)(cluster, name)
     }
 
     public func stopMachine(_ cluster: ClusterIdentity, name: String) async throws {
-        try await noted("stopMachine \(name)", answers.stopMachine)(cluster, name)
+        try await noted("stopMachine \(name)", stubs.stopMachine)(cluster, name)
     }
 
     public func resizeMachine(_ cluster: ClusterIdentity, name: String, instanceType: String) async throws {
-        try await noted("resizeMachine \(name) \(instanceType)", answers.resizeMachine)(cluster, name, instanceType)
+        try await noted("resizeMachine \(name) \(instanceType)", stubs.resizeMachine)(cluster, name, instanceType)
     }
 
     public func deleteMachine(_ cluster: ClusterIdentity, name: String) async throws {
-        try await noted("deleteMachine \(name)", answers.deleteMachine)(cluster, name)
+        try await noted("deleteMachine \(name)", stubs.deleteMachine)(cluster, name)
     }
 
     public func tagMachine(_ cluster: ClusterIdentity, name: String, tags: [String: String]) async throws {
-        try await noted("tagMachine \(name) \(FakeCloud.text(tags))", answers.tagMachine)(cluster, name, tags)
+        try await noted("tagMachine \(name) \(FakeCloud.text(tags))", stubs.tagMachine)(cluster, name, tags)
     }
 
     public func joinEndpoint(_ cluster: ClusterIdentity, machine: String) async throws {
-        try await noted("joinEndpoint \(machine)", answers.joinEndpoint)(cluster, machine)
+        try await noted("joinEndpoint \(machine)", stubs.joinEndpoint)(cluster, machine)
     }
 
     public func leaveEndpoint(_ cluster: ClusterIdentity, machine: String) async throws {
-        try await noted("leaveEndpoint \(machine)", answers.leaveEndpoint)(cluster, machine)
+        try await noted("leaveEndpoint \(machine)", stubs.leaveEndpoint)(cluster, machine)
     }
 
     public func targets(_ cluster: ClusterIdentity) async throws -> [String: TargetState] {
-        guard let targets = answers.targets else { return [:] }
+        guard let targets = stubs.targets else { return [:] }
         return try await noted("targets \(cluster.name)", targets)(cluster)
     }
 
     public func setRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR, machine: String) async throws {
-        try await noted("setRoute \(podCIDR) \(machine)", answers.setRoute)(cluster, podCIDR, machine)
+        try await noted("setRoute \(podCIDR) \(machine)", stubs.setRoute)(cluster, podCIDR, machine)
     }
 
     public func deleteRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR) async throws {
-        try await noted("deleteRoute \(podCIDR)", answers.deleteRoute)(cluster, podCIDR)
+        try await noted("deleteRoute \(podCIDR)", stubs.deleteRoute)(cluster, podCIDR)
     }
 
     public func consoleTail(_ cluster: ClusterIdentity, name: String, lines: Int) async throws -> [String] {
-        try await noted("consoleTail \(name)", answers.consoleTail)(cluster, name, lines)
+        try await noted("consoleTail \(name)", stubs.consoleTail)(cluster, name, lines)
     }
 }

@@ -2,14 +2,14 @@ public import ClusterModel
 
 /// A Kubernetes API that logs every call and throws for calls that the test didn't stub.
 public final class FakeClusterAccess: ClusterAccess {
-    public struct Answers: Sendable {
+    public struct Stubs: Sendable {
         public var health: (@Sendable () async -> APIHealth)?
         public var version: (@Sendable () async throws -> String)?
         public var nodes: (@Sendable () async throws -> [NodeObservation])?
         public var pods: (@Sendable (String?) async throws -> [PodObservation])?
         public var podsOnNode: (@Sendable (String) async throws -> [PodObservation])?
         public var disruptionBudgets: (@Sendable () async throws -> [DisruptionBudget])?
-        public var evict: (@Sendable (PodObservation) async throws -> EvictionAnswer)?
+        public var evict: (@Sendable (PodObservation) async throws -> EvictionResult)?
         public var deletePod: (@Sendable (PodObservation) async throws -> Void)?
         public var patchNode: (@Sendable (String, JSONValue) async throws -> NodeObservation?)?
         public var deleteNode: (@Sendable (String) async throws -> Void)?
@@ -27,85 +27,85 @@ public final class FakeClusterAccess: ClusterAccess {
     }
 
     public let log: CallLog
-    private let answers: Answers
+    private let stubs: Stubs
 
-    public init(log: CallLog = CallLog(), _ prepare: (inout Answers) -> Void = { _ in }) {
-        var answers = Answers()
-        prepare(&answers)
-        self.answers = answers
+    public init(log: CallLog = CallLog(), _ prepare: (inout Stubs) -> Void = { _ in }) {
+        var stubs = Stubs()
+        prepare(&stubs)
+        self.stubs = stubs
         self.log = log
     }
 
-    private func noted<Answer>(_ entry: String, _ answer: Answer?) throws -> Answer {
+    private func noted<Stub>(_ entry: String, _ stub: Stub?) throws -> Stub {
         log.add("api.\(entry)")
-        guard let answer else { throw UnexpectedCall("api.\(entry)") }
-        return answer
+        guard let stub else { throw UnexpectedCall("api.\(entry)") }
+        return stub
     }
 
     /// Returns the stubbed health. Without a stub, reports the API as unreachable and gives the reason.
     public func health() async -> APIHealth {
         do {
-            return await (try noted("health", answers.health))()
+            return await (try noted("health", stubs.health))()
         } catch {
             return APIHealth(status: .unreachable, details: ["\(error)"])
         }
     }
 
-    public func version() async throws -> String { try await noted("version", answers.version)() }
-    public func nodes() async throws -> [NodeObservation] { try await noted("nodes", answers.nodes)() }
+    public func version() async throws -> String { try await noted("version", stubs.version)() }
+    public func nodes() async throws -> [NodeObservation] { try await noted("nodes", stubs.nodes)() }
     public func nodeChanges(since version: String?) async throws -> NodeChanges? { NodeChanges(version: nil, changed: try await nodes()) }
-    public func pods(namespace: String?) async throws -> [PodObservation] { try await noted("pods", answers.pods)(namespace) }
+    public func pods(namespace: String?) async throws -> [PodObservation] { try await noted("pods", stubs.pods)(namespace) }
 
-    public func pods(onNode node: String) async throws -> [PodObservation] { try await noted("pods on \(node)", answers.podsOnNode)(node) }
+    public func pods(onNode node: String) async throws -> [PodObservation] { try await noted("pods on \(node)", stubs.podsOnNode)(node) }
     public func disruptionBudgets() async throws -> [DisruptionBudget] {
-        try await noted("disruptionBudgets", answers.disruptionBudgets)()
+        try await noted("disruptionBudgets", stubs.disruptionBudgets)()
     }
-    public func evict(_ pod: PodObservation) async throws -> EvictionAnswer { try await noted("evict \(pod.name)", answers.evict)(pod) }
-    public func deletePod(_ pod: PodObservation) async throws { try await noted("deletePod \(pod.name)", answers.deletePod)(pod) }
+    public func evict(_ pod: PodObservation) async throws -> EvictionResult { try await noted("evict \(pod.name)", stubs.evict)(pod) }
+    public func deletePod(_ pod: PodObservation) async throws { try await noted("deletePod \(pod.name)", stubs.deletePod)(pod) }
 
     @discardableResult
     public func patchNode(_ name: String, _ patch: JSONValue) async throws -> NodeObservation? {
-        try await noted("patchNode \(name)", answers.patchNode)(name, patch)
+        try await noted("patchNode \(name)", stubs.patchNode)(name, patch)
     }
 
-    public func deleteNode(_ name: String) async throws { try await noted("deleteNode \(name)", answers.deleteNode)(name) }
+    public func deleteNode(_ name: String) async throws { try await noted("deleteNode \(name)", stubs.deleteNode)(name) }
 
     private static func title(_ object: JSONValue) -> String {
         "\(object["kind"]?.text ?? "?")/\(object["metadata"]?["name"]?.text ?? "?")"
     }
 
-    public func apply(_ object: JSONValue) async throws { try await noted("apply \(Self.title(object))", answers.apply)(object) }
-    public func delete(_ object: JSONValue) async throws { try await noted("delete \(Self.title(object))", answers.delete)(object) }
+    public func apply(_ object: JSONValue) async throws { try await noted("apply \(Self.title(object))", stubs.apply)(object) }
+    public func delete(_ object: JSONValue) async throws { try await noted("delete \(Self.title(object))", stubs.delete)(object) }
 
     public func forecast(applying object: JSONValue) async throws -> ApplyForecast {
-        try await noted("forecast \(Self.title(object))", answers.forecast)(object)
+        try await noted("forecast \(Self.title(object))", stubs.forecast)(object)
     }
 
     public func names(of kind: ObjectKind, label: String) async throws -> Set<String>? {
-        try await noted("names of \(kind.kind)", answers.names)(kind)
+        try await noted("names of \(kind.kind)", stubs.names)(kind)
     }
 
     public func boundVolumes(among nodes: [NodeObservation]) async throws -> [BoundVolume] {
-        try await noted("boundVolumes", answers.boundVolumes)(nodes)
+        try await noted("boundVolumes", stubs.boundVolumes)(nodes)
     }
 
-    public func rewrite(path: String) async throws { try await noted("rewrite \(path)", answers.rewrite)(path) }
+    public func rewrite(path: String) async throws { try await noted("rewrite \(path)", stubs.rewrite)(path) }
 
     public func get(_ object: JSONValue) async throws -> JSONValue? {
-        try await noted("get \(Self.title(object))", answers.getObject)(object)
+        try await noted("get \(Self.title(object))", stubs.getObject)(object)
     }
 
-    public func get(path: String) async throws -> JSONValue? { try await noted("get \(path)", answers.get)(path) }
+    public func get(path: String) async throws -> JSONValue? { try await noted("get \(path)", stubs.get)(path) }
 
     public func events(kind: String, name: String) async throws -> [String] {
-        try await noted("events \(kind)/\(name)", answers.events)(kind, name)
+        try await noted("events \(kind)/\(name)", stubs.events)(kind, name)
     }
 
     public func log(of pod: PodObservation, container: String, lines: Int) async throws -> [String] {
-        try await noted("log \(pod.name) \(container)", answers.log)(pod)
+        try await noted("log \(pod.name) \(container)", stubs.log)(pod)
     }
 
-    public func metrics() async throws -> String { try await noted("metrics", answers.metrics)() }
+    public func metrics() async throws -> String { try await noted("metrics", stubs.metrics)() }
 
     public func probe(_ request: APIProbeRequest) async throws -> String? { throw UnexpectedCall("api.probe") }
 

@@ -10,14 +10,14 @@ public enum Benchmark {
     public static var markdown: String {
         var text = "| Check | Requirement | Slipway |\n|---|---|---|\n"
         for check in checks {
-            let answer: String
-            switch check.answer {
+            let verdict: String
+            switch check.verdict {
             case .holds: continue
-            case .holdsFrom(let minor): answer = "1.\(minor) and later: \(check.how)"
-            case .deviates: answer = "**no**: \(check.how)"
-            case .users: answer = "up to you: \(check.how)"
+            case .holdsFrom(let minor): verdict = "1.\(minor) and later: \(check.how)"
+            case .deviates: verdict = "**no**: \(check.how)"
+            case .users: verdict = "up to you: \(check.how)"
             }
-            text += "| \(check.id) | \(check.asks) | \(answer) |\n"
+            text += "| \(check.id) | \(check.asks) | \(verdict) |\n"
         }
         return text
     }

@@ -2,7 +2,7 @@ import ClusterModel
 
 /// One check of the CIS benchmark (1.12, for Kubernetes 1.32 to 1.34) and how Slipway meets it.
 public struct BenchmarkCheck: Sendable {
-    public enum Answer: Sendable, Equatable {
+    public enum Verdict: Sendable, Equatable {
         case holds
         /// Passes from this Kubernetes minor release on, the first that supports the setting.
         case holdsFrom(minor: Int)
@@ -21,17 +21,17 @@ public struct BenchmarkCheck: Sendable {
     public var id: String
     /// A short paraphrase of the requirement.
     public var asks: String
-    public var answer: Answer
+    public var verdict: Verdict
     public var how: String
     public var scope: Scope
     var test: Test?
 
     init(
-        _ id: String, _ asks: String, _ how: String, _ answer: Answer = .holds, on scope: Scope = .controlPlane, test: Test? = nil
+        _ id: String, _ asks: String, _ how: String, _ verdict: Verdict = .holds, on scope: Scope = .controlPlane, test: Test? = nil
     ) {
         self.id = id
         self.asks = asks
-        self.answer = answer
+        self.verdict = verdict
         self.how = how
         self.scope = scope
         self.test = test
@@ -42,7 +42,7 @@ public struct BenchmarkCheck: Sendable {
 
     /// Returns whether the check has a test that applies to the node.
     public func concerns(_ node: BenchmarkNode) -> Bool {
-        if case .holdsFrom(let minor) = answer, node.minor < minor { return false }
+        if case .holdsFrom(let minor) = verdict, node.minor < minor { return false }
         return test != nil && (scope == .nodes || node.isControlPlane)
     }
 

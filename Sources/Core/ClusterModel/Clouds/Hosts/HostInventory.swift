@@ -32,7 +32,7 @@ public struct HostInventory: Sendable, Hashable {
     public var passesOverSilentHosts = false
 
     /// Whether every host must respond. Without a state, an unresponsive machine would be mistaken for a deleted one.
-    public var needsEveryAnswer: Bool { cluster == nil && !forgetsSilentHosts && !passesOverSilentHosts }
+    public var requiresAllResponses: Bool { cluster == nil && !forgetsSilentHosts && !passesOverSilentHosts }
 
     /// Creates an empty inventory.
     public init() {

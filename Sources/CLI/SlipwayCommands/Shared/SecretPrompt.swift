@@ -1,7 +1,7 @@
 import Glibc
 
 /// Prompts for a secret on the controlling terminal, with echo turned off.
-enum HiddenAnswer {
+enum SecretPrompt {
     private static let newline = UInt8(ascii: "\n"), escape: UInt8 = 0x03, end: UInt8 = 0x04
     private static let backspaces: [UInt8] = [0x08, 0x7F]
 

@@ -1,5 +1,5 @@
 /// The API's response to an eviction request.
-public enum EvictionAnswer: Sendable, Equatable {
+public enum EvictionResult: Sendable, Equatable {
     /// The pod is terminating.
     case accepted
     /// The pod no longer exists, or a different pod has its name.

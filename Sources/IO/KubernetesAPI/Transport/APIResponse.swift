@@ -1,7 +1,7 @@
 import Foundation
 
 /// A complete API response.
-struct APIAnswer: Sendable {
+struct APIResponse: Sendable {
     var status: Int
     /// The `Retry-After` header.
     var retryAfter: String?
