@@ -47,7 +47,7 @@ import Testing
         #expect(Benchmark.checks.map(\.id).sorted() == expected.sorted())
         // Every check that is claimed to pass must be verified by a test.
         for check in Benchmark.checks where check.verdict != .users && check.verdict != .deviates {
-            #expect(check.isTested || Benchmark.askedOfTheAPI.contains(check.id), "\(check.id)")
+            #expect(check.isTested || Benchmark.apiChecks.contains(check.id), "\(check.id)")
         }
     }
 

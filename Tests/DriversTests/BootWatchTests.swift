@@ -13,12 +13,12 @@ import Testing
     /// The machine statuses that the cloud returns, one per query. The last one repeats, and nil makes the query fail.
     private final class StatusSequence: Sendable {
         private let left: Mutex<[MachineRecord.Status?]>
-        let asked = Mutex(0)
+        let queries = Mutex(0)
 
         init(_ stubs: [MachineRecord.Status?]) { left = Mutex(stubs) }
 
         func next() -> MachineRecord.Status? {
-            asked.withLock { $0 += 1 }
+            queries.withLock { $0 += 1 }
             return left.withLock { $0.count > 1 ? $0.removeFirst() : $0[0] }
         }
 
@@ -54,7 +54,7 @@ import Testing
     @Test func runningOrUnknownMachineIsNotReported() async {
         let stubs = StatusSequence([.running])
         #expect(await noticed(stubs) == nil)
-        #expect(stubs.asked.withLock { $0 } == 90, "the cloud is queried every two seconds")
+        #expect(stubs.queries.withLock { $0 } == 90, "the cloud is queried every two seconds")
         #expect(await noticed(StatusSequence([.unknown])) == nil)
         #expect(await noticed(StatusSequence([nil])) == nil)
     }

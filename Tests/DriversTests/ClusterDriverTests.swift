@@ -76,18 +76,18 @@ import Testing
         let scene = Scene([ClusterDriverTests.registered()])
         scene.hosts.on("ActiveEnterTimestamp", says: "\(start)\n")
         scene.hosts.on("ping -c 1 -W 2 10.244.21.1 ")
-        let asked = Mutex(0)
+        let queries = Mutex(0)
         let driver = try scene.driver { stubs in
             stubs.get = { path in
                 guard path.hasPrefix("/api/v1/nodes/") else { return .object([:]) }
-                asked.withLock { $0 += 1 }
+                queries.withLock { $0 += 1 }
                 return ["status": ["conditions": [["type": "Ready", "lastHeartbeatTime": "2026-01-01T00:00:10Z"]]]]
             }
         }
         #expect(try await driver.perform(step, in: scene.bench.context) == .changed)
-        #expect(asked.withLock { $0 } == 0, "a new node has no stale heartbeat")
+        #expect(queries.withLock { $0 } == 0, "a new node has no stale heartbeat")
         #expect(try await driver.perform(step, in: scene.bench.context) == .unchanged)
-        #expect((asked.withLock { $0 } == 2) == isNews)
+        #expect((queries.withLock { $0 } == 2) == isNews)
     }
 
     @Test func startupTaintIsRemovedLast() async throws {
@@ -208,11 +208,11 @@ import Testing
     @Test func admissionWaitsForRegistrationAndReadiness() async throws {
         let scene = Scene([])
         scene.hosts.on("ping -c 1")
-        let asked = Mutex(0)
+        let queries = Mutex(0)
         let nodes = scene.nodes
         let driver = try scene.driver { stubs in
             stubs.nodes = {
-                let count = asked.withLock { count in
+                let count = queries.withLock { count in
                     count += 1
                     return count
                 }
@@ -317,10 +317,10 @@ import Testing
 
     @Test func waitForAPIReportsFailingChecks() async throws {
         let scene = Scene([])
-        let asked = Mutex(0)
+        let queries = Mutex(0)
         let driver = try scene.driver { stubs in
             stubs.health = {
-                let count = asked.withLock { count in
+                let count = queries.withLock { count in
                     count += 1
                     return count
                 }

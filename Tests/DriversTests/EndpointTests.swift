@@ -119,7 +119,7 @@ import Testing
 
     // MARK: Addresses
 
-    private func askedForHealth(of machine: MachineEntry) async throws -> [APIEndpoint] {
+    private func healthEndpoints(of machine: MachineEntry) async throws -> [APIEndpoint] {
         try await asked { connection in
             let health = await connection.health(of: machine, state: Fixtures.state([machine]))
             #expect(health.status == .ready)
@@ -175,10 +175,10 @@ import Testing
     /// The node is verified by name, because its certificate doesn't change with its external address.
     @Test func controlPlaneNodeIsReachedAtExternalAddressAndVerifiedByName() async throws {
         var controlPlaneNode = Fixtures.machine(.controlPlane)
-        let inside = try await askedForHealth(of: controlPlaneNode)
+        let inside = try await healthEndpoints(of: controlPlaneNode)
         #expect(inside.map(\.url) == ["https://100.96.8.11:6443"] && inside.allSatisfy { $0.connectsTo == nil })
         controlPlaneNode.accessAddress = Fixtures.address("198.51.100.7")
-        let outside = try await askedForHealth(of: controlPlaneNode)
+        let outside = try await healthEndpoints(of: controlPlaneNode)
         #expect(outside.map(\.url) == ["https://\(Sample.controlPlaneNode):6443"])
         #expect(outside.map(\.connectsTo) == [Fixtures.address("198.51.100.7")])
         let state = Fixtures.state([controlPlaneNode])

@@ -78,13 +78,13 @@ import Testing
     /// Volumes of other nodes are ignored, and a volume that never detaches doesn't block the drain forever.
     @Test(arguments: [3, 1000]) func drainWaitsForVolumesToDetach(looks: Int) async throws {
         let pods = Pods([Self.pod("db-0")])
-        let asked = Mutex(0)
+        let queries = Mutex(0)
         let start = bench.clock.now
         try await drain(pods, DrainOptions(timeout: Seconds(60))) { stubs in
             stubs.get = { path in
                 guard path.hasSuffix("/volumeattachments") else {
                     #expect(pods.all.isEmpty && path.hasSuffix("/volumeattachments/own"))
-                    return asked.withLock { count in
+                    return queries.withLock { count in
                         count += 1
                         return count < looks ? [:] : nil
                     }
@@ -96,7 +96,7 @@ import Testing
             }
         }
         let time = bench.clock.now.timeIntervalSince(start)
-        #expect(looks == 3 ? asked.withLock { $0 } == 3 : (120...130).contains(time), "\(time)")
+        #expect(looks == 3 ? queries.withLock { $0 } == 3 : (120...130).contains(time), "\(time)")
     }
 
     /// - Parameter ready: The number of ready pods after the drain.

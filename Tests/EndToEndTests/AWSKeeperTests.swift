@@ -129,7 +129,7 @@ struct AWSKeeperTests {
 
     /// Fails on any call that the role was denied, even one that the keeper can do without.
     private func expectNoDenial(_ world: AWSWorld) async throws {
-        let denied: [String] = try await world.ask("denials", as: [String].self).filter { $0.contains(":assumed-role/") }
+        let denied: [String] = try await world.query("denials", as: [String].self).filter { $0.contains(":assumed-role/") }
         try check(denied.isEmpty, "the role lacks a permission:\n\(denied.joined(separator: "\n"))")
     }
 
@@ -154,7 +154,7 @@ struct AWSKeeperTests {
 
     private func tellWhy(_ world: AWSWorld) async {
         let bench = world.bench
-        let instances: [String: Instance] = (try? await world.ask("machines", as: [String: Instance].self)) ?? [:]
+        let instances: [String: Instance] = (try? await world.query("machines", as: [String: Instance].self)) ?? [:]
         try? FileManager.default.createDirectory(atPath: bench.artifacts, withIntermediateDirectories: true)
         for (id, instance) in instances where instance.real == "running" {
             guard let said = try? await journal(of: id, in: world), !said.isEmpty else { continue }
@@ -164,7 +164,7 @@ struct AWSKeeperTests {
             for line in said.split(separator: "\n").suffix(60) { bench.say("| \(line)") }
         }
         for verb in ["denials", "problems"] {
-            let lines: [String] = (try? await world.ask(verb, as: [String].self)) ?? ["the mock does not respond"]
+            let lines: [String] = (try? await world.query(verb, as: [String].self)) ?? ["the mock does not respond"]
             bench.say("the mock's \(verb): \(lines.count)")
             for line in lines { bench.say("| \(line)") }
         }

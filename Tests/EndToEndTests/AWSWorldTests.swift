@@ -43,7 +43,7 @@ struct AWSWorldTests {
             killed.kill()
             _ = try await until("the mock's machines have stopped") { Self.machines().isEmpty ? true : nil }
             try await AWSWorld.with(bench) { world in
-                let machines = try await world.ask("machines", as: [String: Machine].self)
+                let machines = try await world.query("machines", as: [String: Machine].self)
                 try check(machines.isEmpty, "the next mock starts with \(machines)")
             }
             try check(!FileManager.default.fileExists(atPath: AWSWorld.folder), "\(AWSWorld.folder) is still there")

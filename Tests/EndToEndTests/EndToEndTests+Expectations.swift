@@ -72,7 +72,7 @@ extension EndToEndTests {
     }
 
     /// Returns true for the output of `slipway ssh ... cat KEY`. The test requested those secrets, so the search skips them.
-    static func isAskedFor(_ data: Data) -> Bool {
+    static func isRequestedSecret(_ data: Data) -> Bool {
         data.starts(with: Data("FILE /etc/".utf8)) || data.starts(with: Data("apiVersion: apiserver".utf8))
     }
 

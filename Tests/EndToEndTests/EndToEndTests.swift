@@ -550,7 +550,7 @@ struct EndToEndTests {
             var texts: [(place: String, bytes: Data)] = []
             for folder in [standing.store.path, bench.outputs] {
                 for path in try FileManager.default.subpathsOfDirectory(atPath: folder).map({ "\(folder)/\($0)" }) {
-                    guard let data = try? Data(contentsOf: URL(filePath: path)), !Self.isAskedFor(data) else { continue }
+                    guard let data = try? Data(contentsOf: URL(filePath: path)), !Self.isRequestedSecret(data) else { continue }
                     texts.append((path, data))
                 }
             }

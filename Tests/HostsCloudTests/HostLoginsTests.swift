@@ -14,7 +14,7 @@ private final class Sudoers: HostAccess {
 
     /// The hosts that received any input, with one entry per call.
     var gotPassword: [IPv4Address] { sent.withLock { $0 }.sorted() }
-    var timesAsked: Int { questions.withLock { $0 } }
+    var promptCount: Int { questions.withLock { $0 } }
 
     func logins(typing password: String?) -> HostLogins {
         let person = Sample.person(password: {
@@ -57,7 +57,7 @@ extension HostLogins {
         let found = try await [0, 1, 2, 3].concurrentMap { try await Self.sudo(logins, $0 + 1, as: users[$0]) }
         let expected: [PersonalLogin.Sudo?] = [nil, .withoutPassword, .password(Secret("right")), .password(Secret("right"))]
         #expect(found == expected)
-        #expect(hosts.timesAsked == 1)
+        #expect(hosts.promptCount == 1)
         #expect(hosts.gotPassword == [Sample.address(3), Sample.address(4)])
     }
 
@@ -77,7 +77,7 @@ extension HostLogins {
         let logins = hosts.logins(typing: "right")
         let error = await #expect(throws: SlipwayError.self) { try await Self.sudo(logins, 1, as: "banned") }
         #expect(error?.cause == "banned may not run sudo")
-        #expect(hosts.timesAsked == 0)
+        #expect(hosts.promptCount == 0)
     }
 
     /// The host is reachable again, so getting the cached error proves that the caller did not wait for a new attempt.
@@ -104,7 +104,7 @@ extension HostLogins {
 
     @Test func unresolvableJumpHostIsLookedUpOnce() async throws {
         let questions = CallLog()
-        let lookup = NameLookup(ask: { name in
+        let lookup = NameLookup(resolve: { name in
             questions.add(name)
             return .failure(SlipwayError(.unreachable, doing: "finding the jump host", cause: "no such name"))
         })
@@ -120,7 +120,7 @@ extension HostLogins {
     @Test func interruptCancelsWaitForNameServer() async throws {
         let (interrupt, end) = (Interrupt(), DispatchSemaphore(value: 0))
         let answers = CallLog()
-        let lookup = NameLookup(ask: { name in
+        let lookup = NameLookup(resolve: { name in
             interrupt.request()
             // Longer than the whole test run may take. The timeout only matters if the call wrongly waits.
             _ = end.wait(timeout: .now() + .seconds(1200))

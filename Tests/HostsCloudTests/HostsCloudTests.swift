@@ -83,7 +83,7 @@ extension HostsCloud {
             #expect(error.cause.contains(words))
         }
         #expect(!error.cause.contains("192.0.2.1:"))
-        #expect(site.hosts.asked(.claim).isEmpty)
+        #expect(site.hosts.addressesThatRan(.claim).isEmpty)
     }
 
     @Test func unreachableSpareDoesNotBlockPreflight() async throws {
@@ -92,7 +92,7 @@ extension HostsCloud {
         let site = Site(cluster)
         site.hosts.change(3) { $0.isSilent = true }
         try await site.cloud(forNew: cluster).preflight(cluster)
-        #expect(site.hosts.asked(.inspect) == [Sample.address(1), Sample.address(2)])
+        #expect(site.hosts.addressesThatRan(.inspect) == [Sample.address(1), Sample.address(2)])
     }
 
     /// A start or a restore must work while a host that has not joined yet is off.
@@ -108,12 +108,12 @@ extension HostsCloud {
     @Test func onlyFirstObservationReusesPreflightResults() async throws {
         let site = try await Site.standing()
         let cloud = try site.cloud()
-        let before = site.hosts.asked(.survey).count
+        let before = site.hosts.addressesThatRan(.survey).count
         let seen = try await cloud.observeRightAfterPreflight(of: Sample.cluster())
         #expect(seen.machines.map(\.name) == [controlPlane, worker])
-        #expect(site.hosts.asked(.survey).count == before + 2)
+        #expect(site.hosts.addressesThatRan(.survey).count == before + 2)
         _ = try await cloud.observe(Sample.identity)
-        #expect(site.hosts.asked(.survey).count == before + 4)
+        #expect(site.hosts.addressesThatRan(.survey).count == before + 4)
     }
 
     @Test func wrongClusterAddressIsReportedBeforeHostIsWiped() async throws {
@@ -143,7 +143,7 @@ extension HostsCloud {
         #expect(record?.loginAddress == Sample.address(9) && record?.address == Sample.address(1) && record?.isSilent != true)
         #expect(try await cloud.check(moved).hosts.flatMap(\.findings) == [])
         try await cloud.deleteMachine(Sample.identity, name: controlPlane)
-        #expect(site.hosts.asked(.release) == [Sample.address(9)])
+        #expect(site.hosts.addressesThatRan(.release) == [Sample.address(9)])
     }
 
     @Test(arguments: [nil, 1, 9]) func onlyControlPlaneHostKeepsItsClusterAddress(listed: Int?) async throws {
@@ -199,7 +199,7 @@ extension HostsCloud {
         let error = try await failure { try await site.claim(Sample.design(2, .worker), in: site.cloud()) }
         #expect(error.code == .refused)
         #expect(error.cause.contains("ffffffff"))
-        #expect(site.hosts.asked(.claim).isEmpty)
+        #expect(site.hosts.addressesThatRan(.claim).isEmpty)
         let seen = try await site.cloud().observe(Sample.identity)
         #expect(seen.machines.isEmpty)
     }
@@ -230,7 +230,7 @@ extension HostsCloud {
         for design in designs { try await site.claim(design, in: cloud) }
         _ = try await designs.concurrentMap { try await cloud.setRoute(Sample.identity, podCIDR: $0.podCIDR, machine: $0.name) }
         let all = (1...200).map { Sample.address($0) }
-        #expect(site.hosts.asked(.table) == all)
+        #expect(site.hosts.addressesThatRan(.table) == all)
         let seen = try await site.cloud().observe(Sample.identity)
         let parts = seen.network?.parts
         #expect(parts == [HostsCloudSpec.peersPart: HostsCloudSpec.peersAreCurrent])
@@ -239,7 +239,7 @@ extension HostsCloud {
     @Test func reachableHostIsReleased() async throws {
         let site = try await Site.standing()
         try await site.cloud().deleteMachine(Sample.identity, name: worker)
-        #expect(site.hosts.asked(.release) == [Sample.address(2)])
+        #expect(site.hosts.addressesThatRan(.release) == [Sample.address(2)])
         #expect(site.said == ["192.0.2.2 is given back as it was"])
     }
 

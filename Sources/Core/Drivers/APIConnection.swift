@@ -111,14 +111,14 @@ public actor APIConnection {
     /// Returns the health of the API server on one control plane node.
     public func health(of machine: MachineEntry, state: ClusterState) async -> APIHealth {
         do {
-            return try await asking(machine, state: state) { await $0.health() }
+            return try await withDirectAccess(machine, state: state) { await $0.health() }
         } catch {
             return APIHealth(status: .unreachable, details: [SlipwayError(wrapping: error, doing: "contacting the API server").cause])
         }
     }
 
     /// Runs a request against the API server on one control plane node, at that machine's address.
-    public func asking<Answer: Sendable>(
+    public func withDirectAccess<Answer: Sendable>(
         _ machine: MachineEntry, state: ClusterState, _ question: @Sendable (any ClusterAccess) async throws -> Answer
     ) async throws -> Answer {
         let access = try await connect(to: [server(on: machine, state: state)], now: run.now())

@@ -48,7 +48,7 @@ struct ClusterClients: Sendable {
         let answer = try? await infrastructure.hosts.run(
             DeprecatedAPIMetrics.script, on: login.endpoint(machine.name, state: state),
             input: Array("\(admin.certificate)\n".utf8) + admin.key.reveal(), timeout: .seconds(30))
-        guard let answer else { return try await api.asking(machine, state: state) { try await $0.metrics() } }
+        guard let answer else { return try await api.withDirectAccess(machine, state: state) { try await $0.metrics() } }
         guard answer.exitStatus == 0 else { throw SlipwayError(.unreachable, doing: "querying the API server", cause: answer.errorText) }
         return answer.text
     }

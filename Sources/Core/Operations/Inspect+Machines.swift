@@ -56,7 +56,7 @@ extension Inspect {
     public func machines(_ name: String) async throws -> [MachineSummary] {
         let state = try await context.recoveredState(of: name)
         let seen = try await context.infrastructure(state.place).cloud.observe(state.identity)
-        let nodes = try await askAPI(of: state, seen: seen) { access in
+        let nodes = try await queryAPI(of: state, seen: seen) { access in
             NodeList(nodes: try await access.nodes(), joinTimes: NodeLeases.joinTimes(in: try? await access.get(path: NodeLeases.path)))
         }
         return Self.machines(of: state, records: seen.machines, nodes: nodes)
@@ -67,7 +67,7 @@ extension Inspect {
 
     /// Runs `request` against the API. Returns nil if the API is unavailable, fails or is slow.
     /// - Throws: `CancellationError` after an interrupt.
-    func askAPI<Value: Sendable>(
+    func queryAPI<Value: Sendable>(
         of state: ClusterState, seen: CloudObservation, _ request: @escaping @Sendable (any ClusterAccess) async throws -> Value
     ) async throws -> Value? {
         guard state.etcd.isInitialised, seen.machines.contains(where: { $0.role == .controlPlane && $0.status == .running }),

@@ -124,7 +124,7 @@ public struct RotateCluster: Sendable {
                 .refused, "all pods of Kubernetes \(release) have tokens that never expire, which a new key would invalidate",
                 "leave --service-account-key out")
         }
-        let list = try await asking(state, secrets) { api in try await RunContext.waiting { try await api.get(path: Self.tokens) } }
+        let list = try await withAPI(state, secrets) { api in try await RunContext.waiting { try await api.get(path: Self.tokens) } }
         let found = list?["items"]?.elements ?? []
         guard !found.isEmpty else { return }
         let names = found.map { "\($0["metadata"]?["namespace"]?.text ?? "")/\($0["metadata"]?["name"]?.text ?? "")" }
@@ -149,7 +149,7 @@ public struct RotateCluster: Sendable {
                 try await waitUntilPodsLearn(secrets, state)
             }
             if rotation.stage == .keysUsed, rotation.kinds.contains(.encryptionKey) {
-                try await asking(state, secrets) { try await $0.rewriteSecrets() }
+                try await withAPI(state, secrets) { try await $0.rewriteSecrets() }
             }
         }
         if rotation.stage == .ended, rotation.kinds.contains(.authorities) { try await forgetPublished(secrets, in: session) }
@@ -167,13 +167,13 @@ public struct RotateCluster: Sendable {
         results += try await context.execute(roll, in: session, yes: true, preview: preview)
         // The interrupted roll may have been a rolling-update --all, which rewrites no Secrets.
         if isRolling, rotation.kinds.contains(.encryptionKey) {
-            try await asking(try await session.known(), secrets) { try await $0.rewriteSecrets() }
+            try await withAPI(try await session.known(), secrets) { try await $0.rewriteSecrets() }
         }
         return results
     }
 
     private func forgetPublished(_ secrets: ClusterSecrets, in session: any StateSession) async throws {
-        try await asking(try await session.known(), secrets) { api in
+        try await withAPI(try await session.known(), secrets) { api in
             try await api.forgetPublishedAuthorities()
         }
     }
@@ -246,7 +246,7 @@ public struct RotateCluster: Sendable {
     private func waitUntilPodsLearn(_ secrets: ClusterSecrets, _ state: ClusterState) async throws {
         let trusted = secrets.trusted(.kubernetes)
         let encoded = Data(trusted.utf8).base64EncodedString()
-        let known = try await asking(state, secrets) { api in
+        let known = try await withAPI(state, secrets) { api in
             try await context.run.poll(every: .milliseconds(500), for: .seconds(120), ridingOut: { _ in }) { () async throws -> Bool? in
                 let maps = try await api.get(path: Self.authorities)?["items"]?.elements ?? []
                 let tokens = try await api.get(path: Self.tokens)?["items"]?.elements ?? []
@@ -263,7 +263,7 @@ public struct RotateCluster: Sendable {
             hint: "slipway validate cluster \(state.name); then run the same command again")
     }
 
-    private func asking<Answer: Sendable>(
+    private func withAPI<Answer: Sendable>(
         _ state: ClusterState, _ secrets: ClusterSecrets, _ question: (any ClusterAccess) async throws -> Answer
     ) async throws -> Answer {
         let clients = ClusterClients(

@@ -54,7 +54,7 @@ final class JumpTransport: SSHTransport {
         guard socketpair(AF_UNIX, Int32(kind), 0, &ends) == 0 else { throw TransportFailure(reason: SystemFailure.text(errno)) }
         let request = ChannelRequest(address: host.address, port: host.port, socket: ends[1], wakeUp: waiter.wakeUp)
         do {
-            try ask(gateway(for: command, options: options), for: request, command, waiter, until: deadline, patience: patience)
+            try awaitChannel(gateway(for: command, options: options), for: request, command, waiter, until: deadline, patience: patience)
             return ends[0]
         } catch {
             tried = request.begun
@@ -88,7 +88,7 @@ final class JumpTransport: SSHTransport {
         }
     }
 
-    private func ask(
+    private func awaitChannel(
         _ gateway: Gateway, for request: ChannelRequest, _ command: RemoteCommand, _ waiter: Waiter, until deadline: Deadline,
         patience: Duration?
     ) throws {

@@ -86,7 +86,7 @@ public final class DirectoryMirror: ClosableAssetSource {
                 throw SlipwayError(
                     .failed, doing: doing, cause: "\(checksums) does not contain a SHA-256 digest of \(wanted.name)", hint: repair)
             }
-            let found = try await asking(doing, hint: hint) { try SHA256Text.ofFile(file) }
+            let found = try await wrappingErrors(doing, hint: hint) { try SHA256Text.ofFile(file) }
             guard found.digest == expected else {
                 throw SlipwayError(
                     .failed, doing: doing, cause: "the SHA-256 of \(file) is \(found.digest), but its checksum file says \(expected)",
@@ -97,13 +97,13 @@ public final class DirectoryMirror: ClosableAssetSource {
     }
 
     private func read(_ file: String, doing: String, hint: String = DirectoryMirror.layout) async throws -> String {
-        try await asking(doing, hint: hint) {
+        try await wrappingErrors(doing, hint: hint) {
             String(decoding: try Descriptor(reading: file).readAll(limit: ChecksumText.limit), as: UTF8.self)
         }
     }
 
     /// Runs blocking file access and reports an unreadable file as an unreachable mirror.
-    private func asking<Value: Sendable>(
+    private func wrappingErrors<Value: Sendable>(
         _ doing: String, hint: String, _ work: @escaping @Sendable () throws -> Value
     ) async throws -> Value {
         do {

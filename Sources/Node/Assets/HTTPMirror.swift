@@ -46,7 +46,7 @@ public final class HTTPMirror: ClosableAssetSource {
     public func newestVersion() async throws -> KubernetesVersion {
         let doing = "finding the newest version in \(name)"
         let url = "\(addresses[.kubernetes])/\(newestFile)"
-        let text = try await asking(doing) { try await requests.text(url) }
+        let text = try await wrappingErrors(doing) { try await requests.text(url) }
         guard let version = NewestFile.version(text) else {
             throw SlipwayError(.failed, doing: doing, cause: "\(url) does not contain a version: \(ChecksumText.beginning(text))")
         }
@@ -69,7 +69,7 @@ public final class HTTPMirror: ClosableAssetSource {
 
     public func versions(for release: KubernetesVersion) async throws -> MirrorVersions? {
         guard !isOfficial else { return nil }
-        return try await asking("reading the component versions of \(name)") {
+        return try await wrappingErrors("reading the component versions of \(name)") {
             try await MirrorVersions.read(for: release, at: addresses[.kubernetes], architecture) { [self] in try await optionalText($0) }
         }
     }
@@ -94,7 +94,7 @@ public final class HTTPMirror: ClosableAssetSource {
         let registry = Registry(url: addresses[.registry], downloads)
         let tag = try ReleaseTable.row(for: version).pause
         return try await files.value(for: "pause:\(tag) \(image)") { [self] in
-            try await asking("getting the image pause:\(tag) from \(name)") {
+            try await wrappingErrors("getting the image pause:\(tag) from \(name)") {
                 try await cache.keep(archive: registry.archive(of: "pause", tag: tag, architecture, named: image))
             }
         }
@@ -115,7 +115,7 @@ public final class HTTPMirror: ClosableAssetSource {
         guard isOfficial else { return try await file(.image(image, architecture)) }
         let registry = Registry(url: addresses.registry(of: image), downloads)
         return try await files.value(for: "image:\(image)") { [self] in
-            try await asking("getting the image \(image) from \(name)") {
+            try await wrappingErrors("getting the image \(image) from \(name)") {
                 try await cache.keep(archive: registry.archive(of: image.repository, tag: image.tag, architecture, named: "\(image)"))
             }
         }
@@ -145,7 +145,7 @@ public final class HTTPMirror: ClosableAssetSource {
 
     public func file(_ wanted: ReleaseFile) async throws -> AssetFile {
         try await files.value(for: location(of: wanted)) { [self] in
-            try await asking("getting \(wanted.title) from \(name)", hint: { await self.hint(wanted, $0) }) { try await download(wanted) }
+            try await wrappingErrors("getting \(wanted.title) from \(name)", hint: { await self.hint(wanted, $0) }) { try await download(wanted) }
         }
     }
 
@@ -155,7 +155,7 @@ public final class HTTPMirror: ClosableAssetSource {
         if let host = URLComponents(string: location(of: file))?.host, ["localhost", "[::1]"].contains(host) || host.hasPrefix("127.") {
             return nil
         }
-        let (there, digest) = try await asking("getting \(file.title) from \(name)", hint: { await self.hint(file, $0) }) {
+        let (there, digest) = try await wrappingErrors("getting \(file.title) from \(name)", hint: { await self.hint(file, $0) }) {
             try await published(file)
         }
         return BinaryOrigin(url: location(of: there), sha256: digest, member: ReleaseFile.member(binary, architecture))
@@ -200,7 +200,7 @@ public final class HTTPMirror: ClosableAssetSource {
     }
 
     /// Runs `work` and adds the operation and a hint to its errors.
-    private func asking<Value>(
+    private func wrappingErrors<Value>(
         _ doing: String, hint: (RequestFailure) async -> String = { _ in HTTPMirror.hint }, _ work: () async throws -> Value
     ) async throws -> Value {
         do {

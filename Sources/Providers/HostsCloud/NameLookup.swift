@@ -5,19 +5,19 @@ import Glibc
 /// Resolves a jump host's name.
 struct NameLookup: Sendable {
     /// The resolver. It blocks while name servers don't respond.
-    var ask: @Sendable (String) -> Result<IPv4Address, SlipwayError> = { NameLookup.askSystem($0) }
+    var resolve: @Sendable (String) -> Result<IPv4Address, SlipwayError> = { NameLookup.systemResolve($0) }
 
     /// Resolves the name on a separate thread, which is abandoned on cancellation.
     /// - Returns: nil if the task is cancelled.
     func answer(for name: String) async -> Result<IPv4Address, SlipwayError>? {
         guard !Task.isCancelled else { return nil }
         let (answers, sink) = AsyncStream<Result<IPv4Address, SlipwayError>>.makeStream()
-        Thread.detachNewThread { [ask] in _ = sink.yield(ask(name)) }
+        Thread.detachNewThread { [resolve] in _ = sink.yield(resolve(name)) }
         for await answer in answers { return answer }
         return nil
     }
 
-    static func askSystem(_ name: String) -> Result<IPv4Address, SlipwayError> {
+    static func systemResolve(_ name: String) -> Result<IPv4Address, SlipwayError> {
         var hints = addrinfo()
         hints.ai_family = AF_INET
         var found: UnsafeMutablePointer<addrinfo>?

@@ -266,10 +266,10 @@ struct AWSCluster: Sendable {
             """
     }
 
-    private func calls() async throws -> Int { try await world.ask("calls", as: [String: Int].self).values.reduce(0, +) }
+    private func calls() async throws -> Int { try await world.query("calls", as: [String: Int].self).values.reduce(0, +) }
 
     private func mutatingCalls() async throws -> Int {
-        AWSCalls.changing(try await world.ask("calls", as: [String: Int].self)).values.reduce(0, +)
+        AWSCalls.changing(try await world.query("calls", as: [String: Int].self)).values.reduce(0, +)
     }
 
     /// Runs a Python script with an `ec2` client, to read or change the account independently of Slipway.

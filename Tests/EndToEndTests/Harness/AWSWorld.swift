@@ -103,7 +103,7 @@ final class AWSWorld: Sendable {
     // MARK: Control API
 
     /// Queries the mock's control API. Its README.md lists the verbs.
-    func ask<Answer: Decodable>(_ verb: String, as type: Answer.Type) async throws -> Answer {
+    func query<Answer: Decodable>(_ verb: String, as type: Answer.Type) async throws -> Answer {
         try await curl(verb, []).json(type)
     }
 

@@ -27,9 +27,9 @@ extension Page {
     /// `$NO_COLOR` is set (https://no-color.org) or the terminal is dumb.
     init(of descriptor: Int32, environment: [String: String]) {
         let isTerminal = isatty(descriptor) == 1
-        let asked = environment["COLUMNS"].flatMap { Int($0) }.flatMap { $0 > 0 ? $0 : nil }
+        let requested = environment["COLUMNS"].flatMap { Int($0) }.flatMap { $0 > 0 ? $0 : nil }
         let size = Page.terminalSize(descriptor)
-        width = asked ?? size?.width ?? 80
+        width = requested ?? size?.width ?? 80
         height = isTerminal && environment["TERM"] != "dumb" ? size?.height : nil
         color = Page.takesColor(isTerminal: isTerminal, environment: environment)
     }

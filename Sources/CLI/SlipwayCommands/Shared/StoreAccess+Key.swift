@@ -16,7 +16,7 @@ extension StoreAccess {
             }
         // Existing secrets may need a passphrase even if none was given, so fall back to a prompt.
         return SecretsKey(
-            keyFile: file, passphrase: given ?? Self.asked("Passphrase", surroundings), kms: kms, preferred: preferred)
+            keyFile: file, passphrase: given ?? Self.prompted("Passphrase", surroundings), kms: kms, preferred: preferred)
     }
 
     private func givenPassphrase(_ surroundings: Surroundings) -> Passphrase? {
@@ -33,10 +33,10 @@ extension StoreAccess {
     /// Returns a passphrase that is read from a file, or prompted for if the file is `-`.
     static func passphrase(in file: String, asking question: String) -> Passphrase {
         guard file == "-" else { return Passphrase(from: "the file \(file)") { try PrivateFile.passphrase(at: file, isNew: $0) } }
-        return asked(question, Surroundings.current)
+        return prompted(question, Surroundings.current)
     }
 
-    private static func asked(_ question: String, _ surroundings: Surroundings) -> Passphrase {
+    private static func prompted(_ question: String, _ surroundings: Surroundings) -> Passphrase {
         Passphrase(from: "the passphrase that was typed") { isNew in
             guard let typed = try surroundings.promptSecret("\(question): ") else {
                 throw SlipwayError(

@@ -95,25 +95,25 @@ public struct RecoverCluster: Sendable {
             throw Self.noKey(
                 name, on: infrastructure.cloud, "the state and the secrets are lost, and there is no SSH key that its machines accept")
         }
-        var asked = try await ask(cluster, infrastructure, identities: identities)
-        let kit = newest(asked.answers)
+        var survey = try await surveyControlPlane(cluster, infrastructure, identities: identities)
+        let kit = newest(survey.answers)
         // If no control plane machine is left, the outdated state stands in for its bundle.
-        let isAlone = old != nil && !asked.seen.machines.contains { $0.role == .controlPlane }
-        let hasOlderSpec = if let old { try await Admission(context).hasOlderSpec(old, seen: asked.seen) } else { false }
+        let isAlone = old != nil && !survey.seen.machines.contains { $0.role == .controlPlane }
+        let hasOlderSpec = if let old { try await Admission(context).hasOlderSpec(old, seen: survey.seen) } else { false }
         if kit == nil, !isAlone {
             try refuse(
-                cluster, asked, on: infrastructure.cloud, spec: spec ?? (hasOlderSpec ? nil : old?.desired), hasSecrets: stored != nil)
+                cluster, survey, on: infrastructure.cloud, spec: spec ?? (hasOlderSpec ? nil : old?.desired), hasSecrets: stored != nil)
         }
         // Edits that were never applied may have raised the older copy's serial above the bundle's.
         let isKitLater = kit.map { hasOlderSpec || $0.serial > old?.serial ?? -1 } ?? false
         let given = hasOlderSpec ? old.flatMap { spec?.resolved(as: $0.desired) } : old == nil ? spec : nil
-        guard var secrets = try newestSecrets(asked.answers, stored, prefersKits: old != nil && isKitLater),
+        guard var secrets = try newestSecrets(survey.answers, stored, prefersKits: old != nil && isKitLater),
             var desired = isKitLater ? kit?.desired : given ?? old?.desired
         else {
             throw SlipwayError(.bug, doing: "rebuilding the state", cause: "there are neither secrets nor a spec")
         }
         let isSpecLost = hasOlderSpec && !isKitLater && given == nil
-        if isSpecLost, asked.seen.network?.tags[Tag.deletionProtection] == "true" { desired.spec.deletionProtection = true }
+        if isSpecLost, survey.seen.network?.tags[Tag.deletionProtection] == "true" { desired.spec.deletionProtection = true }
         guard desired.spec.kubernetesVersion != nil else {
             throw SlipwayError(
                 .refused, at: Address(.cluster, name), doing: "recovering the cluster",
@@ -123,13 +123,13 @@ public struct RecoverCluster: Sendable {
         let place: RecoveryPlace = if let old { RecoveryPlace(old, given: spec) } else { RecoveryPlace(spec ?? desired) }
         if let wider = place.widened(by: desired) {
             infrastructure = try context.infrastructure(wider).behind(fence)
-            asked.seen = try await infrastructure.cloud.observe(cluster)
+            survey.seen = try await infrastructure.cloud.observe(cluster)
         }
         var rebuilt = try StateRebuild(
             cluster, lineage: old?.lineage ?? kit?.lineage ?? UUID().uuidString.lowercased(),
-            serial: max(kit?.serial ?? 0, old?.serial ?? 0, asked.seen.appliedSerial ?? 0) + Self.serialsLeftOut, desired: desired,
-            cloud: asked.seen)
-        let remark = try await addLost(to: &rebuilt, infrastructure: infrastructure, secrets: &secrets, asked)
+            serial: max(kit?.serial ?? 0, old?.serial ?? 0, survey.seen.appliedSerial ?? 0) + Self.serialsLeftOut, desired: desired,
+            cloud: survey.seen)
+        let remark = try await addLost(to: &rebuilt, infrastructure: infrastructure, secrets: &secrets, survey)
         if remark != nil, let strict = place.strict {
             // A machine on an unreachable host is known only by its node. Without the API, every listed host must therefore respond.
             _ = try await context.infrastructure(strict).cloud.observe(cluster)
@@ -145,7 +145,7 @@ public struct RecoverCluster: Sendable {
         // The cluster's tags were found in this account.
         state.account = try await infrastructure.cloud.account()
         context.sayIfCreated(try await session.rebuild(state, secrets: secrets.encoded()))
-        try await ClusterNotes.update(for: state, in: context.store) { $0.appliedSerial = asked.seen.appliedSerial ?? 0 }
+        try await ClusterNotes.update(for: state, in: context.store) { $0.appliedSerial = survey.seen.appliedSerial ?? 0 }
         var text = "rebuilt the state of cluster \(name): \(rebuilt.state.machines.count) machines by their tags"
         let taken = [isKitLater ? "the spec" : nil, stored?.versionID == secrets.versionID ? nil : "the secrets"].compactMap(\.self).joined(
             separator: " and ")
@@ -160,13 +160,13 @@ public struct RecoverCluster: Sendable {
     /// Adds the machines that survive only as nodes or etcd members.
     /// - Returns: a warning about anything that couldn't be queried.
     private func addLost(
-        to rebuilt: inout StateRebuild, infrastructure: Infrastructure, secrets: inout ClusterSecrets, _ asked: Asked
+        to rebuilt: inout StateRebuild, infrastructure: Infrastructure, secrets: inout ClusterSecrets, _ survey: ControlPlaneSurvey
     ) async throws -> String? {
         guard case .initialised = rebuilt.state.etcd else { return nil }
         let clients = ClusterClients(infrastructure, secrets: secrets.encoded(), run: context.run)
         let state = rebuilt.state
         let seen = try await clients.closing { () -> Observation? in
-            if asked.isWaking {
+            if survey.isWaking {
                 let awake = try await context.run.poll(every: .seconds(2), for: Self.wakingPatience) { () -> Observation? in
                     let seen = try? await clients.observe(state)
                     return seen?.cluster.api.status == .ready ? seen : nil
@@ -183,7 +183,7 @@ public struct RecoverCluster: Sendable {
             }
         }
         guard let seen else { return "the nodes and etcd members could not be listed" }
-        secrets = try follow(secrets, seen.hosts, asked)
+        secrets = try follow(secrets, seen.hosts, survey)
         rebuilt.add(seen)
         return seen.cluster.api.status == .ready ? nil : "the API does not answer, so nodes of deleted machines were not found"
     }
@@ -203,22 +203,22 @@ public struct RecoverCluster: Sendable {
     /// Returns the secrets, marked as successors of those on the machines.
     /// - Throws: `.refused` if a machine has newer secrets, and a control plane node that returned no bundle may hold them.
     private func follow(
-        _ secrets: ClusterSecrets, _ hosts: [String: HostObservation], _ asked: Asked
+        _ secrets: ClusterSecrets, _ hosts: [String: HostObservation], _ survey: ControlPlaneSurvey
     ) throws -> ClusterSecrets {
-        let known = hosts.values.compactMap(\.facts?.secrets) + [asked.seen.latestSecrets].compactMap(\.self)
+        let known = hosts.values.compactMap(\.facts?.secrets) + [survey.seen.latestSecrets].compactMap(\.self)
         let later = known.filter(secrets.mark.isBehind).max { $0.generation < $1.generation }
         guard let later else { return secrets }
         // A rotation was interrupted after it updated a machine's files, but before it updated the bundle.
         let next = secrets.advanced(now: context.run.now())
         if next.mark == later { return next }
-        let silent = asked.seen.machines.filter { machine in
+        let silent = survey.seen.machines.filter { machine in
             guard machine.role == .controlPlane, machine.status != .terminated else { return false }
-            if case .kit? = asked.answers[machine.name] { return false }
+            if case .kit? = survey.answers[machine.name] { return false }
             return true
         }.map(\.name).sorted()
         guard silent.isEmpty else {
             throw SlipwayError(
-                .refused, at: Address(.secrets, asked.cluster.name), doing: "recovering the secrets",
+                .refused, at: Address(.secrets, survey.cluster.name), doing: "recovering the secrets",
                 cause:
                     "machines have later keys and certificate authorities than the store, "
                     + "and \(silent.joined(separator: ", ")) cannot provide them",
@@ -249,9 +249,9 @@ public struct RecoverCluster: Sendable {
         guard !identities.isEmpty else {
             throw Self.noKey(state.name, on: infrastructure.cloud, "the secrets are lost, and there is no SSH key that its machines accept")
         }
-        let asked = try await ask(state.identity, infrastructure, identities: identities)
-        guard let kit = newest(asked.answers), let secrets = try newestSecrets(asked.answers, nil, prefersKits: true) else {
-            try refuse(state.identity, asked, on: infrastructure.cloud, spec: nil, hasSecrets: false)
+        let survey = try await surveyControlPlane(state.identity, infrastructure, identities: identities)
+        guard let kit = newest(survey.answers), let secrets = try newestSecrets(survey.answers, nil, prefersKits: true) else {
+            try refuse(state.identity, survey, on: infrastructure.cloud, spec: nil, hasSecrets: false)
             return
         }
         guard kit.lineage == state.lineage else {
@@ -295,7 +295,7 @@ public struct RecoverCluster: Sendable {
     }
 
     /// The cloud's observation, and the result for each control plane node.
-    private struct Asked {
+    private struct ControlPlaneSurvey {
         var cluster: ClusterIdentity
         var seen: CloudObservation
         var answers: [String: KitReading.ReadResult]
@@ -305,7 +305,7 @@ public struct RecoverCluster: Sendable {
 
     /// Reads the bundle of every running control plane node. Starts stopped ones first, if that is allowed.
     /// - Parameter identities: the SSH keys to try in order, because a rotation may have invalidated the first.
-    private func ask(_ cluster: ClusterIdentity, _ infrastructure: Infrastructure, identities: [Secret]) async throws -> Asked {
+    private func surveyControlPlane(_ cluster: ClusterIdentity, _ infrastructure: Infrastructure, identities: [Secret]) async throws -> ControlPlaneSurvey {
         var seen = try await infrastructure.cloud.observe(cluster)
         let isWaking = request.mayStart ? try await wake(cluster, seen, infrastructure.cloud) : false
         if isWaking { seen = try await infrastructure.cloud.observe(cluster) }
@@ -324,7 +324,7 @@ public struct RecoverCluster: Sendable {
             }
         }
         if answers == nil { answers = try await RunContext.waiting { await reading.answers(of: controlPlane) } }
-        return Asked(cluster: cluster, seen: seen, answers: answers ?? [:], isWaking: isWaking)
+        return ControlPlaneSurvey(cluster: cluster, seen: seen, answers: answers ?? [:], isWaking: isWaking)
     }
 
     /// Brings up the network and starts stopped control plane nodes, as is needed after their host reboots. Returns whether it did
@@ -355,8 +355,8 @@ public struct RecoverCluster: Sendable {
     /// Throws an error that explains why recovery can't continue when no control plane node returned a bundle.
     /// - Parameters:
     ///   - hasSecrets: whether the store has the secrets. With those and a spec, no bundle is needed.
-    private func refuse(_ cluster: ClusterIdentity, _ asked: Asked, on cloud: any Cloud, spec: Cluster?, hasSecrets: Bool) throws {
-        let (seen, answers) = (asked.seen, asked.answers)
+    private func refuse(_ cluster: ClusterIdentity, _ survey: ControlPlaneSurvey, on cloud: any Cloud, spec: Cluster?, hasSecrets: Bool) throws {
+        let (seen, answers) = (survey.seen, survey.answers)
         let controlPlane = seen.machines.filter { $0.role == .controlPlane }
         let isInitialised = try NetworkMarks.etcd(seen.network?.tags ?? [:], of: cluster.name).isInitialised
         let isReached = answers.values.contains { if case .without = $0 { true } else { false } }

@@ -80,7 +80,7 @@ public struct ReadStatus: Sendable {
         status.problems = inspection.report.conditions.flatMap(\.problems).filter { known.insert([$0.address, $0.cause]).inserted }
         var nodes: Inspect.NodeList?
         if seen.cluster.api.status == .ready || !seen.cluster.nodes.isEmpty {
-            let times = try await Inspect(context).askAPI(of: state, seen: seen.cloud) {
+            let times = try await Inspect(context).queryAPI(of: state, seen: seen.cloud) {
                 NodeLeases.joinTimes(in: try await $0.get(path: NodeLeases.path))
             }
             nodes = Inspect.NodeList(nodes: seen.cluster.nodes, joinTimes: times ?? [:])

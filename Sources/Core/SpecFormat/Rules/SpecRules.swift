@@ -120,7 +120,7 @@ struct SpecRules {
                 warning(place, "the mirror \(TerminalText.quoted(text)) is named twice", "name each once")
             } else if let mirror = RegistryMirror(text), mirror.host == "0.0.0.0" || UInt16(mirror.port ?? "443") ?? 0 == 0 {
                 warning(place, "no machine can connect to \(TerminalText.quoted(text))", "the mirror's own address, and a port up to 65535")
-            } else if RegistryMirror(text)?.isOnAsker == true, !cloud.sharesHost {
+            } else if RegistryMirror(text)?.isLoopback == true, !cloud.sharesHost {
                 warning(
                     place, "\(TerminalText.quoted(text)) points each machine to itself", "an address at which all machines reach the mirror"
                 )

@@ -59,7 +59,7 @@ extension NodeRenderer {
             if let port = registry.portOnHost { mirrors.append("http://localhost:\(port)") }
             // Inside a machine, a loopback address would refer to the machine instead of its host.
             mirrors = mirrors.map { text in
-                guard var mirror = RegistryMirror(text), mirror.isOnAsker else { return text }
+                guard var mirror = RegistryMirror(text), mirror.isLoopback else { return text }
                 mirror.host = "\(input.late.hostAddress)"
                 return mirror.text
             }

@@ -27,7 +27,7 @@ struct RegionCheck {
         do {
             // Never send AWS credentials that are meant for a custom endpoint.
             if try settings.endpoint(of: service.id) != nil, try settings.endpoint(of: DescribeRegions.service.id) == nil { return nil }
-            let all = try await regions(askedIn: home, chain: chain)
+            let all = try await regions(queriedIn: home, chain: chain)
             guard let status = all.first(where: { $0.name == region })?.status else { return nil }
             if status == "not-opted-in" { return "region \(region) is not enabled in this account: choose another one, or run \(enable)" }
             return "region \(region) is enabled, and the credentials are valid in \(home). If they are from STS' global endpoint, "
@@ -40,7 +40,7 @@ struct RegionCheck {
         }
     }
 
-    private func regions(askedIn home: String, chain: CredentialChain) async throws -> [Region] {
+    private func regions(queriedIn home: String, chain: CredentialChain) async throws -> [Region] {
         let service = DescribeRegions.service
         let endpoint = try AWSEndpoint(service, region: home, settings: settings)
         let client = AWSClient(

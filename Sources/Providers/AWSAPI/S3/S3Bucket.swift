@@ -47,7 +47,7 @@ public final class S3Bucket: Sendable {
             method: method, path: "\(root)/\(key)", timeout: size > Self.smallSize ? timeout + SlowLine.time(for: size) : timeout)
     }
 
-    private func asking<Value>(_ doing: String, _ work: () async throws -> Value) async throws -> Value {
+    private func wrappingErrors<Value>(_ doing: String, _ work: () async throws -> Value) async throws -> Value {
         do {
             return try await work()
         } catch let error as AWSError {
@@ -63,7 +63,7 @@ public final class S3Bucket: Sendable {
 
     /// Returns the object, or nil if it doesn't exist.
     public func get(_ key: String) async throws -> S3Object? {
-        try await asking("reading \(key) from bucket \(name)") {
+        try await wrappingErrors("reading \(key) from bucket \(name)") {
             do {
                 let answer = try await client.send(request("GET", key))
                 return Self.object(answer)
@@ -77,7 +77,7 @@ public final class S3Bucket: Sendable {
     public func get(_ key: String, from offset: Int, count: Int) async throws -> [UInt8]? {
         var request = request("GET", key, size: count)
         request.headers.append(("range", "bytes=\(offset)-\(offset + count - 1)"))
-        return try await asking("reading \(key) from bucket \(name)") {
+        return try await wrappingErrors("reading \(key) from bucket \(name)") {
             do {
                 let answer = try await client.send(request)
                 // Some services send the whole object.
@@ -92,7 +92,7 @@ public final class S3Bucket: Sendable {
 
     /// Returns the object's metadata, or nil if the object or the bucket doesn't exist.
     public func head(_ key: String) async throws -> S3Object? {
-        try await asking("asking for \(key) in bucket \(name)") {
+        try await wrappingErrors("asking for \(key) in bucket \(name)") {
             do {
                 return Self.object(try await client.send(request("HEAD", key)))
             } catch let error as AWSError where error.status == 404 {
@@ -123,7 +123,7 @@ public final class S3Bucket: Sendable {
         case .absent: request.headers.append(("if-none-match", "*"))
         case .matches(let etag): request.headers.append(("if-match", etag))
         }
-        return try await asking("writing \(key) to bucket \(name)") {
+        return try await wrappingErrors("writing \(key) to bucket \(name)") {
             do {
                 let answer = try await client.send(request)
                 return .stored(etag: answer.header("etag") ?? "")
@@ -139,7 +139,7 @@ public final class S3Bucket: Sendable {
 
     /// Deletes an object. A missing object is not an error.
     public func delete(_ key: String) async throws {
-        try await asking("removing \(key) from bucket \(name)") {
+        try await wrappingErrors("removing \(key) from bucket \(name)") {
             do {
                 _ = try await client.send(request("DELETE", key))
             } catch let error as AWSError where error.isMissingObject {}
@@ -155,7 +155,7 @@ public final class S3Bucket: Sendable {
             request.query = [("delete", "")]
             request.body = Array("<Delete><Quiet>true</Quiet>\(objects)</Delete>".utf8)
             request.headers += [("content-type", "application/xml"), ("content-md5", Self.checksum(request.body))]
-            try await asking("removing \(some.count) objects from bucket \(name)") {
+            try await wrappingErrors("removing \(some.count) objects from bucket \(name)") {
                 let answer = try await client.send(request)
                 guard !answer.body.isEmpty, let failed = try? XMLReader.read(answer.body).first("Error") else { return }
                 throw AWSError(
@@ -187,7 +187,7 @@ public final class S3Bucket: Sendable {
             if let delimiter { request.query.append(("delimiter", delimiter)) }
             if let pageSize { request.query.append(("max-keys", "\(pageSize)")) }
             if let token { request.query.append(("continuation-token", token)) }
-            let page = try await asking("listing \(prefix.isEmpty ? "" : "\(prefix) in ")bucket \(name)") { [request] in
+            let page = try await wrappingErrors("listing \(prefix.isEmpty ? "" : "\(prefix) in ")bucket \(name)") { [request] in
                 try ListPage(try await client.send(request).body)
             }
             listing.entries += page.listing.entries

@@ -22,11 +22,11 @@ extension Benchmark {
     }()
 
     private static func kubelet(
-        _ number: Int, _ asks: String, _ how: String, _ field: String, _ verdict: BenchmarkCheck.Verdict = .holds,
+        _ number: Int, _ requirement: String, _ how: String, _ field: String, _ verdict: BenchmarkCheck.Verdict = .holds,
         _ isGood: @escaping @Sendable (JSONValue?) -> Bool
     ) -> BenchmarkCheck {
         BenchmarkCheck(
-            "4.2.\(number)", asks, how, verdict, on: .nodes,
+            "4.2.\(number)", requirement, how, verdict, on: .nodes,
             test: BenchmarkCheck.all(
                 BenchmarkCheck.flag("kubelet", "config", is: configuration), BenchmarkCheck.field(field, of: configuration, isGood)))
     }

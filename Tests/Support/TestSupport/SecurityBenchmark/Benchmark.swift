@@ -4,7 +4,7 @@ public enum Benchmark {
         files + apiserver + controllers + etcd + authentication + nodeFiles + kubelet + policies
 
     /// The checks that need the Kubernetes API instead of a node. The end-to-end tests verify them.
-    public static let askedOfTheAPI: Set<String> = ["5.1.1", "5.1.2", "5.1.3", "5.1.4", "5.1.10", "5.1.11"]
+    public static let apiChecks: Set<String> = ["5.1.1", "5.1.2", "5.1.3", "5.1.4", "5.1.10", "5.1.11"]
 
     /// The manual's table of checks that Slipway deviates from, passes only on some releases, or leaves to users.
     public static var markdown: String {
@@ -17,7 +17,7 @@ public enum Benchmark {
             case .deviates: verdict = "**no**: \(check.how)"
             case .users: verdict = "up to you: \(check.how)"
             }
-            text += "| \(check.id) | \(check.asks) | \(verdict) |\n"
+            text += "| \(check.id) | \(check.requirement) | \(verdict) |\n"
         }
         return text
     }

@@ -20,17 +20,17 @@ public struct BenchmarkCheck: Sendable {
     /// The check's number in the benchmark.
     public var id: String
     /// A short paraphrase of the requirement.
-    public var asks: String
+    public var requirement: String
     public var verdict: Verdict
     public var how: String
     public var scope: Scope
     var test: Test?
 
     init(
-        _ id: String, _ asks: String, _ how: String, _ verdict: Verdict = .holds, on scope: Scope = .controlPlane, test: Test? = nil
+        _ id: String, _ requirement: String, _ how: String, _ verdict: Verdict = .holds, on scope: Scope = .controlPlane, test: Test? = nil
     ) {
         self.id = id
-        self.asks = asks
+        self.requirement = requirement
         self.verdict = verdict
         self.how = how
         self.scope = scope
@@ -49,7 +49,7 @@ public struct BenchmarkCheck: Sendable {
     /// Returns the violations on the node, or an empty list if it passes.
     public func problems(on node: BenchmarkNode) -> [String] {
         guard concerns(node), let test else { return [] }
-        return test(node).map { "\(id) \(asks): \($0)" }
+        return test(node).map { "\(id) \(requirement): \($0)" }
     }
 }
 

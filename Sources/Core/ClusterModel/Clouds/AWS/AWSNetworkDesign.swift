@@ -74,7 +74,7 @@ public struct AWSNetworkDesign: Sendable, Equatable {
     /// The permissions of all nodes: `ecr`, or none.
     public let nodeRights: [String]
     public static let ecr = "ecr"
-    public static let askingAddons = ["load-balancer", "snapshots", "storage"]
+    public static let addonsNeedingPermissions = ["load-balancer", "snapshots", "storage"]
     public static let backups = "backups"
     private static func backups(to folder: S3Folder) -> String { "\(backups):\(folder.path)" }
     /// The label that is prepended to a record's name to form the name of its TXT ownership record.
@@ -116,7 +116,7 @@ public struct AWSNetworkDesign: Sendable, Equatable {
         rules = SecurityRule.all(spec, vpcCIDR: aws.vpcCIDR)
         roles = MachineRole.ofNodes + (spec.hasBastion ? [.bastion] : [])
         exposure = aws.apiExposure
-        let asking: [String] = (spec.addons ?? []).map(\.name).filter { Self.askingAddons.contains($0) }.sorted()
+        let asking: [String] = (spec.addons ?? []).map(\.name).filter { Self.addonsNeedingPermissions.contains($0) }.sorted()
         let sending: [String] = spec.backups?.folder.map { [Self.backups(to: $0)] } ?? []
         permitted = asking + KeeperPermission.items(for: spec) + sending
         dnsName = aws.dnsName
