@@ -152,19 +152,19 @@ import Testing
     @Test func downloadDisplayFitsTheTerminal() {
         let now = Date()
         let files = (0..<10).map { index in
-            AssetBoard.File(
+            DownloadDisplay.File(
                 progress: AssetProgress(
                     file: "file-\(index)", kind: index == 0 ? .finished : index == 1 ? .retrying("timed out") : .received,
                     received: 50_000_000, total: index == 3 ? nil : 100_000_000),
                 began: now.addingTimeInterval(-5), from: 0, ended: index == 0 ? now : nil)
         }
-        let all = AssetBoard.lines(files, now: now, Page(width: 80, color: false, height: 24))
+        let all = DownloadDisplay.lines(files, now: now, Page(width: 80, color: false, height: 24))
         #expect(
             Array(all.prefix(4)) == [
                 "file-0  done   50 MB, 10.0 MB/s", "file-1  retry  50 of 100 MB, timed out", "file-2   50%   50 of 100 MB, 10.0 MB/s",
                 "file-3         50 MB, 10.0 MB/s",
             ])
-        let few = AssetBoard.lines(files, now: now, Page(width: 20, color: false, height: 4))
+        let few = DownloadDisplay.lines(files, now: now, Page(width: 20, color: false, height: 4))
         #expect(few.count == 3 && few.allSatisfy { $0.count <= 20 } && !few.contains { $0.hasPrefix("file-0") })
     }
 }

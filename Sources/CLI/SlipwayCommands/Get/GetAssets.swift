@@ -53,7 +53,7 @@ struct GetAssets: AsyncParsableCommand {
     func run() async throws {
         let surroundings = Surroundings.current
         let console = surroundings.console
-        let board = output == .table ? AssetBoard(console, page: surroundings.terminal) : nil
+        let board = output == .table ? DownloadDisplay(console, page: surroundings.terminal) : nil
         let lines = AssetLines { console.say($0) }
         let source = try AssetSources.resolve(
             assets ?? surroundings.variable("SLIPWAY_ASSETS") ?? AssetSources.official, architecture: arch ?? .host,

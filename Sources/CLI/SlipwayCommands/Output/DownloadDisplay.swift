@@ -3,7 +3,7 @@ import Foundation
 import Synchronization
 
 /// Shows download progress on a terminal, one line per file, redrawn in place. The last frame stays on screen.
-final class AssetBoard: Sendable {
+final class DownloadDisplay: Sendable {
     struct File: Equatable {
         var progress: AssetProgress
         var began: Date
@@ -41,7 +41,7 @@ final class AssetBoard: Sendable {
             }
             guard ended != nil || now.timeIntervalSince(state.last) > 0.1 else { return }
             state.last = now
-            let lines = AssetBoard.lines(state.files, now: now, page())
+            let lines = DownloadDisplay.lines(state.files, now: now, page())
             console.draw(lines, over: state.drawn)
             state.drawn = lines.count
         }
