@@ -134,7 +134,7 @@ import Testing
     @Test func progressIsLoggedEveryTenSeconds() async throws {
         let clock = TestClock()
         let said = CallLog()
-        let lines = AssetLines(now: clock.context.now) { said.add($0) }
+        let lines = DownloadLog(now: clock.context.now) { said.add($0) }
         for second in 0..<25 {
             lines.show(event(.received, second * 4_000_000))
             try await clock.context.sleep(.seconds(1))

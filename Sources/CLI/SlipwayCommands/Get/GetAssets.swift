@@ -54,7 +54,7 @@ struct GetAssets: AsyncParsableCommand {
         let surroundings = Surroundings.current
         let console = surroundings.console
         let board = output == .table ? DownloadDisplay(console, page: surroundings.terminal) : nil
-        let lines = AssetLines { console.say($0) }
+        let lines = DownloadLog { console.say($0) }
         let source = try AssetSources.resolve(
             assets ?? surroundings.variable("SLIPWAY_ASSETS") ?? AssetSources.official, architecture: arch ?? .host,
             cacheRoot: AssetCache.defaultRoot(environment: surroundings.environment), environment: surroundings.environment

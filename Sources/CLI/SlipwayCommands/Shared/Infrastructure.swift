@@ -48,7 +48,7 @@ extension Infrastructure {
     }
 
     private static func sources(_ say: @escaping @Sendable (String) -> Void) -> Sources {
-        let lines = AssetLines(say: say)
+        let lines = DownloadLog(say: say)
         return Sources { try AssetSources.resolve($0, architecture: $1, progress: { lines.show($0) }) }
     }
 }

@@ -3,7 +3,7 @@ import Foundation
 import Synchronization
 
 /// Logs download progress: a line when a file starts, every ten seconds, on a retry, and when it finishes. Cached files aren't logged.
-final class AssetLines: Sendable {
+final class DownloadLog: Sendable {
     private struct File {
         var began: Date
         var said: Date
