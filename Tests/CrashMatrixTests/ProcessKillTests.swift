@@ -84,7 +84,7 @@ struct ProgramStage: Sendable {
 
     static let binary = ProcessInfo.processInfo.environment["SLIPWAY_TEST_BINARY"].map { "\($0)-simulated" }
 
-    struct Beginning: Sendable {
+    struct StartingPoint: Sendable {
         var files: FolderCopy
 
         func stage<Result: Sendable>(_ body: @Sendable (ProgramStage) async throws -> Result) async throws -> Result {
@@ -111,14 +111,14 @@ struct ProgramStage: Sendable {
         var description: String
     }
 
-    static func beginning(of scenario: Scenario) async throws -> Beginning {
+    static func beginning(of scenario: Scenario) async throws -> StartingPoint {
         try await Stage.withFolder { folder in
             let stage = ProgramStage(folder: folder)
             if let before = scenario.before {
                 try stage.write(before)
                 try await stage.slipway(["create", "cluster", "demo", "-f", "\(folder)/demo.yaml", "--yes"]).expect(0)
             }
-            return Beginning(files: try FolderCopy(of: folder))
+            return StartingPoint(files: try FolderCopy(of: folder))
         }
     }
 

@@ -14,7 +14,7 @@ struct Stage: Sendable {
     let clock: TestClock
 
     /// The starting point of a scenario, which can be copied any number of times.
-    struct Beginning: Sendable {
+    struct StartingPoint: Sendable {
         var world: SimulatedWorld
         var files: FolderCopy
 
@@ -41,7 +41,7 @@ struct Stage: Sendable {
         return try await body(folder)
     }
 
-    static func beginning(of scenario: Scenario) async throws -> Beginning {
+    static func beginning(of scenario: Scenario) async throws -> StartingPoint {
         try await withFolder { folder in
             let clock = TestClock()
             let stage = Stage(
@@ -59,7 +59,7 @@ struct Stage: Sendable {
                 _ = try await BackupCluster(stage.context())(scenario.wanted.name)
                 stage.world.with { contents in for machine in lost { contents.machines[machine] = nil } }
             }
-            return Beginning(world: SimulatedWorld(copying: stage.world), files: try FolderCopy(of: folder))
+            return StartingPoint(world: SimulatedWorld(copying: stage.world), files: try FolderCopy(of: folder))
         }
     }
 

@@ -56,7 +56,7 @@ extension Stage {
         return cluster
     }
 
-    fileprivate static func lifelong(_ controlPlane: Int, on provider: CloudProvider) async throws -> Beginning {
+    fileprivate static func lifelong(_ controlPlane: Int, on provider: CloudProvider) async throws -> StartingPoint {
         let cluster = lifelong(controlPlane: controlPlane, on: provider)
         return try await beginning(of: Scenario(description: "a random scenario", before: cluster, wanted: cluster, wish: .delete))
     }
